@@ -96,10 +96,10 @@ export const EXTENDED_FILES: readonly string[] = [
   'test/property/controllers/balance-policy/ha-groups.test.ts',
   'test/property/controllers/balance-policy/high-availability.test.ts',
   'test/property/controllers/balance-policy/plan-status.test.ts',
-  'test/property/controllers/node-maintenance/any-event-order.test.ts',
-  'test/property/controllers/node-maintenance/crash.test.ts',
-  'test/property/controllers/node-maintenance/kubernetes-faults.test.ts',
-  'test/property/controllers/node-maintenance/year.test.ts',
+  'test/property/maintenance/any-event-order.test.ts',
+  'test/property/maintenance/crash.test.ts',
+  'test/property/maintenance/kubernetes-faults.test.ts',
+  'test/property/maintenance/year.test.ts',
   'test/property/proxmox/client/secrets.test.ts',
 ];
 

@@ -1,6 +1,8 @@
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
+import { withStalledOrphans } from '../maintenance/state/checkpoint.ts';
+import { createCheckpointStore } from '../maintenance/state/checkpoint-store.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -11,15 +13,13 @@ import {
 } from '../resources/kinds.ts';
 import { createPolicyController } from './balance-policy/controller.ts';
 import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
-import { createManager, type OperatorOptions, runControllers } from './manager.ts';
 import { createMaintenanceController } from './node-maintenance/controller.ts';
-import { withStalledOrphans } from './node-maintenance/state/checkpoint.ts';
-import { createCheckpointStore } from './node-maintenance/state/checkpoint-store.ts';
-import { createObjectCache } from './object-cache.ts';
 import { createClusterController } from './pve-cluster/controller.ts';
 import { createSchemaAwareClient } from './schema-aware-client.ts';
 import { createServedSchemas, OLDER_CRD } from './served-schemas.ts';
-import { ANNOTATIONS, type Caches } from './triggers.ts';
+import { createManager, type OperatorOptions, runControllers } from './shared/manager.ts';
+import { createObjectCache } from './shared/object-cache.ts';
+import { ANNOTATIONS, type Caches } from './shared/triggers.ts';
 
 /** The operator's controllers. Each one sets up its own queue, triggers and reconciler. */
 const CONTROLLER_FACTORIES = [

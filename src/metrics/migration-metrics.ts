@@ -1,5 +1,5 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { MigrationObserver } from '../controllers/balance-policy/migration-observer.ts';
+import type { MigrationObserver } from '../controllers/shared/migration-observer.ts';
 import { type NamespacedName, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { OUTCOMES } from '../migrations/record/migration-record.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
-import { trimToMaxSize } from '../../src/controllers/status-record.ts';
+import { trimToMaxSize } from '../../src/resources/status-record.ts';
 import { messageOf } from '../support/control-plane/admin-api.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { type NodeLabels, ZONES } from '../../controllers/kubernetes-nodes/model/node-labels.ts';
 import { type NamespacedName, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
+import { type NodeLabels, ZONES } from '../../kubernetes-nodes/model/node-labels.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 import { type Environment, type Option, parseArguments } from '../option-table.ts';

@@ -1,6 +1,6 @@
-import { createReportWriter } from '../guest-report/report-writer.ts';
-import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../manager.ts';
-import { watchDependents } from '../triggers.ts';
+import { createReportWriter } from '../../resources/report-writer.ts';
+import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../shared/manager.ts';
+import { watchDependents } from '../shared/triggers.ts';
 import { reconcilePolicy } from './policy-reconciler.ts';
 
 /** Wires the controller that evaluates each BalancePolicy and executes its plans. */

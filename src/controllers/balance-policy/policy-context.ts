@@ -1,20 +1,20 @@
 import { APPROVE } from '../../api/resource.ts';
+import {
+  describeControlPlanesTogether,
+  withKubernetesNodes,
+} from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import type { ControllerDependencies } from '../../maintenance/state/dependencies.ts';
+import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
+import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
+import { migrationsOf, peersOf, policyPeer } from '../../physical-cluster/peers.ts';
 import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
-import type { ControllerDependencies } from '../dependencies.ts';
-import type { ReportWriter } from '../guest-report/report-writer.ts';
-import {
-  describeControlPlanesTogether,
-  withKubernetesNodes,
-} from '../kubernetes-nodes/discovery/guest-roles.ts';
-import type { ObjectMemory } from '../object-memory.ts';
-import type { FoundCluster } from '../physical-cluster/find-cluster.ts';
-import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../physical-cluster/held-nodes.ts';
-import { migrationsOf, peersOf, policyPeer } from '../physical-cluster/peers.ts';
+import type { ReportWriter } from '../../resources/report-writer.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
 /** The context of one reconcile of a BalancePolicy. */

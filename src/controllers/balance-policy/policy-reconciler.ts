@@ -2,12 +2,15 @@ import { type ConditionUpdate, failedConditions, initialConditions } from '../..
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors.ts';
+import type { ControllerDependencies } from '../../maintenance/state/dependencies.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
+import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
+import { peerKeyOf, policyPeer } from '../../physical-cluster/peers.ts';
 import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
@@ -21,12 +24,9 @@ import {
   settlingConditions,
 } from '../../policy/status/policy-conditions.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
-import type { ControllerDependencies } from '../dependencies.ts';
-import type { ReportWriter } from '../guest-report/report-writer.ts';
-import { findCluster, REQUEUE_UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
-import { peerKeyOf, policyPeer } from '../physical-cluster/peers.ts';
-import { runReconcile, storeFailure } from '../run-reconcile.ts';
-import { type MigrationObserver, withObserver } from './migration-observer.ts';
+import type { ReportWriter } from '../../resources/report-writer.ts';
+import { type MigrationObserver, withObserver } from '../shared/migration-observer.ts';
+import { runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 

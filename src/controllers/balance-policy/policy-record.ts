@@ -1,10 +1,14 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import { type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
+import {
+  createStatusRecord,
+  type RecordDependencies,
+  type StatusRecord,
+} from '../../resources/status-record.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
-import type { ObjectMemory } from '../object-memory.ts';
-import { createStatusRecord, type RecordDependencies, type StatusRecord } from '../status-record.ts';
 
 export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
 

@@ -1,14 +1,14 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { objectKey, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import type { NodeSource, OtherNodes } from '../../kubernetes-nodes/access/node-access.ts';
+import type { KubernetesNodesOptions } from '../../kubernetes-nodes/discovery/find-nodes.ts';
+import { releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
+import { hasForeignMark, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import { describeNode, type KubernetesNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { holderOf } from '../../kubernetes-nodes/model/machine.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { RequestFailure } from './access/api-server.ts';
-import type { NodeSource, OtherNodes } from './access/node-access.ts';
-import type { KubernetesNodesOptions } from './discovery/find-nodes.ts';
-import { releaseAdvice } from './drain/release-advice.ts';
-import { hasForeignMark, releaseNode } from './drain/release-nodes.ts';
-import { describeNode, type KubernetesNode } from './model/kubernetes-node.ts';
-import { holderOf } from './model/machine.ts';
 
 /**
  * The options of the periodic cleanup. A NodeMaintenance cordons Kubernetes nodes and annotates them with a

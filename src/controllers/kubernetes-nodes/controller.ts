@@ -1,4 +1,4 @@
-import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../manager.ts';
+import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../shared/manager.ts';
 import { createMarkSweeper } from './abandoned-marks.ts';
 import { reconcileKubernetesNodes } from './nodes-reconciler.ts';
 

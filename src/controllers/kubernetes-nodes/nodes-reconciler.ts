@@ -1,10 +1,15 @@
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { orFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import { findNodes, type KubernetesNodesOptions } from '../../kubernetes-nodes/discovery/find-nodes.ts';
+import type { NodeMatch } from '../../kubernetes-nodes/discovery/match-nodes.ts';
+import {
+  labelChange,
+  MACHINE_LABELS,
+  maySetForeignZone,
+  NODE_LABELS,
+} from '../../kubernetes-nodes/model/node-labels.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
-import { orFailure } from './access/api-server.ts';
-import { findNodes, type KubernetesNodesOptions } from './discovery/find-nodes.ts';
-import type { NodeMatch } from './discovery/match-nodes.ts';
-import { labelChange, MACHINE_LABELS, maySetForeignZone, NODE_LABELS } from './model/node-labels.ts';
 
 /** The poll interval for labelled nodes, short enough to update a label seconds after a migration. */
 const LABEL_POLL_MS = 5_000;

@@ -1,9 +1,9 @@
 import { isOperatorError } from '../../lib/errors.ts';
-import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../manager.ts';
-import { watchDependents } from '../triggers.ts';
-import { handOverMaintenances } from './hand-over.ts';
+import { handOverMaintenances } from '../../maintenance/hand-over.ts';
+import { adoptOrphan } from '../../maintenance/reboot/orphaned-reboot.ts';
+import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../shared/manager.ts';
+import { watchDependents } from '../shared/triggers.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
-import { adoptOrphan } from './reboot/orphaned-reboot.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
 export function createMaintenanceController(manager: Manager): Controller {

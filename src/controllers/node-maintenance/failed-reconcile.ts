@@ -2,15 +2,15 @@ import { failedConditions } from '../../api/condition-updates.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
+import { releaseHold } from '../../maintenance/drain/release-hold.ts';
+import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
+import { type BaseMaintenanceContext, timeoutOf } from '../../maintenance/state/maintenance-context.ts';
+import { activeNode, rebootingNode } from '../../maintenance/state/node-entries.ts';
+import { REBOOT_POLL_MS } from '../../maintenance/state/poll-intervals.ts';
+import { asSentence, howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
-import { maintenancePeer } from '../physical-cluster/peers.ts';
-import { storeFailure } from '../run-reconcile.ts';
-import { releaseHold } from './drain/release-hold.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
-import { type BaseMaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
-import { activeNode, rebootingNode } from './state/node-entries.ts';
-import { REBOOT_POLL_MS } from './state/poll-intervals.ts';
-import { asSentence, howToStart } from './status/maintenance-conditions.ts';
+import { maintenancePeer } from '../../physical-cluster/peers.ts';
+import { storeFailure } from '../shared/run-reconcile.ts';
 
 /**
  * Stores the error that ended a reconcile in the status. The regular timeout checks do not run while

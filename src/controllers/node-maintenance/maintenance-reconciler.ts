@@ -6,31 +6,22 @@ import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
-import { requestAnnotation } from '../../resources/request-annotation.ts';
-import { findCluster, hasUnprobedClusters, REQUEUE_UNTIL_PROBED } from '../physical-cluster/find-cluster.ts';
-import { peerKeyOf } from '../physical-cluster/peers.ts';
-import { runReconcile } from '../run-reconcile.ts';
-import { createStatusRecord } from '../status-record.ts';
-import { finishDeletion, forget } from './delete-maintenance.ts';
-import { withoutCordons } from './drain/cordon-record.ts';
-import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
-import { needsHold } from './drain/release-hold.ts';
-import { storeFailedReconcile } from './failed-reconcile.ts';
-import { followOrphan } from './follow-orphan.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
-import { takeMaintenanceSteps } from './reconcile-steps.ts';
-import { bootedOldKernel } from './state/candidates.ts';
-import { checkpointOf, hasOpenReboot, isStalledDeletion } from './state/checkpoint.ts';
-import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
+import { finishDeletion, forget } from '../../maintenance/delete-maintenance.ts';
+import { withoutCordons } from '../../maintenance/drain/cordon-record.ts';
+import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
+import { needsHold } from '../../maintenance/drain/release-hold.ts';
+import { followOrphan } from '../../maintenance/follow-orphan.ts';
+import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
+import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
+import { bootedOldKernel } from '../../maintenance/state/candidates.ts';
+import { checkpointOf, hasOpenReboot, isStalledDeletion } from '../../maintenance/state/checkpoint.ts';
+import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
 import type {
   MaintenanceContext,
   MaintenanceReconcilerOptions,
   MaintenanceRecord,
-} from './state/maintenance-context.ts';
-import type { MaintenanceMemory } from './state/maintenance-memory.ts';
+} from '../../maintenance/state/maintenance-context.ts';
+import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
 import {
   activeNode,
   awaitsGuests,
@@ -38,7 +29,20 @@ import {
   isRebooting,
   rebootingNode,
   withNode,
-} from './state/node-entries.ts';
+} from '../../maintenance/state/node-entries.ts';
+import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import {
+  findCluster,
+  hasUnprobedClusters,
+  REQUEUE_UNTIL_PROBED,
+} from '../../physical-cluster/find-cluster.ts';
+import { peerKeyOf } from '../../physical-cluster/peers.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
+import { requestAnnotation } from '../../resources/request-annotation.ts';
+import { createStatusRecord } from '../../resources/status-record.ts';
+import { runReconcile } from '../shared/run-reconcile.ts';
+import { storeFailedReconcile } from './failed-reconcile.ts';
 
 /** How long an unreadable maintenance keeps its lock and cordons, for example while its Role is replaced. */
 const FORBIDDEN_GRACE_MS = 120_000;

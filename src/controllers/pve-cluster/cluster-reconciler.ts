@@ -17,26 +17,26 @@ import { parseDuration } from '../../lib/duration.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
-import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
-import { requestAnnotation } from '../../resources/request-annotation.ts';
-import type { ControllerClient } from '../controller-client.ts';
-import type { ProbedCluster } from '../node-maintenance/reboot/orphaned-reboot.ts';
+import type { ProbedCluster } from '../../maintenance/reboot/orphaned-reboot.ts';
 import type {
   ClusterDirectory,
   ClusterState,
   ReachableCluster,
-} from '../physical-cluster/cluster-directory.ts';
-import { runReconcile } from '../run-reconcile.ts';
-import { createStatusRecord, type StatusRecord } from '../status-record.ts';
+} from '../../physical-cluster/cluster-directory.ts';
+import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
+import type { ControllerClient } from '../../resources/controller-client.ts';
+import { readConnection } from '../../resources/credentials.ts';
+import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
+import { requestAnnotation } from '../../resources/request-annotation.ts';
+import { createStatusRecord, type StatusRecord } from '../../resources/status-record.ts';
+import type { Connections } from '../shared/connections.ts';
+import { runReconcile } from '../shared/run-reconcile.ts';
 import {
   CLUSTER_CONDITION_TYPES,
   clusterProblemOf,
   failedProbeConditions,
   probedConditions,
 } from './cluster-conditions.ts';
-import type { Connections } from './connections.ts';
-import { readConnection } from './credentials.ts';
 import { olderDuplicate } from './duplicates.ts';
 
 export interface ClusterReconcilerOptions {

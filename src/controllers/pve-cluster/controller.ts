@@ -1,10 +1,10 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { findNodes } from '../kubernetes-nodes/discovery/find-nodes.ts';
-import { nodesStatus } from '../kubernetes-nodes/nodes-status.ts';
-import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../manager.ts';
-import { watchClusters } from '../triggers.ts';
+import { findNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
+import { nodesStatus } from '../../kubernetes-nodes/discovery/nodes-status.ts';
+import { createConnections } from '../shared/connections.ts';
+import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../shared/manager.ts';
+import { watchClusters } from '../shared/triggers.ts';
 import { reconcileCluster } from './cluster-reconciler.ts';
-import { createConnections } from './connections.ts';
 
 /** Wires the controller that connects to each PveCluster and probes it. */
 export function createClusterController(manager: Manager): Controller {

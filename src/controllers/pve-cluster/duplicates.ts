@@ -1,8 +1,8 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { compareAge } from '../../physical-cluster/cluster-locks.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import { isInUse } from '../../resources/cluster-in-use.ts';
 import type { StoredCluster } from '../../resources/kinds.ts';
-import { compareAge } from '../physical-cluster/cluster-locks.ts';
 
 /**
  * Looks for older PveClusters that point to the same Proxmox cluster, and returns the key of the oldest.

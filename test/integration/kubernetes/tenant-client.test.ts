@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { listNodes } from '../../../src/controllers/kubernetes-nodes/access/node-api.ts';
-import { openTenantClient } from '../../../src/controllers/kubernetes-nodes/access/tenant-client.ts';
+import { listNodes } from '../../../src/kubernetes-nodes/access/node-api.ts';
+import { openTenantClient } from '../../../src/kubernetes-nodes/access/tenant-client.ts';
 import { createMemoryBudget } from '../../../src/proxmox/responses/memory-budget.ts';
 import { createRecordingLogger } from '../../support/commands/recording-logger.ts';
 import {

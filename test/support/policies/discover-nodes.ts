@@ -1,14 +1,11 @@
-import type { ControllerDependencies } from '../../../src/controllers/dependencies.ts';
 import { createMarkSweeper } from '../../../src/controllers/kubernetes-nodes/abandoned-marks.ts';
-import {
-  createNodeAccess,
-  type NodeAccess,
-} from '../../../src/controllers/kubernetes-nodes/access/node-access.ts';
-import type { NodeLabels } from '../../../src/controllers/kubernetes-nodes/model/node-labels.ts';
 import { reconcileKubernetesNodes } from '../../../src/controllers/kubernetes-nodes/nodes-reconciler.ts';
-import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/state/maintenance-context.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { ReconcileContext, ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
+import { createNodeAccess, type NodeAccess } from '../../../src/kubernetes-nodes/access/node-access.ts';
+import type { NodeLabels } from '../../../src/kubernetes-nodes/model/node-labels.ts';
+import type { ControllerDependencies } from '../../../src/maintenance/state/dependencies.ts';
+import type { MaintenanceReconcilerOptions } from '../../../src/maintenance/state/maintenance-context.ts';
 import { countAccounts } from '../proxmox-api/counted-accounts.ts';
 
 /** What a world's operator may do to Kubernetes nodes. A process reads these settings when it first runs. */

@@ -2,25 +2,25 @@ import {
   type PolicyReconcilerOptions,
   reconcilePolicy,
 } from '../../../src/controllers/balance-policy/policy-reconciler.ts';
-import type { KnownNodes } from '../../../src/controllers/kubernetes-nodes/discovery/find-nodes.ts';
-import { handOverMaintenances } from '../../../src/controllers/node-maintenance/hand-over.ts';
 import { reconcileMaintenance } from '../../../src/controllers/node-maintenance/maintenance-reconciler.ts';
-import { adoptOrphan } from '../../../src/controllers/node-maintenance/reboot/orphaned-reboot.ts';
-import { createCheckpointStore } from '../../../src/controllers/node-maintenance/state/checkpoint-store.ts';
-import type { MaintenanceReconcilerOptions } from '../../../src/controllers/node-maintenance/state/maintenance-context.ts';
-import { createMaintenanceMemories } from '../../../src/controllers/node-maintenance/state/maintenance-memory.ts';
-import { createObjectMemories } from '../../../src/controllers/object-memory.ts';
-import {
-  type ClusterState,
-  createClusterDirectory,
-} from '../../../src/controllers/physical-cluster/cluster-directory.ts';
-import { createClusterLocks } from '../../../src/controllers/physical-cluster/cluster-locks.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ObjectEvent } from '../../../src/kubernetes/events/event-recorder.ts';
 import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
+import type { KnownNodes } from '../../../src/kubernetes-nodes/discovery/find-nodes.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
+import { handOverMaintenances } from '../../../src/maintenance/hand-over.ts';
+import { adoptOrphan } from '../../../src/maintenance/reboot/orphaned-reboot.ts';
+import { createCheckpointStore } from '../../../src/maintenance/state/checkpoint-store.ts';
+import type { MaintenanceReconcilerOptions } from '../../../src/maintenance/state/maintenance-context.ts';
+import { createMaintenanceMemories } from '../../../src/maintenance/state/maintenance-memory.ts';
 import { type Leadership, SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
+import {
+  type ClusterState,
+  createClusterDirectory,
+} from '../../../src/physical-cluster/cluster-directory.ts';
+import { createClusterLocks } from '../../../src/physical-cluster/cluster-locks.ts';
+import { createObjectMemories } from '../../../src/physical-cluster/object-memory.ts';
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { clusterKeyOf } from '../../../src/resources/cluster-key.ts';

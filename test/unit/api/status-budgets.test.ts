@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
-import { MAX_STATUS_BYTES } from '../../../src/controllers/status-record.ts';
+import { MAX_STATUS_BYTES } from '../../../src/resources/status-record.ts';
 import { CRD_FILES } from '../../support/crds/crd-files.ts';
 import { maximalValue, withinSums } from '../../support/crds/fullest.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import { MAX_STATUS_BYTES } from '../../../../src/controllers/status-record.ts';
+import { MAX_STATUS_BYTES } from '../../../../src/resources/status-record.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 import { maximalValue, withinSums } from '../../../support/crds/fullest.ts';
 import { history, inFlight } from '../../../support/policies/policy-assertions.ts';

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { inspect } from 'node:util';
 import { expect } from 'chai';
-import { createClusterDirectory } from '../../../../src/controllers/physical-cluster/cluster-directory.ts';
 import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
-import { createConnections } from '../../../../src/controllers/pve-cluster/connections.ts';
+import { createConnections } from '../../../../src/controllers/shared/connections.ts';
 import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
+import { createClusterDirectory } from '../../../../src/physical-cluster/cluster-directory.ts';
 import { createProxmoxClient } from '../../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster } from '../../../../src/resources/kinds.ts';

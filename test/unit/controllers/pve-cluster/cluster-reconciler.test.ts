@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { REQUESTED_AT } from '../../../../src/api/resource.ts';
+import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
+import { createConnections } from '../../../../src/controllers/shared/connections.ts';
+import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
+import { type ErrorCode, OperatorError } from '../../../../src/lib/errors.ts';
 import {
   type ClusterState,
   createClusterDirectory,
-} from '../../../../src/controllers/physical-cluster/cluster-directory.ts';
-import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
-import { createConnections } from '../../../../src/controllers/pve-cluster/connections.ts';
-import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
-import { type ErrorCode, OperatorError } from '../../../../src/lib/errors.ts';
+} from '../../../../src/physical-cluster/cluster-directory.ts';
 import type { StoredCluster } from '../../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';

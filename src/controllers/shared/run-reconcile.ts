@@ -1,0 +1,99 @@
+import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import { type ErrorOutcome, outcomeOfError } from '../../api/error-outcomes.ts';
+import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { WORK_ENDED } from '../../lib/abort.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import type { Logger } from '../../lib/logger.ts';
+import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
+import type { Status, StatusChangeOf, StatusRecord } from '../../resources/status-record.ts';
+
+/** The kind-specific parts of a reconcile. */
+export interface ReconcileHandlers {
+  /** The conditions to store before an object's first reconcile. */
+  readonly initialConditions: readonly ConditionUpdate[];
+  /**
+   * Reconciles the object. Errors that concern the object are passed to `fail`.
+   *
+   * @param ended Aborted when the reconcile has ended and no longer needs the data that it read.
+   */
+  reconcile(ended: AbortSignal): Promise<ReconcileResult>;
+  /** Stores the error in the status and returns when to retry. */
+  fail(error: unknown): Promise<ReconcileResult>;
+}
+
+/**
+ * The errors that the API server or the operator itself causes. They are not stored in the object's status,
+ * but rethrown so that the work queue retries.
+ */
+const REQUEUED_ERRORS = [
+  'Conflict',
+  'ObjectGone',
+  'ApiServerUnavailable',
+  'ApiServerRefused',
+  'MemoryShort',
+] as const;
+
+/** Runs a reconcile with the initial conditions and error handling that all kinds share. */
+export async function runReconcile(
+  { signal, stopSignal }: Pick<ReconcileContext, 'signal' | 'stopSignal'>,
+  { status, storeConditions }: Pick<StatusRecord<object, Status>, 'status' | 'storeConditions'>,
+  { initialConditions, reconcile, fail }: ReconcileHandlers,
+): Promise<ReconcileResult> {
+  const ended = new AbortController();
+  try {
+    if (status.conditions === undefined) await storeConditions(initialConditions);
+    return await reconcile(ended.signal);
+  } catch (error) {
+    if (stopSignal.aborted || isOperatorError(error, ...REQUEUED_ERRORS)) throw error;
+    return await fail(signal.aborted ? signal.reason : error);
+  } finally {
+    ended.abort(WORK_ENDED);
+  }
+}
+
+interface FailureContext<S> {
+  readonly record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'storeConditions'>;
+  readonly memory: { announcedFailure: string | undefined };
+  readonly announce: { failed(failure: ErrorOutcome): void };
+  readonly clusters: ClusterSource;
+  readonly logger: Logger;
+}
+
+interface FailureReport<S> {
+  /** The log message, such as `Could not evaluate policy`. */
+  readonly logMessage: string;
+  conditions(failure: ErrorOutcome): readonly ConditionUpdate[];
+  change(failure: ErrorOutcome): StatusChangeOf<S>;
+  /** The maximum delay before the retry. If undefined, only the queue's exponential backoff applies. */
+  readonly withinMs: number | undefined;
+}
+
+/**
+ * Stores a failed reconcile in the status of a policy or a maintenance. Records an Event and a log line
+ * unless the failure is a repeat. Requests a probe after a connection error.
+ */
+export async function storeFailure<S>(
+  { record, memory, announce, clusters, logger }: FailureContext<S>,
+  error: unknown,
+  { logMessage, conditions, change, withinMs }: FailureReport<S>,
+): Promise<ReconcileResult> {
+  const failure = outcomeOfError(error);
+  const { reason, message, level, stalled } = failure;
+  if (isOperatorError(error, 'Unreachable', 'CertificateUntrusted', 'Unauthorized'))
+    clusters.directory.requestProbe(clusterKeyOf(record.object));
+  await record.storeConditions(conditions(failure), change(failure));
+  const announced = `${reason}: ${message}`;
+  if (memory.announcedFailure !== announced) {
+    memory.announcedFailure = announced;
+    announce.failed(failure);
+    logger[level]({ reason, detail: message }, logMessage);
+    if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
+  }
+  return {
+    kind: 'Retry',
+    failure: stalled ? 'Stalled' : 'Failed',
+    ...(withinMs !== undefined && { withinMs }),
+  };
+}

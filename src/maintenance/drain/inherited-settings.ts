@@ -1,0 +1,116 @@
+import { isDeepStrictEqual } from 'node:util';
+import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { keepsTogether } from '../../balancing/rules/rule-types.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { compareAge } from '../../physical-cluster/cluster-locks.ts';
+import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+
+/** The settings that a maintenance inherits from the BalancePolicies of its cluster. */
+
+type PolicySpec = typeof POLICY_DEFAULTS;
+
+const MAX_MIGRATIONS = 1_000;
+
+/**
+ * Returns the oldest policy's spec, merged with the newer policies' exclusions, `drainNodes` and required
+ * rules. The rules of a newer DryRun policy are ignored unless all policies are DryRun, because an experimental rule may
+ * contradict an enforced rule. Merging keeps all restrictions in force even if a backup restore changes which
+ * policy is the oldest.
+ */
+export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
+  const all = policies
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .sort((one, other) => compareAge(one.metadata, other.metadata))
+    .map(({ spec }) => spec);
+  const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
+  const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
+  const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) => [
+    ...new Set(all.flatMap(({ exclusions }) => listOf(exclusions))),
+  ];
+  const exclusions: Required<PolicySpec['exclusions']> = {
+    nodes: union(({ nodes }) => nodes),
+    vmids: union(({ vmids }) => vmids),
+    names: union(({ names = [] }) => names),
+    types: union(({ types }) => types),
+    tags: union(({ tags }) => tags),
+    pools: union(({ pools }) => pools),
+  };
+  const [oldest = POLICY_DEFAULTS, ...younger] = specs;
+  // Honour ProxLB tags if any policy does, because these tags can exclude guests too.
+  const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
+  const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
+  const drainNodes = [...new Set(all.flatMap(({ placement }) => placement.drainNodes))];
+  return {
+    ...oldest,
+    exclusions,
+    placement: { ...placement, drainNodes, ...(proxlbTags && { proxlbTags }) },
+  };
+}
+
+/** Adds the required rules of `other` to `base`. Also copies `other.domains` if `base` has no domains. */
+function withRequiredRules(
+  base: PolicySpec['placement'],
+  other: PolicySpec['placement'],
+): PolicySpec['placement'] {
+  const rules = [...base.rules];
+  for (const rule of other.rules) {
+    if (rule.enforcement === 'Preferred' || rules.some((each) => isDeepStrictEqual(each, rule))) continue;
+    const isTaken = rules.some(({ name }) => name === rule.name);
+    rules.push(isTaken ? { ...rule, name: `${rule.name} (${rules.length + 1})` } : rule);
+  }
+  const domains = base.domains?.length ? base.domains : other.domains;
+  return { ...base, rules, ...(domains && { domains }) };
+}
+
+/**
+ * Excludes the nodes that policies keep empty, because an admin may switch them off at any time. They are not
+ * passed on as `drainNodes`, or the maintenance would migrate their guests too.
+ *
+ * @param nodes The names of the nodes that could otherwise receive guests.
+ */
+export function withoutDrainedTargets(spec: PolicySpec, nodes: readonly string[]): PolicySpec {
+  const drained = nodes.filter((name) => matchesAnyGlob(spec.placement.drainNodes, name));
+  return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drained] } };
+}
+
+export function drainSettings(spec: PolicySpec, node: string): BalanceSettings {
+  return withoutBalancing(spec, { ...spec.placement, drainNodes: [node] });
+}
+
+/** Returns the settings that migrate guests back to their node. The policy's own rules take precedence. */
+export function returnSettings(spec: PolicySpec, node: string, vmids: readonly number[]): BalanceSettings {
+  const pin = {
+    name: 'return-after-reboot',
+    type: 'Pin',
+    guests: { vmids },
+    nodes: [node],
+    enforcement: 'Preferred',
+  } as const;
+  const rules = [...spec.placement.rules, pin];
+  const settings = withoutBalancing(spec, { ...spec.placement, rules, drainNodes: [] });
+  return { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } };
+}
+
+/** Returns planner settings with load balancing disabled. Fields that are not overridden come from `spec`. */
+function withoutBalancing(spec: PolicySpec, placement: PolicySpec['placement']): BalanceSettings {
+  const settings = balanceSettings({
+    ...spec,
+    strategy: 'Optimize',
+    tolerance: '100%',
+    // Use the default weights. A policy may ignore CPU or memory, but a drain has to consider both.
+    weights: DEFAULT_WEIGHTS,
+    maxMigrations: MAX_MIGRATIONS,
+    stabilization: { ...spec.stabilization, minimumGain: '0%' },
+    placement: {
+      overfill: 'Never',
+      ...placement,
+      // Downgrade Affinity rules to Preferred. Their guests migrate one at a time, so they are briefly apart.
+      rules: placement.rules.map((rule) =>
+        keepsTogether(rule) ? { ...rule, enforcement: 'Preferred' } : rule,
+      ),
+    },
+  });
+  return { ...settings, relievesNoPressure: true };
+}

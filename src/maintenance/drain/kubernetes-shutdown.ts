@@ -1,0 +1,216 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
+import type { Reading } from '../../balancing/outage/outage.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import {
+  checkControllers,
+  checkEvictionPermission,
+  type DrainTarget,
+  type DrainWait,
+  evictPods,
+  leavingPods,
+  waitForPods,
+  waitForVolumes,
+} from '../../kubernetes-nodes/drain/drain-node.ts';
+import { readKubernetesClusters, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
+import {
+  decideShutdown,
+  hostKubelets,
+  type KubernetesView,
+} from '../../kubernetes-nodes/drain/shutdown-targets.ts';
+import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+
+/** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
+export interface KubernetesShutdown {
+  /** The guests that the reboot may shut down, by VMID. */
+  readonly vmids: readonly number[];
+  /**
+   * The guests that the operator must not shut down. Maps each VMID to the reason, as a sentence fragment.
+   */
+  readonly kept: ReadonlyMap<number, string>;
+  /** The Nodes to drain first. */
+  readonly targets: readonly DrainTarget[];
+  /** The affected Kubernetes clusters, used to assess whether they can tolerate the shutdown. */
+  readonly clusters: Reading<readonly KubernetesCluster[]>;
+  /** Why the drain would get stuck, and therefore must not start. */
+  readonly obstacle: WaitReason | undefined;
+  readonly notes: readonly string[];
+}
+
+export const NO_SHUTDOWN: KubernetesShutdown = {
+  vmids: [],
+  kept: new Map(),
+  targets: [],
+  clusters: { kind: 'Read', value: [] },
+  obstacle: undefined,
+  notes: [],
+};
+
+interface HostGuests {
+  readonly host: MaintainedNode;
+  readonly cluster: Cluster;
+  /** The guests that cannot migrate. */
+  readonly bound: readonly Guest[];
+  /**
+   * The guests that can migrate and may be Kubernetes nodes. If such a guest has already been drained, it is
+   * shut down instead of migrated. The drain has detached its local CSI volumes, so a migration would leave
+   * them behind.
+   */
+  readonly unbound: readonly Guest[];
+}
+
+export async function readKubernetesShutdown(
+  context: MaintenanceContext,
+  guests: HostGuests,
+): Promise<KubernetesShutdown> {
+  const { host, bound } = guests;
+  // No Kubernetes node on a Waiting host is drained yet, so skip its movable guests. On a Draining host, some
+  // Kubernetes nodes may already be drained, because a host can go back from Drained to Draining.
+  const unbound = host.state === 'Waiting' ? [] : guests.unbound;
+  if (bound.length + unbound.length + kubeletsOn(context, host.name).length === 0) return NO_SHUTDOWN;
+  const result = await orFailure(examine(context, { ...guests, unbound }));
+  if (!(result instanceof RequestFailure)) return result;
+  const { message, isDenied } = result;
+  const detail = isDenied ? `${message}; docs/guides/kubernetes-nodes.md lists what it needs` : message;
+  return {
+    ...NO_SHUTDOWN,
+    vmids: [...bound, ...unbound].map(({ vmid }) => vmid),
+    clusters: { kind: 'Unreadable', detail, isPermanent: isDenied },
+  };
+}
+
+/**
+ * Returns the cached Nodes whose kubelet runs directly on the Proxmox host. The list is empty if
+ * `spec.action` does not reboot hosts.
+ */
+function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host: string) {
+  if (!rebootsNodes(object.spec.action)) return [];
+  return nodeAccess
+    .sourcesOf(clusterKeyOf(object))
+    .flatMap((source) => hostKubelets({ source, nodes: source.store.latest() ?? [] }, host));
+}
+
+async function examine(context: MaintenanceContext, guests: HostGuests): Promise<KubernetesShutdown> {
+  const { proxmox, signal, record, nodeAccess } = context;
+  const { host, bound, unbound } = guests;
+  const view = await readView(context, guests.cluster);
+  const vmids: number[] = [];
+  const kept = new Map<number, string>();
+  const targets: TargetWithPods[] = [];
+  const isDrained = ({ node }: DrainTarget) => node.drainMark?.by === objectKey(record.object);
+  for (const guest of [...bound, ...unbound]) {
+    const systemUuid = guest.type === 'qemu' ? await proxmox.readSystemUuid(guest, signal) : undefined;
+    const decision = decideShutdown({ ...guest, systemUuid }, view);
+    if (decision.kind === 'Kept') {
+      if (bound.includes(guest)) kept.set(guest.vmid, decision.why);
+    } else if (bound.includes(guest) || decision.targets.some(isDrained)) {
+      vmids.push(guest.vmid);
+      targets.push(
+        ...(await Promise.all(decision.targets.map((target) => withPodsAndMachine(target, signal)))),
+      );
+    }
+  }
+  const value = await readKubernetesClusters(
+    { host: host.name, targets, ownPod: nodeAccess.ownPod },
+    view,
+    signal,
+  );
+  const hasFailed = record.status.nodes?.some(({ name, state }) => name === host.name && state === 'Failed');
+  const waits = await Promise.all(
+    targets
+      .filter((target) => hasFailed || !isDrained(target))
+      .map((target) => (hasFailed ? checkRetry(target, signal) : checkStart(target, signal))),
+  );
+  const unprotected = targets
+    .filter(({ node, machine }) => node.machine && !machine)
+    .map(
+      ({ node }) =>
+        `The operator cannot reach the Machine of ${describeNode(node)}, so a MachineHealthCheck may replace it during the reboot.`,
+    );
+  const advice = 'Pause the MachineHealthCheck if there is one, then set spec.unreachableMachines: Shutdown.';
+  const [risk] = record.object.spec.unreachableMachines === 'Shutdown' ? [] : unprotected;
+  const obstacle = toWaitReason(
+    risk === undefined ? waits : [{ message: `${risk} ${advice}`, stalled: true }, ...waits],
+  );
+  const undrained = kubeletsOn(context, host.name).map(
+    (node) =>
+      `${host.name} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,
+  );
+  return {
+    vmids,
+    kept,
+    targets,
+    clusters: { kind: 'Read', value },
+    obstacle,
+    notes: [...unprotected, ...undrained],
+  };
+}
+
+/**
+ * Lists the Nodes and Machines of all Kubernetes clusters that the PveCluster can access. Throws
+ * `RequestFailure` if any list is unreadable, because any guest could be a node in the missing list.
+ */
+async function readView(
+  { nodeAccess, kubernetesNodes, record, signal }: MaintenanceContext,
+  cluster: Cluster,
+): Promise<KubernetesView> {
+  const key = clusterKeyOf(record.object);
+  const lists = await Promise.all(
+    nodeAccess.sourcesOf(key).map(async (source) => {
+      const nodes = await source.store.read(signal);
+      if (nodes instanceof RequestFailure) throw nodes;
+      return { source, nodes };
+    }),
+  );
+  return { lists, cluster, polled: kubernetesNodes.get(key)?.matches ?? [] };
+}
+
+/** Adds the node's pods to the target. Also adds its Cluster API Machine, if that is in the same cluster. */
+async function withPodsAndMachine(target: DrainTarget, signal: AbortSignal): Promise<TargetWithPods> {
+  const { node, store, authority } = target;
+  const pods = await authority.listPods(node.name, signal);
+  if (target.machine || !node.machine) return { ...target, pods };
+  const machine = await authority.machines.get(node.machine, signal);
+  return { ...target, pods, machine: machine && { node: machine, store, authority: authority.machines } };
+}
+
+/**
+ * Finds what would stop the drain halfway: volumes that cannot be listed, pods without a controller, or a
+ * missing permission to evict pods.
+ */
+async function checkStart(target: TargetWithPods, signal: AbortSignal) {
+  const { node, authority, pods } = target;
+  await authority.listAttachedVolumes(node.name, signal);
+  const leaving = leavingPods(pods, undefined);
+  return checkControllers(node, leaving) ?? (await checkEvictionPermission(target, leaving, signal));
+}
+
+/** Checks with a dry run that a failed drain can now finish, before the node is cordoned again. */
+async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
+  const { node, pods } = target;
+  const leaving = leavingPods(pods, undefined);
+  const terminating = leaving.filter(({ isTerminating }) => isTerminating);
+  return (
+    checkControllers(node, leaving) ??
+    (await evictPods(target, leaving, { dryRun: true }, signal)) ??
+    waitForPods(node, terminating) ??
+    (await waitForVolumes(target, pods, signal))
+  );
+}
+
+/**
+ * Combines the wait messages of several nodes into one. Messages that need user action come first, because
+ * the end of a long message is truncated.
+ */
+export function toWaitReason(waits: readonly (DrainWait | undefined)[]): WaitReason | undefined {
+  const sorted = waits.flatMap((wait) => wait ?? []).sort((one, other) => +other.stalled - +one.stalled);
+  const [first] = sorted;
+  const message = sorted.map((wait) => wait.message).join(' ');
+  return first && { reason: 'GuestsLeft', message, ...(first.stalled && { stalled: true }) };
+}

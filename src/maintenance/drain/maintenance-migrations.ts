@@ -1,0 +1,186 @@
+import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { ACTIONS } from '../../api/maintenance-actions.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
+import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
+import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { type LivePlan, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
+import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
+import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
+import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
+import { continueRun } from '../../migrations/run/continue-run.ts';
+import { planId, startRun } from '../../migrations/run/run.ts';
+import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import { maintenancePeer, migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
+import { loadWindowOf, migrationLimits } from '../../policy/settings.ts';
+import { digestOf } from '../../policy/spec-digest.ts';
+import { runStopReason } from '../../policy/stop-reason.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { activeNode } from '../state/node-entries.ts';
+import { drainSettings, inheritedSpec, returnSettings, withoutDrainedTargets } from './inherited-settings.ts';
+
+/** Plans and starts the migrations that drain a node and return its guests after the reboot. */
+
+/** The number of history entries that fit into the status. */
+const HISTORY_LIMIT = 50;
+
+type WithoutMigrations = Omit<MaintenanceContext, 'migrations'>;
+
+/** Creates the reconcile context for a maintenance and its cluster. */
+export function createMaintenanceContext(
+  shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
+  cluster: FoundCluster,
+): MaintenanceContext {
+  const own = maintenancePeer(shared.record.object);
+  const peers = peersOf(own, cluster, shared.clusters);
+  const context = { ...shared, ...cluster, ownKey: own.key, peers };
+  return { ...context, migrations: migrationContext(context) };
+}
+
+function migrationContext(context: WithoutMigrations): MigrationContext {
+  const { record, peers, memories, proxmox, identity, clock, kubernetesNodes } = context;
+  return {
+    ...context,
+    async readInventory(signal, until) {
+      const inventory = await proxmox.readInventory(signal, until);
+      const known = kubernetesNodes.get(clusterKeyOf(record.object));
+      return { ...inventory, cluster: withKubernetesNodes(inventory.cluster, known) };
+    },
+    record: {
+      get status() {
+        return record.object.status ?? {};
+      },
+      store: (change) => record.store(withoutPolicyFields(change)),
+      storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
+    },
+    memory: memories.of(context.ownKey, record.object.metadata.uid),
+    limits: () =>
+      migrationLimits({
+        migration: inheritedSpec(peers.policies).migration,
+        stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
+        historyLimit: HISTORY_LIMIT,
+      }),
+    others: () => migrationsOf(peers, memories.lastEnd),
+    stopReason(run) {
+      const specDigest = settingsDigest(context);
+      return runStopReason(record.object, run, { identity, specDigest }, clock.now());
+    },
+  };
+}
+
+/** Wraps a status update so that it drops the fields that only a BalancePolicy's status has. */
+function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStatus) => NodeMaintenanceStatus {
+  return (status) => {
+    const { totals: _, departures: __, ...kept } = change<NodeMaintenanceStatus & MigrationRecord>(status);
+    return kept;
+  };
+}
+
+/** @param nodes The names of the cluster's nodes. */
+function settingsFor(
+  { peers, record }: WithoutMigrations,
+  { name, state }: MaintainedNode,
+  nodes: readonly string[],
+): BalanceSettings {
+  const spec = inheritedSpec(peers.policies);
+  if (state === 'Returning')
+    return returnSettings(withoutDrainedTargets(spec, nodes), name, record.status.away ?? []);
+  const targets = nodes.filter((each) => each !== name);
+  return drainSettings(withoutDrainedTargets(spec, targets), name);
+}
+
+/** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
+function settingsDigest(context: WithoutMigrations): string {
+  const node = activeNode(context.record.status);
+  const { drainNodes } = inheritedSpec(context.peers.policies).placement;
+  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });
+}
+
+/**
+ * Plans the node's drain or the return of its guests, without starting or storing anything.
+ *
+ * A guest may migrate again immediately, even to a node that it has just left. Cooldowns apply only after
+ * failed migrations.
+ */
+export async function planFor(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  inventory: Inventory,
+): Promise<LivePlan> {
+  const { migrations, planner, record } = context;
+  const { cluster } = inventory;
+  // Leave the node's stopped guests out of the plan if the drain is only for a reboot.
+  const leavesStoppedGuests =
+    !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
+  const guests = cluster.guests.filter(
+    (guest) => !leavesStoppedGuests || guest.node !== node.name || guest.status !== 'stopped',
+  );
+  const settings = settingsFor(
+    context,
+    node,
+    cluster.nodes.map(({ name }) => name),
+  );
+  const { cooldowns = [], failingTargets = [] } = migrations.record.status;
+  const others = migrations.others();
+  return await planMigrations(migrations, {
+    inventory: { ...inventory, cluster: { ...cluster, guests } },
+    settings,
+    loadWindowMs: loadWindowOf({ ...inheritedSpec(context.peers.policies), strategy: settings.strategy }),
+    restrictions: {
+      cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),
+      departures: [],
+      failingTargets: [...failingTargets, ...others.failingTargets],
+    },
+    planner,
+    tenant: record.object.metadata.namespace,
+  });
+}
+
+/** Starts executing a plan for the active node. Returns false if the plan's inventory was out of date. */
+export async function startMigrations(
+  context: MaintenanceContext,
+  inventory: Inventory,
+  { plan, settings }: LivePlan,
+): Promise<boolean> {
+  const { migrations, record, clock, announce } = context;
+  const { memory } = migrations;
+  if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
+  if (await adoptUntrackedMigrations(migrations, inventory)) return false;
+  const isNew = record.object.status?.lastEvaluationTime === undefined;
+  const starts = plan.migrations.length > 0 && !isBlocked(migrations, inventory);
+  const time = formatTime(clock.now());
+  if (isNew || starts) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
+  memory.ended.clear();
+  if (!starts) return true;
+  const { uid, generation = 0 } = record.object.metadata;
+  announce.unhonouredTags(plan);
+  startRun(migrations, {
+    planId: planId(uid, generation, time, plan.migrations),
+    migrations: plan.migrations,
+    settings,
+    specDigest: settingsDigest(context),
+  });
+  await continueRun(migrations, inventory);
+  return true;
+}
+
+/**
+ * Whether new migrations must wait. They wait during the backoff after failures, while the list of cooldowns
+ * is full, and while migrations that no status lists are running.
+ */
+function isBlocked(
+  { record, memory, clock, proxmox, others }: MigrationContext,
+  { proxmoxTime, runningMigrations }: Inventory,
+): boolean {
+  return (
+    failureBackoff(record.status, proxmoxTime) !== undefined ||
+    liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS ||
+    untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended).length > 0
+  );
+}

@@ -1,0 +1,196 @@
+import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { isLocalError } from '../../lib/local-error.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { foreignMigrations } from '../../migrations/record/in-flight.ts';
+import { heldNodes } from '../../physical-cluster/held-nodes.ts';
+import { windowState } from '../../policy/windows.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { isDue } from '../state/candidates.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import type { PreRebootFacts } from '../state/next-step.ts';
+import { notesOf, obstacleOf, type RebootPreconditions, type WaitReason } from '../state/obstacles.ts';
+import { whyLocked } from '../state/reboot-lock.ts';
+import { partitionGuests } from './bound-guests.ts';
+import { type KubernetesShutdown, NO_SHUTDOWN } from './kubernetes-shutdown.ts';
+import { leavingGuests } from './leaving-guests.ts';
+import { planFor } from './maintenance-migrations.ts';
+
+/**
+ * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
+ * maintenance window is closed or closes too soon.
+ */
+export function whyPaused(
+  { suspend, windows }: Pick<NodeMaintenanceSpec, 'suspend' | 'windows'>,
+  now: number,
+  milliseconds: number,
+): WaitReason | undefined {
+  const window = windowState(windows, now);
+  if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
+  if (window.kind === 'Closed') {
+    const message = `No window is open. The next one opens at ${formatTime(window.opens)}.`;
+    const warnings = windows
+      .flatMap(({ schedule }) => scheduleWarning(schedule) ?? [])
+      .map((warning) => `Check spec.windows: ${warning}`);
+    return { reason: 'OutsideWindow', message: [message, ...warnings].join(' ') };
+  }
+  if (window.closes === undefined || window.closes - now >= milliseconds) return undefined;
+  const message = `The window closes at ${formatTime(window.closes)}, and a reboot may take longer.`;
+  return { reason: 'OutsideWindow', message };
+}
+
+/** How many recently finished nodes are used to estimate the time per node. One node may be atypical. */
+const DURATION_SAMPLE_SIZE = 3;
+
+/**
+ * Returns how much of the maintenance window must be left to work on the node. A waiting node is expected to
+ * take as long as the slowest recently finished node. The estimate is capped at `timeouts.drain` plus
+ * `timeouts.reboot`. Every window is at least that long, so one slow node cannot block the remaining nodes.
+ */
+function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
+  if (!rebootsNodes(spec.action)) return 0;
+  const rebootMs = timeoutOf(spec, 'reboot');
+  if (state !== 'Waiting') return rebootMs;
+  const times = (status?.nodes ?? [])
+    .map(({ drainTime = '', doneTime = '' }) => ({
+      started: Date.parse(drainTime),
+      done: Date.parse(doneTime),
+    }))
+    .filter(({ started, done }) => started < done)
+    .sort((one, other) => other.done - one.done)
+    .slice(0, DURATION_SAMPLE_SIZE)
+    .map(({ started, done }) => done - started);
+  const maxMs = timeoutOf(spec, 'drain') + rebootMs;
+  return Math.min(maxMs, Math.max(rebootMs, ...times));
+}
+
+/** The facts about a node, with its drain plan if one was made. */
+export type NodeReading = PreRebootFacts & {
+  readonly drain?: LivePlan;
+  readonly kubernetes: KubernetesShutdown;
+};
+
+/** Collects the facts that decide the next step of a node that is still up. */
+export async function readPreRebootFacts(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  inventory: Inventory,
+): Promise<NodeReading> {
+  const { spec } = context.record.object;
+  const now = context.clock.now();
+  const facts = {
+    action: spec.action,
+    isWanted: true,
+    unreadable: undefined,
+    // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
+    pause:
+      node.state === ACTIONS[spec.action].finalState
+        ? undefined
+        : whyPaused(spec, now, requiredWindowMs(context.record.object, node)),
+    drainTimeoutMs: timeoutOf(spec, 'drain'),
+    obstacle: undefined,
+    notes: [],
+    isBackupRunning: false,
+    guests: [],
+    shutDown: [],
+    kubernetes: NO_SHUTDOWN,
+  } as const;
+  if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
+  try {
+    // Check again whether the node needs maintenance, because an admin may have rebooted it in the meantime.
+    const isWanted = await isDue(context, node, inventory);
+    if (!isWanted || facts.pause) return { ...facts, isWanted };
+    return { ...facts, ...(await evaluateNode(context, node, inventory)) };
+  } catch (error) {
+    if (!isLocalError(error)) throw error;
+    // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
+    // that the node has no guests.
+    if (node.state === ACTIONS[spec.action].finalState && !hasGuests(node.name, inventory)) return facts;
+    const isOff = inventory.cluster.nodes.some(
+      ({ name, availability }) => name === node.name && availability === 'Offline',
+    );
+    const advice = isOff ? '. Bring it back, or name it in spec.nodesThatMayBeOff.' : '';
+    const message = `${node.name} could not be read: ${error.message}${advice}`;
+    return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
+  }
+}
+
+function hasGuests(name: string, { cluster }: Inventory): boolean {
+  const guests = cluster.guests.filter(({ template }) => !template);
+  return [...guests, ...cluster.unreadable, ...cluster.incoming].some(({ node }) => node === name);
+}
+
+/**
+ * Returns the stopped guests that `onboot` would start. They may be stopped on purpose, for example because a
+ * replacement server uses the same IP address. HA guests ignore `onboot`.
+ */
+async function stoppedWithOnboot(
+  { proxmox, signal }: MaintenanceContext,
+  node: string,
+  { cluster }: Inventory,
+): Promise<readonly Guest[]> {
+  const stopped = cluster.guests.filter(
+    (guest) => guest.node === node && guest.status === 'stopped' && !guest.template && !guest.ha,
+  );
+  if (stopped.length === 0) return [];
+  const vmids = await proxmox.startingWithNode(stopped, signal);
+  return stopped.filter(({ vmid }) => vmids.includes(vmid));
+}
+
+async function evaluateNode(
+  context: MaintenanceContext,
+  entry: MaintainedNode,
+  inventory: Inventory,
+): Promise<
+  Pick<NodeReading, 'obstacle' | 'notes' | 'isBackupRunning' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
+> {
+  const { proxmox, signal, record, peers } = context;
+  const { spec } = record.object;
+  const { action } = spec;
+  const node = entry.name;
+  const shutsDown = spec.guestsThatCannotMove === 'Shutdown';
+  // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
+  // further step depends on the votes.
+  const skipsVotes = entry.state === ACTIONS[action].finalState;
+  const impact = await proxmox.readShutdownImpact(node, signal, {
+    skipsVotes,
+    hasNoQDevice: spec.qdevice === 'None',
+  });
+  const missingPrivileges = rebootsNodes(action)
+    ? await proxmox.missingPowerPrivileges(signal, shutsDown)
+    : [];
+  const drain = await planFor(context, entry, inventory);
+  const { plan, cluster } = drain;
+  const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
+  const foreign = foreignMigrations(entries, inventory.runningMigrations);
+  const leaving = leavingGuests({ node, cluster, action, plan, impact });
+  const partition = await partitionGuests(context, entry, leaving, drain);
+  const { kubernetes } = partition;
+  const preconditions: RebootPreconditions = {
+    node,
+    cluster,
+    impact,
+    kubernetes: kubernetes.clusters,
+    spec,
+    missingPrivileges,
+    othersNodes: heldNodes(peers.maintenances),
+    foreignMigrations: foreign.map(({ vmid, user }) => `${vmid} (${user})`),
+    lock: await whyLocked(context, inventory),
+    seesAllGuests: await proxmox.seesAllGuests(signal),
+    wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
+  };
+  return {
+    ...partition,
+    obstacle: obstacleOf(preconditions) ?? kubernetes.obstacle,
+    notes: [...kubernetes.notes, ...notesOf(preconditions)],
+    // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
+    isBackupRunning: impact.tasks.some(
+      (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),
+    ),
+  };
+}

@@ -1,0 +1,101 @@
+import { ACTIONS } from '../../api/maintenance-actions.ts';
+import { REBOOT } from '../../api/resource.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
+import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { isAllowedOffline } from '../state/candidates.ts';
+import { unlockCommands } from '../state/foreign-lock.ts';
+import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
+import { activeNode } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { ownLockId } from '../state/reboot-lock.ts';
+import { asSentence } from '../status/maintenance-conditions.ts';
+import { withoutCordons } from './cordon-record.ts';
+import { releaseKubernetesNodes } from './kubernetes-drain.ts';
+
+/**
+ * Releases what a maintenance holds while it works on a node: the Proxmox cluster's reboot lock, and the
+ * cordons of Kubernetes nodes.
+ */
+
+/** How long a release may keep failing before it sets `Stalled`. */
+const RELEASE_TIMEOUT_MS = 10 * 60_000;
+
+/**
+ * Whether the maintenance still needs the reboot lock and its cordons. A paused or complete drain gives them
+ * up, so that it does not block other operators.
+ */
+export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
+  const node = activeNode(status);
+  if (!node || node.state === ACTIONS[spec.action].finalState) return false;
+  return node.reason !== 'Suspended' && node.reason !== 'OutsideWindow';
+}
+
+/**
+ * Releases the cordons and the reboot lock, then removes `status.hold` and the finalizer. If something cannot
+ * be released, returns the reason and the commands for a manual release.
+ *
+ * @param proxmox Undefined if there is no connection to the cluster.
+ * @param inventory Used to find a lock that the status does not record.
+ */
+export async function releaseHold(
+  context: BaseMaintenanceContext,
+  proxmox: ProxmoxCluster | undefined,
+  inventory?: Inventory,
+): Promise<WaitReason | undefined> {
+  const { record, signal } = context;
+  const { hold } = record.status;
+  const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
+  const cordons = await releaseKubernetesNodes(context, record.object, signal, isHostOff);
+  if (!cordons && hold?.cordoned) await record.store(withoutCordons);
+  const failures = [cordons, await releaseLock(context, proxmox, inventory)].filter(
+    (why) => why !== undefined,
+  );
+  const [first] = failures;
+  if (first) {
+    const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
+    return { reason: first.reason, message: failures.map(({ message }) => message).join(' '), stalled };
+  }
+  context.memory.releasingSince = undefined;
+  await record.store(({ hold: _, ...status }) => status);
+  if (record.object.metadata.deletionTimestamp === undefined) await record.setFinalizer(REBOOT, false);
+  return undefined;
+}
+
+/** Whether the release has kept failing for too long. The first call starts the timeout. */
+export function isReleaseOverdue({
+  memory,
+  clock,
+}: Pick<BaseMaintenanceContext, 'memory' | 'clock'>): boolean {
+  memory.releasingSince ??= clock.monotonic();
+  return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
+}
+
+/** Removes the lock if this maintenance holds it. Returns the reason if that fails. */
+async function releaseLock(
+  context: BaseMaintenanceContext,
+  proxmox: ProxmoxCluster | undefined,
+  inventory?: Inventory,
+): Promise<WaitReason | undefined> {
+  const { record, signal } = context;
+  if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
+  const failed = (cause: string): WaitReason => ({
+    reason: 'ClusterHeld',
+    message: `${howToUnlock(inventory)} ${asSentence(cause)}`,
+  });
+  if (!proxmox) return failed('The operator has no connection to the cluster');
+  try {
+    const id = ownLockId(context, (await proxmox.readRebootLock(signal)) ?? '');
+    if (id === undefined || (await proxmox.releaseRebootLock(id, signal))) return undefined;
+    return failed('Proxmox did not let the operator delete it');
+  } catch (error) {
+    if (!isOperatorError(error)) throw error;
+    return failed(error.message);
+  }
+}
+
+export function howToUnlock(inventory?: Inventory): string {
+  return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
+}

@@ -1,0 +1,75 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+
+/** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */
+
+/** The maximum number of times that a guest is migrated off the node within `timeouts.drain`. */
+const MAX_DEPARTURES = 2;
+
+/**
+ * Records in memory which guests have just migrated off the node. `status.history` cannot be used to count
+ * these migrations, because it keeps too few entries for a node with many guests.
+ *
+ * @param before The history at the start of this reconcile.
+ */
+export function countDepartures(
+  context: MaintenanceContext,
+  node: string,
+  before: readonly HistoryEntry[],
+): void {
+  const { record, memory, clock } = context;
+  const added = (record.status.history ?? [])
+    .filter(
+      ({ id, source, outcome }) =>
+        source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
+    )
+    .map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
+  memory.departures = [...recentDepartures(context), ...added];
+}
+
+/** Why the drain has to stop; undefined if no guest has come back too often. */
+export function whyUndone(
+  context: MaintenanceContext,
+  node: string,
+  guests: readonly LeavingGuest[],
+): WaitReason | undefined {
+  const byGuest = Map.groupBy(recentDepartures(context), ({ vmid }) => vmid);
+  const back = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
+  if (back.length === 0) return undefined;
+  const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => String(vmid)))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
+  return { reason: 'NodeFailed', message };
+}
+
+/** How long the statistics may still show the effects of a finished migration. */
+const SETTLE_MS = 120_000;
+
+/** Returns the reason if no remaining guest can leave, and only a user can change that. */
+export function whyStuck(
+  context: MaintenanceContext,
+  guests: readonly LeavingGuest[],
+): WaitReason | undefined {
+  const hasJustMigrated = context.memory.departures.some(
+    ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
+  );
+  if (hasJustMigrated || guests.some(({ why }) => why === undefined)) return undefined;
+  const why = stuckGuests(guests);
+  return why?.stalled ? why : undefined;
+}
+
+/**
+ * Returns the failure for a Kubernetes drain that has timed out. After the second timeout, the node waits for
+ * the next scheduled retry. Each attempt disrupts pods, and a dry run cannot show that they have nowhere to go.
+ */
+export function whyNotEvicted({ memory }: MaintenanceContext, node: string, why: WaitReason): WaitReason {
+  const isRepeated = memory.timedOutNode === node;
+  memory.timedOutNode = node;
+  return isRepeated ? { reason: 'NodeFailed', message: why.message } : why;
+}
+
+function recentDepartures({ memory, clock, record }: MaintenanceContext) {
+  const since = clock.monotonic() - timeoutOf(record.object.spec, 'drain');
+  return memory.departures.filter(({ at }) => at > since);
+}

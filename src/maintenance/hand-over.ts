@@ -1,0 +1,90 @@
+import { REBOOT } from '../api/resource.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
+import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
+import { isOperatorError, messageOf } from '../lib/errors.ts';
+import type { Logger } from '../lib/logger.ts';
+import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
+import { releaseHold } from './drain/release-hold.ts';
+import { describeLeftovers, orphanContext } from './follow-orphan.ts';
+import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
+import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
+
+/**
+ * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods
+ * first, so the operator still has its permissions while it shuts down
+ * (docs/development/decisions/maintenance-finalizer.md).
+ */
+
+const NAMESPACES: ResourceKind = { apiVersion: 'v1', plural: 'namespaces', kind: 'Namespace' };
+
+/**
+ * Ends or hands over the work of the maintenances in the operator's namespace, if that namespace is being
+ * deleted. Removes their finalizers, which no operator could remove later. Call it after the last reconcile.
+ */
+export async function handOverMaintenances(
+  options: MaintenanceReconcilerOptions,
+  logger: Logger,
+): Promise<void> {
+  const { client, maintenanceMemories, nodeAccess, graceSignal: signal } = options;
+  const namespace = nodeAccess.ownPod?.namespace;
+  const active = maintenanceMemories
+    .list()
+    .filter(({ metadata, status }) => metadata.namespace === namespace && needsCleanup(status));
+  if (namespace === undefined || active.length === 0) return;
+  const warn = (error: unknown) => {
+    if (!signal.aborted && !isOperatorError(error)) throw error;
+    logger.warn({ detail: messageOf(error) }, 'Could not prepare maintenances for a deleted namespace');
+    return undefined;
+  };
+  const object = await client.get(NAMESPACES, '', namespace, signal).catch(warn);
+  if (object?.metadata.deletionTimestamp === undefined) return;
+  await Promise.all(active.map((each) => handOver(each, options, { signal, logger }).catch(warn)));
+}
+
+async function handOver(
+  maintenance: StoredMaintenance,
+  options: MaintenanceReconcilerOptions,
+  { signal, logger }: Pick<ReconcileContext, 'signal' | 'logger'>,
+): Promise<void> {
+  const key = objectKey(maintenance);
+  const context = orphanContext(maintenance, options, { signal, logger });
+  if (!(await leaveToNextOperator(context))) {
+    logger.warn(
+      { maintenance: key, detail: describeLeftovers(context) },
+      'Could not hand over a maintenance',
+    );
+    return;
+  }
+  const { namespace, name } = maintenance.metadata;
+  const stored = await options.client.get(NODE_MAINTENANCES, namespace, name, signal);
+  const { finalizers = [], resourceVersion } = stored?.metadata ?? {};
+  if (finalizers.includes(REBOOT)) {
+    const metadata = { resourceVersion, finalizers: finalizers.filter((each) => each !== REBOOT) };
+    await options.client.patch(NODE_MAINTENANCES, { namespace, name }, { metadata }, signal);
+  }
+  logger.info({ maintenance: key }, 'Handed over a maintenance, because its namespace is being deleted');
+}
+
+/**
+ * Releases what a drain holds, or marks a reboot's lock as ownerless so that the next operator finishes the
+ * reboot. Returns false if the maintenance's status remains the only record of something to clean up.
+ */
+async function leaveToNextOperator(context: BaseMaintenanceContext): Promise<boolean> {
+  const { record, clusters, signal, leadership } = context;
+  const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
+  if (!hasOpenReboot(record.status)) return (await releaseHold(context, proxmox)) === undefined;
+  const {
+    object,
+    status: { hold, reboot },
+  } = record;
+  if (!proxmox || !reboot) return false;
+  // A failed node has released its lock, so this request may create a new one.
+  const { node, intentTime: time, guests = [] } = reboot;
+  const id = hold?.lockId ?? object.metadata.uid;
+  const holder = { id, name: objectKey(object), cluster: NO_CLUSTER, node, time, guests };
+  const { kind } = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
+  return kind === 'Taken' || (kind === 'Forbidden' && guests.length === 0);
+}

@@ -1,0 +1,76 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { windowState } from '../../policy/windows.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { StatusChangeOf } from '../../resources/status-record.ts';
+import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { nextStep } from '../state/next-step.ts';
+import { inState, withNode } from '../state/node-entries.ts';
+import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
+import { readStopped } from './restart-guests.ts';
+
+/**
+ * Re-evaluates failed nodes. Most failures are temporary: a server boots slowly, a migration ends late, or an
+ * admin fixes the cause.
+ */
+
+/** How often a failed node is checked. */
+export const FAILED_POLL_MS = 300_000;
+
+/** Returns the status change that resumes a failed node, or undefined if the node has not recovered. */
+export async function recoveryOf(
+  context: MaintenanceContext,
+  failed: MaintainedNode,
+  inventory: Inventory,
+): Promise<StatusChangeOf<NodeMaintenanceStatus> | undefined> {
+  const { reboot } = context.record.status;
+  const now = context.clock.now();
+  const waiting = inState(failed, 'Waiting', now);
+  const reset = ({ reboot: _, ...status }: NodeMaintenanceStatus) => withNode(status, waiting);
+  if (reboot?.node !== failed.name) {
+    // This drain failed because guests kept migrating back to the node, or pods repeatedly did not leave. The
+    // operator cannot check whether the cause is fixed, so it waits until the next scheduled retry.
+    if (failed.reason === 'NodeFailed' && !isRetryDue(context, failed)) return undefined;
+    const facts = await readPreRebootFacts(context, waiting, inventory);
+    // The node has recovered if nothing blocks its drain any more.
+    return nextStep(waiting, facts, context.clock.now()).kind === 'Wait' ? undefined : reset;
+  }
+  const { power, sinceRequestMs } = await readRebooting(context, failed, reboot);
+  if (power === 'Up') return isRetryDue(context, failed) ? reset : undefined;
+  if (power !== 'Booted') return undefined;
+  const { missing, unfinished } = readSettling(context, failed, reboot, inventory);
+  if (missing.length + unfinished.length > 0) return undefined;
+  const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
+  if (guests === undefined || guests.unfinished.length > 0) return undefined;
+  // Proxmox may have just rejected the request to start the guests, so do not repeat it immediately.
+  if (guests.toStart.length > 0 && now - Date.parse(failed.since) < FAILED_POLL_MS) return undefined;
+  // Keep the node Failed if guests have to be started but the credentials lack the privilege to start them.
+  const isForbidden =
+    guests.toStart.length > 0 &&
+    (await context.proxmox.missingPowerPrivileges(context.signal, true)).length > 0;
+  if (isForbidden) return undefined;
+  if ((await readLostInterfaces(context, reboot)).length > 0) return undefined;
+  context.logger.info(
+    { node: failed.name, sinceRequestMs },
+    'A failed node is back; resuming its maintenance',
+  );
+  const settling = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
+  return (status) => withNode(status, settling);
+}
+
+const DAY_MS = 86_400_000;
+
+/**
+ * Whether a failed node may be retried now. A retry is allowed in the next maintenance window. If the window
+ * never closes, a retry is allowed one day after the failure.
+ */
+function isRetryDue({ record, clock }: MaintenanceContext, { since }: MaintainedNode): boolean {
+  const { spec } = record.object;
+  const now = clock.now();
+  if (whyPaused(spec, now, timeoutOf(spec, 'reboot'))) return false;
+  const then = Date.parse(since);
+  const window = windowState(spec.windows, then);
+  return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? then + DAY_MS));
+}

@@ -1,0 +1,137 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
+import { AWAITS_GUESTS, inState, isRebooting } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../state/poll-intervals.ts';
+import { report } from '../status/report.ts';
+import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
+import { readStopped, requestStart } from './restart-guests.ts';
+import { recordHold } from './restored-reboot.ts';
+
+/** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
+export async function followReboot(context: MaintenanceContext, node: MaintainedNode): Promise<number> {
+  const { record, proxmox, signal, clock } = context;
+  await recordHold(context, node.name);
+  const { reboot } = record.status;
+  if (node.state === 'Rebooting' && reboot) {
+    const facts = await readRebooting(context, node, reboot);
+    const step = whileRebooting(node, facts, clock.now());
+    return await executeStep(
+      context,
+      node,
+      facts.power === 'Down' ? keepingGuests(context, node, step) : step,
+    );
+  }
+  const inventory = await proxmox.readInventory(signal, context.ended);
+  let facts = readSettling(context, node, reboot, inventory);
+  if (facts.missing.length + facts.unfinished.length === 0 && reboot) {
+    const { toStart, unfinished } = await readStopped(context, reboot, inventory);
+    const lost = await readLostInterfaces(context, reboot);
+    facts = { ...facts, toStart, unfinished: [...unfinished, ...lost] };
+  }
+  const pendingMessages = [...facts.missing, ...facts.unfinished];
+  const step = whileSettling(node, facts, clock.now());
+  const isOff = isAllowedOffline(record.object.spec, node.name, inventory);
+  return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step, pendingMessages);
+}
+
+/**
+ * Keeps an offline node from being skipped when it fails, if its reboot has shut guests down. A user who
+ * listed the node in `nodesThatMayBeOff` before that has not agreed to lose these guests.
+ */
+function keepingGuests(
+  { record }: MaintenanceContext,
+  { name }: MaintainedNode,
+  step: RebootStep,
+): RebootStep {
+  const isListed = matchesAnyGlob(record.object.spec.nodesThatMayBeOff ?? [], name);
+  if (step.kind !== 'Fail' || !isListed || !record.status.reboot?.guests?.length) return step;
+  const message = `${name} did not return from its reboot in time. Check its console. Although spec.nodesThatMayBeOff lists the node, it is skipped only after a retry, because its guests would stay down.`;
+  return { kind: 'Fail', why: { reason: AWAITS_GUESTS, message } };
+}
+
+/**
+ * Executes one step of a reboot.
+ *
+ * @param pendingMessages Messages that explain why the node is not back in service yet.
+ */
+async function executeStep(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  step: RebootStep,
+  pendingMessages: readonly string[] = [],
+): Promise<number> {
+  const { proxmox, clock, signal, record } = context;
+  const { name } = node;
+  const now = clock.now();
+  // Keep `status.node` set, so that BalancePolicies start no migrations before the next node is chosen.
+  const reached = { node: name, requeueMs: IMMEDIATE_REQUEUE_MS };
+  switch (step.kind) {
+    case 'NotReceived': {
+      // Clear the kernel fields. Otherwise `isDue` would assume that the node was already rebooted for the
+      // new kernel.
+      const { rebootTime: _, kernelBefore: __, kernelInstalled: ___, ...entry } = node;
+      const event = `${name} did not receive the request to reboot.`;
+      return await report(context, { ...reached, entry: inState(entry, 'Drained', now), event });
+    }
+    case 'Booted':
+      context.memory.timedOutNode = undefined;
+      return await report(context, {
+        ...reached,
+        entry: inState(node, 'Settling', now),
+        event: `${name} has booted.`,
+      });
+    case 'StartGuests':
+      await requestStart(context, node, step.vmids);
+      return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
+    case 'Finish': {
+      const kernelAfter = (await ifNodeResponds(proxmox.readKernels(name, signal)))?.running;
+      // Drop any `kernelAfter` that is left over from an earlier reboot.
+      const { kernelAfter: _, ...entry } = node;
+      const done = { ...entry, doneTime: formatTime(now), ...(kernelAfter && { kernelAfter }) };
+      const notes = bootedOldKernel(done) ? [describeOldKernel(done)] : [];
+      const state = record.status.away?.length ? 'Returning' : 'Done';
+      return await report(context, {
+        ...reached,
+        entry: inState(done, state, now, { notes }),
+        change: ({ reboot: __, ...status }) => status,
+        event: [`${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`, ...notes].join(
+          ' ',
+        ),
+      });
+    }
+    case 'Fail':
+      return await failNode(context, node, step.why);
+    case 'Follow': {
+      const entry = inState(node, node.state, now, { notes: pendingMessages });
+      return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
+    }
+  }
+}
+
+/** Marks the node as failed until it recovers or a user requests a retry. */
+export async function failNode(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  { reason, message }: WaitReason,
+): Promise<number> {
+  let event = message;
+  if (isRebooting(node)) {
+    const { guests = [] } = context.record.status.reboot ?? {};
+    // Name the guests that the reboot shut down, because they stay down until the maintenance continues.
+    if (guests.length > 0)
+      event += ` Guests that its reboot shuts down: ${abbreviateList(guests.map(String))}.`;
+  }
+  const entry = inState(node, 'Failed', context.clock.now(), { why: { reason, message: event } });
+  return await report(context, { entry, event, requeueMs: IMMEDIATE_REQUEUE_MS });
+}
+
+function describeOldKernel({ name, kernelAfter, kernelInstalled }: MaintainedNode): string {
+  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so the operator stops rebooting it for new kernels. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
+}

@@ -1,0 +1,98 @@
+import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import type { PowerState, RebootingFacts, SettlingFacts } from '../state/next-step.ts';
+
+/** Reads a node's progress since its reboot request. */
+
+export async function readRebooting(
+  context: MaintenanceContext,
+  { name }: MaintainedNode,
+  reboot: RebootIntent,
+): Promise<RebootingFacts> {
+  const { proxmox, signal, record } = context;
+  const since = Date.parse(reboot.intentTime) - MAX_NODE_CLOCK_SKEW_MS;
+  const now = await proxmox.readTime(signal);
+  const readPower = async (): Promise<PowerState> => {
+    const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(name, signal);
+    if (proxmoxTime - uptimeSeconds * 1_000 > since) return 'Booted';
+    return (await proxmox.isShuttingDown(name, since, signal)) ? 'ShuttingDown' : 'Up';
+  };
+  return {
+    power: (await ifNodeResponds(readPower())) ?? 'Down',
+    sinceRequestMs: timeSinceRequestMs(context, reboot, now),
+    requests: reboot.requests,
+    rebootTimeoutMs: timeoutOf(record.object.spec, 'reboot'),
+  };
+}
+
+/**
+ * Returns the time since the reboot request. The local monotonic clock sets a lower bound, so that stale
+ * responses cannot prevent a timeout.
+ */
+function timeSinceRequestMs(
+  { memory, clock }: MaintenanceContext,
+  { intentTime }: RebootIntent,
+  proxmoxTime: number,
+): number {
+  if (memory.following?.intentTime !== intentTime)
+    memory.following = { intentTime, since: clock.monotonic() };
+  return Math.max(proxmoxTime - Date.parse(intentTime), clock.monotonic() - memory.following.since);
+}
+
+/** Checks whether a booted node is back in service. */
+export function readSettling(
+  context: MaintenanceContext,
+  { name }: MaintainedNode,
+  reboot: RebootIntent | undefined,
+  { cluster, quorate, proxmoxTime }: Inventory,
+): SettlingFacts {
+  const node = cluster.nodes.find((each) => each.name === name);
+  // A node that an admin has put into HA maintenance mode counts as back in service.
+  const isBack = node?.availability === 'Online' || (node?.availability === 'Maintenance' && node.byRequest);
+  const inactive = (reboot?.storages ?? []).filter((storage) => {
+    const known = cluster.storages.find((each) => each.name === storage);
+    if (!known || known.nodes.includes(name)) return false;
+    // Ignore a shared storage that is down on all nodes, such as a backup server that is off at night.
+    return !known.shared || known.nodes.length > 0;
+  });
+  const detail = node && 'detail' in node ? node.detail : 'the cluster does not have it any more';
+  const sinceRequestMs = reboot ? timeSinceRequestMs(context, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
+  // Detect statistics that predate the reboot, because they would show stopped guests as running.
+  const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + MAX_NODE_CLOCK_SKEW_MS;
+  const hasJustBooted = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
+  return {
+    missing: present([
+      !quorate && 'The cluster has no quorum.',
+      !isBack && `${name} is not available: ${detail}.`,
+      isStale && `The cluster still reports the uptime of ${name} from before its reboot.`,
+      inactive.length > 0 && `Storages are not active on ${name}: ${abbreviateList(inactive)}.`,
+    ]),
+    unfinished: hasJustBooted ? ['It has been up for less than 5 minutes.'] : [],
+    toStart: [],
+    sinceRequestMs,
+    rebootTimeoutMs: timeoutOf(context.record.object.spec, 'reboot'),
+  };
+}
+
+/**
+ * Reports the network interfaces that are missing since the reboot. A new kernel may have renamed them.
+ * Rebooting further nodes would then cut off the guests' network on those nodes too.
+ */
+export async function readLostInterfaces(
+  { proxmox, signal }: MaintenanceContext,
+  { node, interfaces = [] }: RebootIntent,
+): Promise<readonly string[]> {
+  if (interfaces.length === 0) return [];
+  const found = await ifNodeResponds(proxmox.readInterfaces(node, signal));
+  if (!found) return [`The network interfaces of ${node} could not be read.`];
+  const lost = interfaces.filter((name) => found.missing.includes(name));
+  if (lost.length === 0) return [];
+  return [
+    `${node} has no network interface ${abbreviateList(lost)} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
+  ];
+}

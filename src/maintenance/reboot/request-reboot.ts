@@ -1,0 +1,273 @@
+import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { sendOnce } from '../../migrations/send-once.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { drainKubernetesNodes } from '../drain/kubernetes-drain.ts';
+import { readPreRebootFacts } from '../drain/node-facts.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { nextStep } from '../state/next-step.ts';
+import { inState, withNode } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/poll-intervals.ts';
+import { holdLock, WITHOUT_LOCK } from '../state/reboot-lock.ts';
+import { nextSlot } from './reboot-slot.ts';
+
+/** The request timeout. It is long because the node's daemon queues requests. */
+export const REQUEST_TIMEOUT_MS = 60_000;
+/**
+ * How long a requested reboot takes to show in the Proxmox API. The operator waits this long after taking the
+ * cluster-wide reboot lock, so that it notices any other reboot that was requested just before.
+ */
+const SHUTDOWN_VISIBLE_MS = 10_000;
+/**
+ * The maximum time that a reconcile sleeps until the node's reboot time slot opens (see `reboot-slot.ts`).
+ * Sleeping is more reliable than requeueing: a new reconcile with slow API reads could miss every slot.
+ */
+const MAX_SLOT_WAIT_MS = 60_000;
+const SLOT_POLL_MS = 2_000;
+/**
+ * The tolerated clock difference. The `Date` header has whole seconds, and the endpoints' clocks may differ.
+ */
+const CLOCK_TOLERANCE_MS = 10_000;
+// The size limits that the CRD schema enforces.
+const MAX_STORAGES = 128;
+const MAX_INTERFACES = 32;
+const MAX_INTERFACE_LENGTH = 32;
+
+export interface RebootRequest {
+  readonly node: MaintainedNode;
+  readonly inventory: Inventory;
+  /** The guests that the reboot may shut down. */
+  readonly shutDown: readonly number[];
+  /**
+   * When the reboot lock was last written, by Proxmox's clock. Undefined if the credentials cannot take it.
+   */
+  readonly lockTime: number | undefined;
+}
+
+/** Why no request was sent, and when to try again. */
+interface Postponed {
+  readonly why: WaitReason;
+  readonly requeueMs: number;
+}
+
+interface Turn {
+  readonly proxmoxTime: number;
+  /** The monotonic time after which no request may be sent. */
+  readonly deadline: number;
+}
+
+interface Intent extends Pick<Turn, 'deadline'> {
+  readonly reboot: RebootIntent;
+  /** The node's new entry for `status.nodes`, in the state `Rebooting`. */
+  readonly entry: MaintainedNode;
+}
+
+/**
+ * Waits until the node may reboot, records the intent in `status.reboot`, runs the preflight check and sends
+ * one reboot request. The intent is recorded only after the wait, because an operator that finds an intent
+ * after restarting must assume that the request was sent.
+ */
+export async function requestReboot(
+  context: MaintenanceContext,
+  request: RebootRequest,
+): Promise<Postponed | undefined> {
+  const { clock, record } = context;
+  const { node, shutDown } = request;
+  const { name } = node;
+  const { entry, devices } = await readBaseline(context, request);
+  const turn = await awaitTurn(context, request);
+  if ('why' in turn) return turn;
+  const before = record.status.reboot;
+  const why = await send(context, request, {
+    reboot: {
+      node: name,
+      identity: context.identity,
+      intentTime: formatTime(turn.proxmoxTime),
+      requests: before?.node === name ? before.requests + 1 : 1,
+      ...devices,
+      ...(shutDown.length > 0 && { guests: shutDown }),
+    },
+    entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now()),
+    deadline: turn.deadline,
+  });
+  return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
+}
+
+/**
+ * Waits until the reboot lock is `SHUTDOWN_VISIBLE_MS` old. If the credentials cannot take the lock, waits
+ * until the node's time slot opens instead.
+ */
+async function awaitTurn(
+  { proxmox, clock, signal, random }: MaintenanceContext,
+  { node, inventory, lockTime }: RebootRequest,
+): Promise<Turn | Postponed> {
+  if (lockTime !== undefined) {
+    const ageMs = Math.max(0, inventory.proxmoxTime - lockTime);
+    if (ageMs < SHUTDOWN_VISIBLE_MS) await clock.sleep(SHUTDOWN_VISIBLE_MS - ageMs, signal);
+    return { proxmoxTime: await proxmox.readTime(signal), deadline: Number.POSITIVE_INFINITY };
+  }
+  const members = inventory.cluster.nodes.map(({ name }) => name);
+  const giveUpAt = clock.monotonic() + MAX_SLOT_WAIT_MS;
+  for (;;) {
+    const readAt = clock.monotonic();
+    const proxmoxTime = await proxmox.readTime(signal);
+    const { opens, closes } = nextSlot(node.name, members, proxmoxTime);
+    const waitMs = opens - proxmoxTime;
+    if (waitMs <= 0) return { proxmoxTime, deadline: readAt + closes - proxmoxTime };
+    if (readAt + waitMs > giveUpAt) {
+      const message = `${node.name} reboots in its time slot, at ${formatTime(opens)}.`;
+      // The interval is random, because a fixed one could miss every slot on the simulator's faster clock.
+      const pollMs = REBOOT_POLL_MS * (1 + 2 * random());
+      const requeueMs = Math.min(pollMs, Math.max(0, waitMs - MAX_SLOT_WAIT_MS) + SLOT_POLL_MS);
+      return { why: { reason: 'Maintaining', message }, requeueMs };
+    }
+    await clock.sleep(Math.min(waitMs, SLOT_POLL_MS), signal);
+  }
+}
+
+/** Reads the node's kernels, storages and network interfaces, for comparison after the reboot. */
+async function readBaseline(
+  { proxmox, signal, record }: MaintenanceContext,
+  { node, inventory }: RebootRequest,
+) {
+  const { onlyIf = 'KernelOutdated' } = record.object.spec;
+  const reading = proxmox.readKernels(node.name, signal);
+  // The kernel versions are required only if the reboot is for a new kernel.
+  const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeResponds(reading);
+  const interfaces = (await proxmox.readInterfaces(node.name, signal)).present
+    .filter((each) => each.length <= MAX_INTERFACE_LENGTH)
+    .slice(0, MAX_INTERFACES);
+  const storages = inventory.cluster.storages
+    .filter(({ nodes }) => nodes.includes(node.name))
+    .map(({ name }) => name)
+    .slice(0, MAX_STORAGES);
+  const { kernelBefore: _, kernelInstalled: __, ...entry } = node;
+  return {
+    entry: { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) },
+    devices: { storages, ...(interfaces.length > 0 && { interfaces }) },
+  };
+}
+
+/** Sends the reboot request at most once. Returns the reason if it was not sent. */
+async function send(
+  context: MaintenanceContext,
+  request: RebootRequest,
+  intent: Intent,
+): Promise<WaitReason | undefined> {
+  const { record, proxmox, clock, announce } = context;
+  const { node, shutDown, inventory, lockTime } = request;
+  const { reboot, entry, deadline } = intent;
+  const { name } = node;
+  const before = record.status.reboot;
+  const isInSlot = () => clock.monotonic() < deadline;
+  let why: WaitReason | undefined;
+  const response = await sendOnce(context, {
+    timeoutMs: REQUEST_TIMEOUT_MS,
+    storeIntent: () => record.store((status) => ({ ...withNode(status, entry), node: name, reboot })),
+    async preflight() {
+      why = await preflight(context, request, reboot);
+      return why === undefined;
+    },
+    send: (signal, maySend) => proxmox.rebootNode(name, signal, () => maySend() && isInSlot()),
+    async onNotSent() {
+      context.memory.unsentIntentTime = reboot.intentTime;
+      let isOurs = true;
+      await record.storeWithRetry((status) => {
+        const { reboot: stored, ...rest } = status;
+        // Roll back only our own intent. If this process was paused for a long time, another leader may have
+        // requested a reboot in the meantime.
+        isOurs = stored?.intentTime === reboot.intentTime;
+        return isOurs ? { ...withNode(rest, node), ...(before && { reboot: before }) } : status;
+      });
+      // Rewrite the lock without the reboot, because the request was never sent.
+      if (isOurs && lockTime !== undefined) await holdLock(context, name, inventory);
+    },
+  }).catch((error: unknown) => {
+    if (isInSlot() || !isOperatorError(error, 'LeadershipUncertain')) throw error;
+    return { kind: 'MissedSlot' } as const;
+  });
+  switch (response.kind) {
+    case 'Accepted': {
+      const what = describeReboot(name, shutDown, inventory.cluster);
+      announce.reached(name, 'Rebooting', lockTime === undefined ? `${what} ${WITHOUT_LOCK}` : what);
+      return undefined;
+    }
+    case 'Refused': {
+      const message = `Proxmox rejected the request to reboot ${name}: ${response.message}`;
+      const failed = inState(entry, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
+      await record.storeWithRetry((status) => withNode(status, failed));
+      announce.reached(name, 'Failed', message);
+      return undefined;
+    }
+    case 'Dropped':
+      return why;
+    case 'MissedSlot':
+      return {
+        reason: 'Maintaining',
+        message: `The preflight check of ${name} took longer than its time slot.`,
+      };
+    case 'Unknown':
+      context.logger.warn(
+        { node: name, detail: response.message },
+        'Got no response to a reboot request; watching the node instead of repeating it',
+      );
+      return undefined;
+  }
+}
+
+/**
+ * Reads the cluster's state again, and returns the reason against rebooting now, if any. The reboot requires
+ * that:
+ * - this maintenance still holds the reboot lock, and the lock records the reboot;
+ * - the inventory was read after the intent was recorded, and the cluster has quorum;
+ * - the node still needs the reboot and is still drained;
+ * - nothing blocks the shutdown, such as a risk to quorum, Ceph or Kubernetes;
+ * - only the guests in `status.reboot.guests` are shut down;
+ * - the Kubernetes nodes among those guests are still cordoned and empty.
+ */
+async function preflight(
+  context: MaintenanceContext,
+  request: RebootRequest,
+  reboot: RebootIntent,
+): Promise<WaitReason | undefined> {
+  const { node, shutDown, lockTime } = request;
+  const changed: WaitReason = {
+    reason: 'Maintaining',
+    message: `${node.name} is checked again, because something changed just before its reboot.`,
+  };
+  if (lockTime !== undefined) {
+    const lock = await holdLock(context, node.name, request.inventory, reboot);
+    if (lock.kind !== 'Taken') return lock.kind === 'Forbidden' ? changed : lock.why;
+  }
+  const inventory = await context.migrations.readInventory(context.signal, context.ended);
+  if (inventory.proxmoxTime < Date.parse(reboot.intentTime) - CLOCK_TOLERANCE_MS) {
+    const message = `Proxmox sent outdated responses, so ${node.name} does not reboot: check the nodes' clocks and any caching proxy.`;
+    return { reason: 'DataIncomplete', message };
+  }
+  if (!inventory.quorate) return { reason: 'NotQuorate', message: 'The cluster has lost its quorum.' };
+  const facts = await readPreRebootFacts(context, node, inventory);
+  const step = nextStep(node, facts, context.clock.now());
+  if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
+  if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
+  return (await drainKubernetesNodes(context, facts))?.why;
+}
+
+/** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */
+export function describeReboot(node: string, shutDown: readonly number[], { guests }: Cluster): string {
+  const movedByHa = guests.filter(
+    (guest) =>
+      guest.node === node && guest.ha && guest.status !== 'stopped' && !shutDown.includes(guest.vmid),
+  );
+  const list = (vmids: readonly number[]) => abbreviateList(vmids.map(String));
+  const more = present([
+    shutDown.length > 0 && `shuts down guests that cannot leave: ${list(shutDown)}`,
+    movedByHa.length > 0 &&
+      `relies on HA to move guests away first: ${list(movedByHa.map(({ vmid }) => vmid))}`,
+  ]);
+  return more.length === 0 ? `${node} is empty and reboots.` : `${node} reboots, and ${more.join('; it ')}.`;
+}

@@ -1,0 +1,136 @@
+import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { sendOnce } from '../../migrations/send-once.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Restart } from '../../proxmox/nodes/node-power.ts';
+import { MAX_NODE_CLOCK_SKEW_MS, type ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { SettlingFacts } from '../state/next-step.ts';
+import { inState, withNode } from '../state/node-entries.ts';
+import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
+
+/** Restarts the guests that a reboot shut down, unless Proxmox starts them on boot. */
+
+/**
+ * A request to start guests counts as lost if Proxmox shows no task for it after this time. The task normally
+ * appears immediately.
+ */
+const REQUEST_LOST_AFTER_MS = 120_000;
+
+type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
+
+/** Returns which guests still have to start. Call it only after the node is back in service. */
+export async function readStopped(
+  { proxmox, signal }: MaintenanceContext,
+  { node, guests = [], intentTime, startTime }: RebootIntent,
+  { cluster, proxmoxTime }: Inventory,
+): Promise<Restarts> {
+  const unreadable: number[] = [];
+  for (const vmid of guests.filter((each) => !cluster.guests.some((guest) => guest.vmid === each))) {
+    const isListed = cluster.unreadable.some((guest) => guest.vmid === vmid);
+    if (isListed || !(await isDeleted(proxmox, { vmid, node }, signal))) unreadable.push(vmid);
+  }
+  if (unreadable.length > 0) {
+    const message = `Guests could not be read: ${abbreviateList(unreadable.map(String))}.`;
+    return { unfinished: [message], toStart: [] };
+  }
+  const stopped = cluster.guests.filter(
+    (guest) => guests.includes(guest.vmid) && guest.node === node && guest.status === 'stopped',
+  );
+  if (stopped.length === 0) return { unfinished: [], toStart: [] };
+  const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
+  const restarts = await proxmox.readRestarts({ node, guests: stopped, since }, signal);
+  return evaluateRestarts(
+    restarts,
+    startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime),
+  );
+}
+
+/**
+ * Whether the node confirms that a guest is deleted. The inventory alone cannot prove that, because it also
+ * omits guests that the token cannot see.
+ */
+async function isDeleted(
+  proxmox: ProxmoxCluster,
+  guest: { readonly vmid: number; readonly node: string },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const readings = await Promise.all(
+    (['qemu', 'lxc'] as const).map((type) => ifNodeResponds(proxmox.readGuest({ ...guest, type }, signal))),
+  );
+  return readings.every((reading) => reading?.kind === 'Absent');
+}
+
+/**
+ * Decides which guests to start. A guest that failed to start on boot is retried once, because its storage
+ * may have become available late.
+ *
+ * @param sinceRequestMs The time since the operator's start request; undefined if it has sent none.
+ */
+export function evaluateRestarts(
+  restarts: ReadonlyMap<number, Restart>,
+  sinceRequestMs: number | undefined,
+): Restarts {
+  const all = [...restarts];
+  const starting = all.filter(([, { kind }]) => kind === 'Starting');
+  const down = all.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
+  const vmidsOf = (some: typeof all) => some.map(([vmid]) => vmid);
+  const describe = (what: string, some: readonly (string | number)[]) =>
+    some.length === 0 ? [] : [`Guests ${what}: ${abbreviateList(some.map(String))}.`];
+  if (sinceRequestMs === undefined)
+    return {
+      unfinished: describe('are starting', vmidsOf(starting)),
+      toStart: starting.length > 0 ? [] : vmidsOf(down),
+    };
+  if (sinceRequestMs <= REQUEST_LOST_AFTER_MS)
+    return { unfinished: describe('are starting', vmidsOf([...starting, ...down])), toStart: [] };
+  const named = down.map(([vmid, restart]) =>
+    restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid,
+  );
+  return {
+    unfinished: [...describe('did not start again', named), ...describe('are starting', vmidsOf(starting))],
+    toStart: vmidsOf(down.filter(([, { kind }]) => kind === 'Down')),
+  };
+}
+
+/**
+ * Records the attempt in `status.reboot.startTime`, and then sends one request to start all of the guests.
+ */
+export async function requestStart(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  vmids: readonly number[],
+): Promise<void> {
+  const { record, proxmox, clock, announce } = context;
+  const response = await sendOnce(context, {
+    timeoutMs: REQUEST_TIMEOUT_MS,
+    async storeIntent() {
+      const startTime = formatTime(await proxmox.readTime(context.signal));
+      await record.store((status) =>
+        status.reboot ? { ...status, reboot: { ...status.reboot, startTime } } : status,
+      );
+    },
+    send: (signal, maySend) => proxmox.startGuests({ node: node.name, vmids }, signal, maySend),
+  });
+  switch (response.kind) {
+    case 'Refused': {
+      const message = `Proxmox rejected the request to start guests on ${node.name} again (${abbreviateList(vmids.map(String))}): ${response.message}`;
+      await record.storeWithRetry((status) => {
+        const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
+        if (!status.reboot) return withNode(status, failed);
+        // Clear `startTime`. No guest was started, so a retry must count as the first attempt.
+        const { startTime: _, ...reboot } = status.reboot;
+        return withNode({ ...status, reboot }, failed);
+      });
+      announce.reached(node.name, 'Failed', message);
+      return;
+    }
+    case 'Unknown':
+      context.logger.warn(
+        { node: node.name, detail: response.message },
+        'Got no response to a request to start guests; looking for its task before repeating it',
+      );
+  }
+}

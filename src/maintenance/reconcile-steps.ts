@@ -1,0 +1,340 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import { matchesAnyGlob } from '../lib/text/glob.ts';
+import { abbreviateList } from '../lib/text/listing.ts';
+import { followMigrations } from '../migrations/follow-migrations.ts';
+import { watchContainers } from '../migrations/outcome/watch-containers.ts';
+import { notQuorate } from '../migrations/quorum.ts';
+import { movedGuests } from '../migrations/record/companions.ts';
+import { dropRun, isBusy } from '../migrations/run/run.ts';
+import { windowState } from '../policy/windows.ts';
+import type { Inventory } from '../proxmox/inventory/inventory.ts';
+import type { StatusChangeOf } from '../resources/status-record.ts';
+import { type Decision, decide } from './decide-step.ts';
+import { drainKubernetesNodes, isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
+import { startMigrations } from './drain/maintenance-migrations.ts';
+import { whyPaused } from './drain/node-facts.ts';
+import { needsHold, releaseHold } from './drain/release-hold.ts';
+import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
+import { countDepartures, whyNotEvicted, whyStuck, whyUndone } from './drain/stuck-drain.ts';
+import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
+import { failNode, followReboot } from './reboot/follow-reboot.ts';
+import { requestReboot } from './reboot/request-reboot.ts';
+import { resumeReboot, unknownReboot } from './reboot/restored-reboot.ts';
+import { findCandidates, isAllowedOffline } from './state/candidates.ts';
+import { type MaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
+import { checkDrainTimeout } from './state/next-step.ts';
+import {
+  activeNode,
+  awaitsGuests,
+  guestsOf,
+  inState,
+  isRebooting,
+  withDrainTime,
+  withNode,
+} from './state/node-entries.ts';
+import type { WaitReason } from './state/obstacles.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
+import { holdLock, isRenewalDue, whyUnfinished } from './state/reboot-lock.ts';
+import { report } from './status/report.ts';
+
+/** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
+const MIGRATING_POLL_MS = 2_000;
+/** How often the operator checks whether policies have ended their migrations. */
+const CLAIM_POLL_MS = 5_000;
+/** How often an idle maintenance checks for new kernels. */
+const IDLE_POLL_MS = 600_000;
+
+/** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
+export async function takeMaintenanceSteps(context: MaintenanceContext): Promise<number> {
+  const wasHolding = needsHold(context.record.object);
+  const requeueMs = await takeStep(context);
+  if (!wasHolding || needsHold(context.record.object)) return requeueMs;
+  // Release the cluster-wide reboot lock and the cordons of Kubernetes nodes. If that fails, the next
+  // reconcile retries the release and reports the failure.
+  return (await releaseHold(context, context.proxmox)) ? IMMEDIATE_REQUEUE_MS : requeueMs;
+}
+
+async function takeStep(context: MaintenanceContext): Promise<number> {
+  const { record, migrations, notReady } = context;
+  const node = activeNode(record.status);
+  if (node && isRebooting(node)) return await followReboot(context, node);
+  if (isBusy(migrations)) {
+    const { history = [] } = record.status;
+    if (node && !notReady) await renewLock(context, node);
+    await followMigrations(migrations, notReady);
+    if (node) countDepartures(context, node.name, history);
+    if (isBusy(migrations)) return await awaitMigrations(context, node);
+  }
+  const failed = record.status.nodes?.find(({ state }) => state === 'Failed');
+  if (notReady && failed) return await awaitRecovery(context, failed);
+  if (notReady) throw notReady;
+  const inventory = await migrations.readInventory(context.signal, context.ended);
+  if (await resumeReboot(context, inventory)) return IMMEDIATE_REQUEUE_MS;
+  const releaseFailure = await releaseIfIdle(context, inventory);
+  // Wait for a pending release, unless a node failed during its reboot. That node has to recover first,
+  // because its guests may be Kubernetes nodes, which stay cordoned until they run again.
+  if (releaseFailure && !(failed && record.status.reboot?.node === failed.name))
+    return await awaitRelease(context, releaseFailure);
+  if (!inventory.quorate && failed) return await awaitRecovery(context, failed, releaseFailure);
+  if (!inventory.quorate) throw notQuorate();
+  const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
+  const started = node ?? failed;
+  // Abandon an offline node that `nodesThatMayBeOff` lists. Its guests are not restarted, because they may be
+  // running elsewhere by now.
+  if (
+    started &&
+    isAllowedOffline(record.object.spec, started.name, inventory) &&
+    !awaitsGuests(record.status, started)
+  )
+    return await abandonNode(context, (status) =>
+      withNode(status, inState(started, 'Waiting', context.clock.now())),
+    );
+  if (failed && isMember(failed)) {
+    const recovery = await recoveryOf(context, failed, inventory);
+    if (!recovery) return await awaitRecovery(context, failed, releaseFailure);
+    context.memory.releasingSince = undefined;
+    await record.store(recovery);
+    return IMMEDIATE_REQUEUE_MS;
+  }
+  if (started && !isMember(started)) return await release(context, started);
+  if (!node) return await startNextNode(context, inventory);
+  if (node.state !== 'Returning')
+    return await executeStep(context, node, await decide(context, node, inventory));
+  // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
+  await holdLock(context, node.name, inventory);
+  return await returnGuests(context, node, inventory);
+}
+
+/**
+ * Renews the reboot lock during long migrations. Drops the plan if another maintenance has taken the lock.
+ */
+async function renewLock(context: MaintenanceContext, { name }: MaintainedNode): Promise<void> {
+  if (!isRenewalDue(context) || !needsHold(context.record.object)) return;
+  const inventory = await context.proxmox.readInventory(context.signal, context.ended);
+  // Do not overwrite a lock that records a reboot unknown to the status. This can happen if the status was
+  // restored from a backup that was taken during the drain.
+  if (await unknownReboot(context, inventory)) return;
+  const lock = await holdLock(context, name, inventory);
+  if (lock.kind === 'Held') dropRun(context.migrations, lock.why.message);
+}
+
+/** Releases the lock and the cordons if no node is in progress. Returns the reason if that fails. */
+async function releaseIfIdle(
+  context: MaintenanceContext,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  const { record, proxmox } = context;
+  if (needsHold(record.object)) return undefined;
+  // Keep the cordons if the lock records an unfinished reboot. The reboot may belong to this maintenance, if
+  // the object was restored from a backup without its status.
+  if (!record.status.hold && (await whyUnfinished(context, inventory))) return undefined;
+  return await releaseHold(context, proxmox, inventory);
+}
+
+/**
+ * Delays the next node until the lock and the cordons are released. BalancePolicies wait too, unless the
+ * release needs user action.
+ */
+async function awaitRelease(context: MaintenanceContext, why: WaitReason): Promise<number> {
+  if (why.stalled) return await report(context, { why, requeueMs: WAITING_POLL_MS });
+  return await report(context, { why, node: context.record.status.node, requeueMs: REBOOT_POLL_MS });
+}
+
+/** Removes a node's entry from the status, once the maintenance no longer needs the node. */
+async function release(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
+  return await abandonNode(context, ({ nodes = [], ...status }) => ({
+    ...status,
+    nodes: nodes.filter((each) => each.name !== name),
+  }));
+}
+
+/** Abandons the work on the current node, so that the maintenance continues with the others. */
+async function abandonNode(
+  context: MaintenanceContext,
+  change: StatusChangeOf<NodeMaintenanceStatus>,
+): Promise<number> {
+  context.clusterLocks.release(context.ownKey);
+  await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));
+  return IMMEDIATE_REQUEUE_MS;
+}
+
+/** Waits for a failed node to recover. */
+async function awaitRecovery(
+  context: MaintenanceContext,
+  failed: MaintainedNode,
+  why?: WaitReason,
+): Promise<number> {
+  const { spec, status } = context.record.object;
+  // Keep a node that failed during its reboot in `status.nodes`, because its guests may still be down.
+  const mayBeRemoved = status?.reboot?.node !== failed.name;
+  if (mayBeRemoved && !matchesAnyGlob(spec.nodes, failed.name)) return await release(context, failed);
+  return await report(context, { why, requeueMs: FAILED_POLL_MS });
+}
+
+/** Waits for in-flight migrations, and fails the node if its drain has timed out. */
+async function awaitMigrations(
+  context: MaintenanceContext,
+  node: MaintainedNode | undefined,
+): Promise<number> {
+  const requeueMs = MIGRATING_POLL_MS;
+  if (node?.state === 'Returning') return await report(context, { node: node.name, requeueMs });
+  if (node?.state !== 'Draining') {
+    const why: WaitReason = { reason: 'Migrating', message: 'Waiting for the migrations in flight.' };
+    return await report(context, { why, node: node?.name, requeueMs });
+  }
+  const { spec } = context.record.object;
+  const { record, memory } = context.migrations;
+  const { migrations = [] } = record.status;
+  const now = context.clock.now();
+  // Only time inside the maintenance windows counts towards the drain timeout.
+  const draining = withDrainTime(node, !whyPaused(spec, now, 0), now);
+  const drainTimeoutMs = timeoutOf(spec, 'drain');
+  const late = checkDrainTimeout(draining, { drainTimeoutMs }, now);
+  if (late) {
+    dropRun(context.migrations, late.message);
+    const vmids = migrations.map(({ vmid }) => String(vmid));
+    const message = `${late.message} Migrations in flight: ${abbreviateList(vmids)}.`;
+    return await failNode(context, node, { ...late, message });
+  }
+  // These are only the guests of the current plan. The next plan may find more.
+  const guests = [...migrations, ...(memory.run?.remaining ?? [])]
+    .flatMap(movedGuests)
+    .map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  const notes = node.reason === undefined && node.message !== undefined ? [node.message] : [];
+  const entry = inState(draining, 'Draining', now, { guests, notes });
+  return await report(context, { node: node.name, entry, requeueMs });
+}
+
+/** Starts the maintenance of the first waiting node that is not blocked. */
+async function startNextNode(context: MaintenanceContext, inventory: Inventory): Promise<number> {
+  const { record, clock } = context;
+  context.memory.departures = [];
+  context.memory.mayLock = await context.proxmox.mayLockReboots(context.signal);
+  const candidates = await findCandidates(context, inventory);
+  await record.store((status) => ({ ...status, nodes: candidates.nodes }));
+  const unfinished = await whyUnfinished(context, inventory);
+  let first = unfinished ?? candidates.why;
+  for (const node of candidates.waiting) {
+    const decision = await decide(context, node, inventory);
+    const { step, facts } = decision;
+    if (step.kind !== 'Wait') return await executeStep(context, node, decision);
+    const { why } = step;
+    const entry = inState(node, 'Waiting', clock.now(), { why, guests: facts.guests });
+    await record.store((status) => withNode(status, entry));
+    if (!first || (why.stalled && !first.stalled)) first = why;
+    if (facts.unreadable === undefined && !NODE_SPECIFIC_REASONS.includes(why.reason)) break;
+  }
+  if (unfinished) return await report(context, { why: first, requeueMs: WAITING_POLL_MS });
+  const requeueMs = candidates.waiting.length > 0 || first ? requeueDelayFor(context, first) : IDLE_POLL_MS;
+  return await report(context, { why: first, requeueMs });
+}
+
+/** The wait reasons that are specific to one node, so that another node may be able to start. */
+const NODE_SPECIFIC_REASONS: readonly WaitReason['reason'][] = [
+  'GuestsLeft',
+  'NoRoom',
+  'HaTakesBack',
+  'NodeBusy',
+  'CephUnhealthy',
+];
+
+/** Returns the requeue delay for a wait. It is longer while suspended or outside the windows. */
+function requeueDelayFor({ record, clock }: MaintenanceContext, why: WaitReason | undefined): number {
+  if (why?.reason === 'Suspended') return IDLE_POLL_MS;
+  const window = windowState(record.object.spec.windows, clock.now());
+  return window.kind === 'Closed' ? Math.min(IDLE_POLL_MS, window.opens - clock.now()) : WAITING_POLL_MS;
+}
+
+async function executeStep(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  decision: Decision,
+): Promise<number> {
+  const { step, facts, inventory } = decision;
+  const { record, clock, migrations } = context;
+  const { name, state } = node;
+  const { guests, notes } = facts;
+  const now = clock.now();
+  switch (step.kind) {
+    case 'Wait': {
+      const { why } = step;
+      if (state === 'Drained' && isKubernetesDrainLate(context)) return await failNode(context, node, why);
+      // The drain timeout keeps running while the node does not respond.
+      const timed = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
+      const wasRead = facts.unreadable === undefined && facts.pause === undefined;
+      const entry = {
+        ...inState(timed, state, now, { why, guests, notes }),
+        ...(!wasRead && guestsOf(node)),
+      };
+      return await report(context, { why, entry, requeueMs: requeueDelayFor(context, why) });
+    }
+    case 'GiveBack': {
+      const { why } = step;
+      dropRun(migrations, why.message);
+      const entry = inState(withDrainTime(node, false, now), 'Waiting', now, { why });
+      const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${why.message}`;
+      return await report(context, { why, entry, event, requeueMs: requeueDelayFor(context, why) });
+    }
+    case 'Claim': {
+      const { why } = step;
+      const entry = inState(node, state, now, { why, guests, notes });
+      return await report(context, { node: name, why, entry, requeueMs: CLAIM_POLL_MS });
+    }
+    case 'Drain': {
+      const undone = whyUndone(context, name, guests);
+      if (undone) return await failNode(context, node, undone);
+      const starts = state !== 'Draining';
+      if (starts) dropRun(migrations, 'another node is being drained');
+      const { drainTime: _, ...reset } = node;
+      // The drain timer is cleared during a backup, because guests cannot migrate then.
+      const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
+      const entry = inState(timed, 'Draining', now, { guests, notes });
+      const returns = starts && record.object.spec.afterwards === 'Return';
+      const away = guestsToReturn(record.object, node, guests, now);
+      const message = `${name} is being drained, guests left: ${guests.length}.`;
+      const requeueMs = await report(context, {
+        node: name,
+        why: whyStuck(context, guests),
+        entry,
+        change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
+        event: starts ? [message, ...notes].join(' ') : undefined,
+        // Poll less often during a backup, which may take hours.
+        requeueMs: facts.isBackupRunning ? WAITING_POLL_MS : REBOOT_POLL_MS,
+      });
+      await watchContainers(migrations);
+      if (facts.drain) await startMigrations(context, inventory, facts.drain);
+      return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;
+    }
+    case 'Drained':
+      return await report(context, {
+        node: name,
+        entry: inState(node, 'Drained', now),
+        event: `No more guests have to leave ${name}.`,
+        requeueMs: IMMEDIATE_REQUEUE_MS,
+      });
+    case 'Reboot':
+      return await reboot(context, node, decision);
+    case 'Fail':
+      return await failNode(context, node, step.why);
+    case 'Release':
+      return await release(context, node);
+  }
+}
+
+/** Drains the Kubernetes nodes that go down with the host, and then requests its reboot. */
+async function reboot(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  { facts, inventory, lockTime }: Decision,
+): Promise<number> {
+  const drainWait = await drainKubernetesNodes(context, facts);
+  if (drainWait?.isLate)
+    return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
+  const postponed = drainWait
+    ? { why: drainWait.why, requeueMs: REBOOT_POLL_MS }
+    : await requestReboot(context, { node, inventory, shutDown: facts.shutDown, lockTime });
+  if (!postponed) return await report(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
+  const { why, requeueMs } = postponed;
+  const entry = inState(node, node.state, context.clock.now(), { why });
+  return await report(context, { node: node.name, why, entry, requeueMs });
+}

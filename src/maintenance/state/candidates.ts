@@ -1,0 +1,204 @@
+import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { compareNames } from '../../balancing/model/order.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { lastOpening } from '../../policy/windows.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
+import type { MaintenanceContext } from './maintenance-context.ts';
+import { inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/** The result of checking which nodes still need maintenance. */
+export interface Candidates {
+  /** The nodes that still await maintenance, sorted by their guests' total memory, smallest first. */
+  readonly waiting: readonly MaintainedNode[];
+  /**
+   * All nodes that the spec selects, sorted by name, followed by finished nodes that it no longer selects.
+   */
+  readonly nodes: readonly MaintainedNode[];
+  /** A problem with `spec.nodes`, or the reason why a node's state is unknown. */
+  readonly why: WaitReason | undefined;
+}
+
+export async function findCandidates(context: MaintenanceContext, inventory: Inventory): Promise<Candidates> {
+  const { record, clock } = context;
+  const { spec, status = {} } = record.object;
+  const names = inventory.cluster.nodes.map(({ name }) => name).sort(compareNames);
+  const selected = names.filter((name) => matchesAnyGlob(spec.nodes, name));
+  const named = selected.slice(0, MAX_NODES);
+  const now = clock.now();
+  const unknown: string[] = [];
+  const entries = await Promise.all(
+    named.map(async (name): Promise<MaintainedNode> => {
+      const known = status.nodes?.find((each) => each.name === name);
+      const stored: MaintainedNode = known ?? { name, state: 'Waiting', since: formatTime(now) };
+      // Clear the message of a node that was skipped as offline, because the node may be back online.
+      const entry = isSkippedAsOffline(stored) ? inState(stored, 'Waiting', now) : stored;
+      if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
+      if (isAllowedOffline(spec, name, inventory))
+        return inState(entry, 'Waiting', now, { notes: [describeOff(name)] });
+      const needsAction = await ifNodeResponds(isDue(context, entry, inventory));
+      if (needsAction === undefined) {
+        if (mayBeDueAgain(spec, entry, inventory)) unknown.push(name);
+        return entry;
+      }
+      const state = needsAction ? 'Waiting' : 'Done';
+      return entry.state === state ? entry : inState(entry, state, now);
+    }),
+  );
+  // Keep finished nodes that `spec.nodes` no longer selects, because a later edit may select them again.
+  const deselected = (status.nodes ?? []).filter(
+    ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
+  );
+  const running = inventory.cluster.guests.filter(({ status }) => status !== 'stopped');
+  const runningOn = Map.groupBy(running, ({ node }) => node);
+  const memoryOn = ({ name }: MaintainedNode) =>
+    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  const waiting = entries.filter((entry) => entry.state === 'Waiting' && !isSkippedAsOffline(entry));
+  return {
+    waiting: waiting.sort(
+      (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
+    ),
+    nodes: [...entries, ...deselected].slice(0, MAX_NODES),
+    why:
+      whyNoNode(spec.nodes, names) ??
+      whyTooMany(selected) ??
+      (waiting.length > 0 || spec.suspend ? undefined : whyUnknown(unknown)),
+  };
+}
+
+/**
+ * Whether a finished node may need another reboot. Used if the node cannot be queried. An offline node needs
+ * no reboot for a new kernel, because it cannot have installed one.
+ */
+function mayBeDueAgain(
+  { onlyIf, bootedBefore = '' }: NodeMaintenanceSpec,
+  { name, since }: MaintainedNode,
+  { cluster }: Inventory,
+): boolean {
+  if (onlyIf === 'BootedBefore') return Date.parse(since) < Date.parse(bootedBefore);
+  return cluster.nodes.some((node) => node.name === name && node.availability === 'Online');
+}
+
+function whyUnknown(names: readonly string[]): WaitReason | undefined {
+  const [name] = names.toSorted(compareNames);
+  if (name === undefined) return undefined;
+  const message = `Could not read whether ${name} needs a reboot: check \`pvesh get /nodes/${name}/status\` and \`pvesh get /nodes/${name}/apt/versions\`.`;
+  return { reason: 'NodeUnavailable', message };
+}
+
+/** Whether the node is offline and `nodesThatMayBeOff` allows that. */
+export function isAllowedOffline(
+  { nodesThatMayBeOff = [] }: Pick<NodeMaintenanceSpec, 'nodesThatMayBeOff'>,
+  node: string,
+  { cluster }: Inventory,
+): boolean {
+  const isOff = cluster.nodes.some(({ name, availability }) => name === node && availability === 'Offline');
+  return isOff && matchesAnyGlob(nodesThatMayBeOff, node);
+}
+
+function describeOff(node: string): string {
+  return `${node} is off, which spec.nodesThatMayBeOff allows, and is maintained when it is back. If it never will be, remove it from the cluster: \`pvecm delnode ${node}\`.`;
+}
+
+/** Whether the node still needs the maintenance's action. Throws if the node cannot be read. */
+export async function isDue(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  { cluster }: Inventory,
+): Promise<boolean> {
+  const { action, onlyIf = 'KernelOutdated', maxUptime, windows } = context.record.object.spec;
+  if (!rebootsNodes(action)) return true;
+  const uptimeSeconds = cluster.nodes.find(({ name }) => name === node.name)?.uptimeSeconds ?? 0;
+  if (maxUptime !== undefined && uptimeSeconds > Number.parseInt(maxUptime, 10) * DAY_SECONDS) return true;
+  switch (onlyIf) {
+    case 'Always':
+      return node.doneTime === undefined;
+    case 'BootedBefore':
+      return await hasBootedBefore(context, node.name);
+    case 'EachWindow': {
+      const now = context.clock.now();
+      // Use the node's boot time too, so that a manual reboot in this maintenance window counts as done.
+      const done = Math.max(
+        Date.parse(node.doneTime ?? '') || 0,
+        uptimeSeconds > 0 ? now - uptimeSeconds * 1_000 : 0,
+      );
+      return done < (lastOpening(windows, now) ?? 0);
+    }
+    case 'KernelOutdated': {
+      const kernels = await readKernels(context, node.name, uptimeSeconds);
+      if (kernels.newest === kernels.running || kernels.newest === node.kernelInstalled) return false;
+      return !bootedOldKernel(node) || kernels.running !== node.kernelAfter;
+    }
+  }
+}
+
+/**
+ * Whether the node last booted before `spec.bootedBefore`. Returns false while that time is in the future,
+ * because the node would otherwise reboot repeatedly until then.
+ */
+async function hasBootedBefore(
+  { record, proxmox, signal }: MaintenanceContext,
+  node: string,
+): Promise<boolean> {
+  const time = Date.parse(record.object.spec.bootedBefore ?? '');
+  const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(node, signal);
+  return time <= proxmoxTime && proxmoxTime - uptimeSeconds * 1_000 < time;
+}
+
+const DAY_SECONDS = 86_400;
+
+/**
+ * Whether the node booted its old kernel although a newer one was installed. The API does not report kernel
+ * pinning, so this is the only way to detect it.
+ */
+export function bootedOldKernel({ kernelBefore, kernelAfter, kernelInstalled }: MaintainedNode): boolean {
+  return kernelAfter !== undefined && kernelAfter === kernelBefore && kernelAfter !== kernelInstalled;
+}
+
+/** How long a node's kernel versions are cached. */
+const MAX_KERNEL_CACHE_AGE_MS = 540_000;
+
+async function readKernels(
+  { proxmox, signal, memory, clock }: MaintenanceContext,
+  node: string,
+  uptimeSeconds: number,
+): Promise<NodeKernels> {
+  const known = memory.kernels.get(node);
+  if (known) {
+    const ageMs = clock.monotonic() - known.readAt;
+    // Bypass the cache if the node has rebooted since the last read. An uptime of 0 only means offline.
+    const hasRebooted = uptimeSeconds > 0 && uptimeSeconds * 1_000 < ageMs;
+    if (ageMs < MAX_KERNEL_CACHE_AGE_MS && !hasRebooted) return known.kernels;
+  }
+  const kernels = await proxmox.readKernels(node, signal);
+  memory.kernels.set(node, { kernels, readAt: clock.monotonic() });
+  return kernels;
+}
+
+/** Reports the selected nodes that do not fit into the status, and are therefore not maintained. */
+function whyTooMany(selected: readonly string[]): WaitReason | undefined {
+  if (selected.length <= MAX_NODES) return undefined;
+  return {
+    reason: 'InvalidSpec',
+    stalled: true,
+    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.slice(MAX_NODES))}: split spec.nodes over several maintenances.`,
+  };
+}
+
+function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {
+  const missing = unmatched(globs, names);
+  const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
+  if (!isWrong) return undefined;
+  return {
+    reason: 'NodeNotFound',
+    stalled: true,
+    message: `The cluster has no node ${abbreviateList(missing)}: correct spec.nodes.`,
+  };
+}

@@ -1,0 +1,53 @@
+import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { NodeAccess } from '../../kubernetes-nodes/access/node-access.ts';
+import type { Logger } from '../../lib/logger.ts';
+import type { MigrationContext } from '../../migrations/migration-context.ts';
+import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import type { Peers } from '../../physical-cluster/peers.ts';
+import { specDuration } from '../../policy/settings.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { FinalizerRecord } from '../../resources/status-record.ts';
+import type { CheckpointStore } from './checkpoint-store.ts';
+import type { ControllerDependencies } from './dependencies.ts';
+import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
+import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
+
+export interface MaintenanceReconcilerOptions extends ControllerDependencies {
+  readonly maintenanceMemories: MaintenanceMemories;
+  readonly checkpoints: CheckpointStore;
+  /**
+   * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:
+   * deleting the namespace also deletes its permissions, so it could not remove a finalizer afterwards.
+   */
+  readonly isNamespaced: boolean;
+  readonly nodeAccess: NodeAccess;
+}
+
+export type MaintenanceRecord = FinalizerRecord<StoredMaintenance, NodeMaintenanceStatus>;
+
+/** The part of the reconcile context that is available without a connection to Proxmox. */
+export interface BaseMaintenanceContext extends MaintenanceReconcilerOptions {
+  readonly record: MaintenanceRecord;
+  readonly memory: MaintenanceMemory;
+  readonly announce: MaintenanceAnnouncer;
+  readonly logger: Logger;
+  /** Aborted when the operator stops or the reconcile times out. */
+  readonly signal: AbortSignal;
+}
+
+/** The context that the steps of one reconcile share. */
+export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
+  /** The key that identifies this maintenance in in-memory maps, such as `NodeMaintenance 'lab/kernels'`. */
+  readonly ownKey: string;
+  /** Aborted when this reconcile ends, to signal that the data read from Proxmox is no longer needed. */
+  readonly ended: AbortSignal;
+  /** Policies and other maintenances on the same physical cluster. */
+  readonly peers: Peers;
+  /** The context for the migrations that drain nodes and return guests. */
+  readonly migrations: MigrationContext;
+}
+
+/** Returns the timeout of a phase, in milliseconds. */
+export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'reboot'): number {
+  return specDuration(timeouts[phase], `spec.timeouts.${phase}`);
+}

@@ -1,0 +1,99 @@
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { unfinishedReboot } from './node-entries.ts';
+
+/** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
+export interface MaintenanceMemory {
+  /** The NodeMaintenance as last stored. It is used to restore the status if a user removes the status. */
+  last: StoredMaintenance | undefined;
+  /** Whether the Proxmox credentials may take the cluster-wide reboot lock. Undefined until checked. */
+  mayLock?: boolean;
+  /**
+   * The `intentTime` of the last reboot that was cancelled before its request was sent. The reboot lock may
+   * still record that reboot.
+   */
+  unsentIntentTime?: string;
+  /**
+   * When ownership of the lock was last confirmed. Like all numeric times here, it uses the monotonic clock.
+   */
+  lockCheckedAt?: number;
+  /** The reboot being tracked, identified by its `intentTime`, and when this process started tracking it. */
+  following?: { readonly intentTime: string; readonly since: number };
+  /** When releasing the lock or a cordon first failed. */
+  releasingSince?: number | undefined;
+  /** When the current series of failed reconciles started. */
+  failingSince?: number | undefined;
+  /** When the API server started to reject reads of the maintenance. */
+  forbiddenSince?: number | undefined;
+  /** When the cleanup of the deleted maintenance got stuck. */
+  stalledSince?: number | undefined;
+  /** Whether that cleanup no longer uses the connection to the cluster. */
+  hasGivenUp?: boolean;
+  /** What the maintenance waits for, if anything. */
+  wait?: {
+    readonly reason: string | undefined;
+    readonly reportedAt: number;
+    /** The time spent waiting for each reason since the last progress. */
+    readonly waitedMs: ReadonlyMap<string | undefined, number>;
+    /** The time spent waiting for each reason in earlier windows, since a node last finished. */
+    readonly earlierMs: ReadonlyMap<string | undefined, number>;
+  };
+  /** The node whose Kubernetes drain has timed out, until a node reboots. */
+  timedOutNode?: string | undefined;
+  /** The recent migrations off the node that is being drained. */
+  departures: readonly { readonly vmid: number; readonly at: number }[];
+  /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */
+  readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
+}
+
+export interface MaintenanceMemories {
+  /**
+   * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
+   * its predecessor's reboot.
+   */
+  of(key: string): MaintenanceMemory;
+  forget(key: string): void;
+  /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
+  list(): readonly StoredMaintenance[];
+  /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
+  needCluster(key: string, now: number): boolean;
+  /**
+   * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
+   * may not show that write yet.
+   */
+  known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[];
+}
+
+export function createMaintenanceMemories(): MaintenanceMemories {
+  const memories = new Map<string, MaintenanceMemory>();
+  return {
+    of(key) {
+      const known = memories.get(key);
+      if (known) return known;
+      const memory: MaintenanceMemory = { last: undefined, departures: [], kernels: new Map() };
+      memories.set(key, memory);
+      return memory;
+    },
+    forget: (key) => {
+      memories.delete(key);
+    },
+    list: () => [...memories.values()].flatMap(({ last }) => last ?? []),
+    needCluster(key, now) {
+      return [...memories.values()].some(
+        ({ last, hasGivenUp }) =>
+          last &&
+          !hasGivenUp &&
+          clusterKeyOf(last) === key &&
+          (last.status?.hold || unfinishedReboot(last.status ?? {}, now)),
+      );
+    },
+    known(listed) {
+      return listed.map((maintenance) => {
+        const status = memories.get(objectKey(maintenance))?.last?.status;
+        return status ? { ...maintenance, status } : maintenance;
+      });
+    },
+  };
+}

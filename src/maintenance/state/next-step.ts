@@ -1,0 +1,222 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/**
+ * The state machine of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure:
+ * the next step depends only on the observed facts and the time.
+ */
+
+/** The next step for a node whose reboot has not been requested. */
+export type Step =
+  /** Nothing happens to the node. Policies may migrate guests in the meantime. */
+  | { readonly kind: 'Wait'; readonly why: WaitReason }
+  /** The node's guests are migrated away. */
+  | { readonly kind: 'Drain' }
+  | { readonly kind: 'Drained' }
+  /** The operator requests the node's reboot. */
+  | { readonly kind: 'Reboot' }
+  | { readonly kind: 'Fail'; readonly why: WaitReason }
+  /** The maintenance is suspended, or its window closes too soon. Policies may use the node again. */
+  | { readonly kind: 'GiveBack'; readonly why: WaitReason }
+  /** The maintenance no longer needs the node. */
+  | { readonly kind: 'Release' };
+
+/** The next step for a node whose reboot has been requested. */
+export type RebootStep =
+  /** The reboot is still in progress. */
+  | { readonly kind: 'Follow' }
+  /** The reboot request never arrived. The operator repeats all checks before it sends another request. */
+  | { readonly kind: 'NotReceived' }
+  | { readonly kind: 'Booted' }
+  /** The guests that the reboot shut down are started again. */
+  | { readonly kind: 'StartGuests'; readonly vmids: readonly number[] }
+  | { readonly kind: 'Finish' }
+  | { readonly kind: 'Fail'; readonly why: WaitReason };
+
+/** A guest that has to leave the node before its reboot. */
+export interface LeavingGuest {
+  readonly vmid: number;
+  readonly name: string;
+  /** Why the guest cannot leave now. Undefined if it can. */
+  readonly why: WaitReason | undefined;
+}
+
+/** The facts about a node whose reboot has not been requested. */
+export interface PreRebootFacts {
+  readonly action: MaintenanceAction;
+  /** Whether the spec selects the node and the node needs the action. */
+  readonly isWanted: boolean;
+  /** Set if the maintenance is suspended, or no window is open for long enough. */
+  readonly pause: WaitReason | undefined;
+  /** Set if the node's guests and obstacles could not be read. */
+  readonly unreadable: WaitReason | undefined;
+  /** Why the node must not go down now. */
+  readonly obstacle: WaitReason | undefined;
+  /** Messages that are worth reporting but block nothing. */
+  readonly notes: readonly string[];
+  /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
+  readonly isBackupRunning: boolean;
+  readonly guests: readonly LeavingGuest[];
+  /** The VMIDs of the guests that stay on the node and may be shut down with it. */
+  readonly shutDown: readonly number[];
+  readonly drainTimeoutMs: number;
+}
+
+/** The facts about a node whose reboot has been requested. */
+export interface RebootingFacts {
+  readonly power: PowerState;
+  /** The time since the last reboot request, by Proxmox's clock. */
+  readonly sinceRequestMs: number;
+  /** The number of reboot requests sent. */
+  readonly requests: number;
+  readonly rebootTimeoutMs: number;
+}
+
+/**
+ * A node's power state:
+ * - `Down`: it does not respond;
+ * - `ShuttingDown`: it responds, and has started to shut down;
+ * - `Up`: it responds, and last booted before the request;
+ * - `Booted`: it has booted since the request.
+ */
+export type PowerState = 'Down' | 'ShuttingDown' | 'Up' | 'Booted';
+
+/** The facts about a node that has booted. */
+export interface SettlingFacts {
+  /** Messages that explain why the node is not back in service. */
+  readonly missing: readonly string[];
+  /**
+   * Messages about what is still pending after the node is back in service. The node has to reach a minimum
+   * uptime, and its guests have to start.
+   */
+  readonly unfinished: readonly string[];
+  /** The guests that the reboot shut down, that are still down, and that can start now. */
+  readonly toStart: readonly number[];
+  /** The time since the last reboot request, by Proxmox's clock. */
+  readonly sinceRequestMs: number;
+  readonly rebootTimeoutMs: number;
+}
+
+/**
+ * A reboot request counts as lost if the node has not started to shut down after this time. Proxmox normally
+ * starts the shutdown task 2 s after the request (docs/development/proxmox-api.md).
+ */
+const REQUEST_LOST_AFTER_MS = 300_000;
+const MAX_REQUESTS = 3;
+
+/** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
+export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
+  const { action, pause, unreadable, obstacle, guests } = facts;
+  if (!facts.isWanted) return { kind: 'Release' };
+  if (pause) {
+    const isKept = node.state === 'Waiting' || ACTIONS[action].keepsNodeWhilePaused;
+    return { kind: isKept ? 'Wait' : 'GiveBack', why: pause };
+  }
+  if (node.state === 'Draining') return continueDrain(node, facts, now);
+  if (node.state === 'Waiting') {
+    const why = unreadable ?? obstacle ?? stuckGuests(guests);
+    return why ? { kind: 'Wait', why } : { kind: 'Drain' };
+  }
+  if (guests.length > 0) return { kind: 'Drain' };
+  switch (ACTIONS[action].afterDrain) {
+    case 'KeepEmpty':
+      return {
+        kind: 'Wait',
+        why: unreadable ?? { reason: 'Drained', message: `No guest is left on ${node.name}.` },
+      };
+    case 'Reboot': {
+      const why = unreadable ?? obstacle;
+      return why ? { kind: 'Wait', why } : { kind: 'Reboot' };
+    }
+  }
+}
+
+/** Decides the next step of a running drain. `facts.obstacle` is ignored once a drain has started. */
+function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
+  const { unreadable, guests } = facts;
+  if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
+  const found = unreadable ?? stuckGuests(guests);
+  const late = facts.isBackupRunning
+    ? undefined
+    : checkDrainTimeout(node, facts, now, unreadable ? undefined : guests.length);
+  if (late)
+    return { kind: 'Fail', why: { ...late, message: `${late.message} ${found?.message ?? ''}`.trimEnd() } };
+  return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
+}
+
+/** Returns the failure if the drain has timed out. */
+export function checkDrainTimeout(
+  { name, drainTime }: MaintainedNode,
+  { drainTimeoutMs }: Pick<PreRebootFacts, 'drainTimeoutMs'>,
+  now: number,
+  guestsLeft?: number,
+): WaitReason | undefined {
+  if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
+  const left = guestsLeft === undefined ? '' : `, ${guestsLeft} guests are left`;
+  return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
+}
+
+/** Returns what keeps guests on the node, or undefined if all can leave. */
+export function stuckGuests(guests: readonly LeavingGuest[]): WaitReason | undefined {
+  const stuck = guests.flatMap(({ vmid, why }) => (why ? [{ vmid, why }] : []));
+  // The message names only a few guests, so the guests that need user action come first.
+  stuck.sort((one, other) => Number(other.why.stalled ?? false) - Number(one.why.stalled ?? false));
+  const [first] = stuck;
+  if (!first) return undefined;
+  const named = stuck.map(({ vmid, why }) => `${vmid} (${why.message})`);
+  const advice = first.why.reason === 'NoRoom' ? ` ${NO_CAPACITY_ADVICE}` : '';
+  return { ...first.why, message: `Guests that cannot leave: ${abbreviateList(named, 3, '; ')}.${advice}` };
+}
+
+const NO_CAPACITY_ADVICE =
+  'Shut guests down, or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.';
+
+export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {
+  if (facts.power === 'Booted') return { kind: 'Booted' };
+  const late = checkRebootTimeout(node, facts, now);
+  if (late) {
+    const message =
+      facts.power === 'Down'
+        ? `${late}: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.`
+        : `${late}: it has not gone down. Check its console.`;
+    return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
+  }
+  if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };
+  if (facts.requests < MAX_REQUESTS) return { kind: 'NotReceived' };
+  const message = `${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`;
+  return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
+}
+
+export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
+  const { missing, unfinished, toStart, rebootTimeoutMs } = facts;
+  // Allow extra time after the node is back: the minimum uptime, plus a second reboot timeout for its guests
+  // to start.
+  const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
+  const late =
+    (missing.length > 0 ? checkRebootTimeout(node, facts, now) : undefined) ??
+    (unfinished.length > 0
+      ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
+      : undefined);
+  if (late) {
+    const message = `${late}: ${[...missing, ...unfinished].join(' ')}`;
+    return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
+  }
+  if (toStart.length > 0) return { kind: 'StartGuests', vmids: toStart };
+  return { kind: missing.length + unfinished.length > 0 ? 'Follow' : 'Finish' };
+}
+
+/**
+ * Returns a message if the reboot has timed out. The timeout must have passed on both the operator's clock
+ * and Proxmox's clock, because either clock may jump forward.
+ */
+function checkRebootTimeout(
+  { name, rebootTime = '' }: MaintainedNode,
+  { rebootTimeoutMs, sinceRequestMs }: Pick<RebootingFacts, 'rebootTimeoutMs' | 'sinceRequestMs'>,
+  now: number,
+): string | undefined {
+  const isLate = Math.min(now - Date.parse(rebootTime), sinceRequestMs) > rebootTimeoutMs;
+  return isLate ? `${name} did not return from its reboot in time` : undefined;
+}

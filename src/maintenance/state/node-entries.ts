@@ -1,0 +1,132 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { compareNames } from '../../balancing/model/order.ts';
+import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { LeavingGuest } from './next-step.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/** Reads and updates the entries of a maintenance's `status.nodes`. */
+
+// The size limits that the CRD schema enforces.
+export const MAX_NODES = 64;
+const MAX_GUESTS = 8;
+const MAX_GUEST_NAME_LENGTH = 32;
+const MAX_GUEST_REASON_LENGTH = 160;
+const MAX_MESSAGE_LENGTH = 512;
+
+const ACTIVE_STATES: readonly MaintainedNode['state'][] = [
+  'Draining',
+  'Drained',
+  'Rebooting',
+  'Settling',
+  'Returning',
+];
+
+/** Returns the node that is in progress, if any. */
+export function activeNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
+  return nodes.find(({ state }) => ACTIVE_STATES.includes(state));
+}
+
+/** Returns the node whose reboot was requested and that is not back yet, if any. */
+export function rebootingNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
+  return nodes.find(isRebooting);
+}
+
+export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
+  return state === 'Rebooting' || state === 'Settling';
+}
+
+/**
+ * How long the operator waits for a failed node to come back, so that it can restart the node's guests. After
+ * this time, an admin has to start them.
+ */
+export const MAX_FAILED_NODE_WAIT_MS = 86_400_000;
+
+/** Returns the node that is still rebooting, or whose guests still have to be started. */
+export function unfinishedReboot(
+  { nodes = [], reboot }: NodeMaintenanceStatus,
+  now: number,
+): MaintainedNode | undefined {
+  const node = nodes.find(({ name }) => name === reboot?.node);
+  if (node && isRebooting(node)) return node;
+  const hasGuests = (reboot?.guests ?? []).length > 0;
+  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < MAX_FAILED_NODE_WAIT_MS
+    ? node
+    : undefined;
+}
+
+/** The reason of a node that has failed during its reboot, and must not be skipped until a user confirms it. */
+export const AWAITS_GUESTS = 'GuestsLeft';
+
+export function awaitsGuests(
+  { reboot }: NodeMaintenanceStatus,
+  { name, state, reason }: MaintainedNode,
+): boolean {
+  return state === 'Failed' && reason === AWAITS_GUESTS && reboot?.node === name;
+}
+
+/**
+ * Whether the node was skipped because it is offline and listed in `spec.nodesThatMayBeOff`. Such an entry is
+ * recognised by its fields: it is Waiting and has a `message`, but no `reason`.
+ */
+export function isSkippedAsOffline({ state, reason, message }: MaintainedNode): boolean {
+  return state === 'Waiting' && reason === undefined && message !== undefined;
+}
+
+/** Returns the status with the node's entry added or replaced. */
+export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): NodeMaintenanceStatus {
+  const others = (status.nodes ?? []).filter(({ name }) => name !== node.name);
+  // If the list is full, drop another entry, so that the updated node is always kept.
+  const nodes = [node, ...others.slice(0, MAX_NODES - 1)];
+  return { ...status, nodes: nodes.sort((one, other) => compareNames(one.name, other.name)) };
+}
+
+/** The observations to store in a node's entry. */
+interface Findings {
+  /** What the node waits for, or why it has failed. */
+  readonly why?: WaitReason | undefined;
+  /** The guests that have to leave the node. */
+  readonly guests?: readonly LeavingGuest[];
+  /** The messages to store if there is no `why`. */
+  readonly notes?: readonly string[];
+}
+
+/** Returns the entry in the given state, with its reason, message and guest list replaced. */
+export function inState(
+  node: MaintainedNode,
+  state: MaintainedNode['state'],
+  now: number,
+  { why, guests = [], notes = [] }: Findings = {},
+): MaintainedNode {
+  const { reason: _, message: __, guests: ___, guestsLeft: ____, ...rest } = node;
+  const message = why?.message ?? notes.join(' ');
+  return {
+    ...rest,
+    ...(why && { reason: why.reason }),
+    ...(message !== '' && { message: shortenMessage(message, MAX_MESSAGE_LENGTH) }),
+    ...(guests.length > 0 && {
+      guestsLeft: guests.length,
+      guests: guests.slice(0, MAX_GUESTS).map((guest) => ({
+        vmid: guest.vmid,
+        name: shorten(guest.name, MAX_GUEST_NAME_LENGTH),
+        ...(guest.why && { reason: shortenMessage(guest.why.message, MAX_GUEST_REASON_LENGTH) }),
+      })),
+    }),
+    state,
+    since: node.state === state ? node.since : formatTime(now),
+  };
+}
+
+/** Returns the entry's fields that list the remaining guests. */
+export function guestsOf({ guests, guestsLeft }: MaintainedNode): Partial<MaintainedNode> {
+  return { ...(guests && { guests }), ...(guestsLeft && { guestsLeft }) };
+}
+
+/** Starts or keeps the drain timer while guests can leave, and clears it while they cannot. */
+export function withDrainTime(
+  { drainTime = '', ...node }: MaintainedNode,
+  canLeave: boolean,
+  now: number,
+): MaintainedNode {
+  return canLeave ? { ...node, drainTime: drainTime || formatTime(now) } : node;
+}

@@ -1,0 +1,191 @@
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
+import { compareNames } from '../../balancing/model/order.ts';
+import { assessOutage, type OutageFacts } from '../../balancing/outage/assess-outage.ts';
+import { describeFinding } from '../../balancing/outage/outage.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
+import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
+import { outageObstacle } from './outage-obstacle.ts';
+
+/** What a node waits for, or why it has failed. */
+export interface WaitReason {
+  readonly reason: Reason;
+  /** The explanation for users, in full sentences. */
+  readonly message: string;
+  /** Whether only a person can end the wait. Sets `Stalled`, so the message has to say what to do. */
+  readonly stalled?: boolean;
+}
+
+/** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
+export interface RebootPreconditions {
+  readonly node: string;
+  readonly cluster: Cluster;
+  readonly impact: ShutdownImpact;
+  readonly kubernetes?: OutageFacts['kubernetes'];
+  /** The nodes that other NodeMaintenances have taken out of service. */
+  readonly othersNodes: readonly HeldNode[];
+  /**
+   * Set if another maintenance holds the Proxmox cluster's reboot lock. That maintenance may belong to an
+   * operator in another Kubernetes cluster.
+   */
+  readonly lock: WaitReason | undefined;
+  /** Running migrations that no maintenance or policy started, formatted for messages. */
+  readonly foreignMigrations: readonly string[];
+  /** The privileges that the credentials lack, such as `Sys.PowerMgmt on /nodes`. */
+  readonly missingPrivileges: readonly string[];
+  /** Whether the credentials can see every guest of the cluster. */
+  readonly seesAllGuests: boolean;
+  /** Stopped guests that the reboot would start. */
+  readonly wouldStart: readonly Guest[];
+  /** The maintenance's spec, which lists the accepted risks. */
+  readonly spec: NodeMaintenanceSpec;
+}
+
+/** Returns the most severe reason against taking the node down now. */
+export function obstacleOf(preconditions: RebootPreconditions): WaitReason | undefined {
+  const { objections } = assessShutdown(preconditions);
+  const check = (
+    reason: Reason,
+    describe: (given: RebootPreconditions) => Finding,
+  ): WaitReason | undefined => {
+    const found = describe(preconditions);
+    if (!found) return undefined;
+    return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
+  };
+  return (
+    check('Forbidden', missingPrivileges) ??
+    check('ClusterHeld', otherMaintenance) ??
+    preconditions.lock ??
+    outageObstacle(objections.filter(({ subject }) => subject === 'Quorum')) ??
+    // Report unavailable nodes first, because they are the root cause of most of the problems below.
+    check('NodeUnavailable', absentNodes) ??
+    check('NodeUnavailable', recentlyBootedNodes) ??
+    check('HaBusy', busyHa) ??
+    outageObstacle(objections) ??
+    check('NodeBusy', tasks) ??
+    check('GuestsLeft', unwantedStarts)
+  );
+}
+
+/** The message of an obstacle; falsy if the obstacle does not apply. */
+type Finding = string | Omit<WaitReason, 'reason'> | false | undefined;
+
+function assessShutdown({
+  node,
+  impact,
+  kubernetes,
+  spec: { ignoredCephWarnings = [] },
+}: RebootPreconditions) {
+  return assessOutage({ kind: 'Planned', nodes: [node], ignoredCephWarnings }, { ...impact, kubernetes });
+}
+
+function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPreconditions) {
+  const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
+  const message = `The credentials lack ${missing.join(', ')}: docs/guides/maintenance.md has the commands.`;
+  return missing.length > 0 && { message, stalled: true };
+}
+
+function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
+  return other && `NodeMaintenance '${other.by}' has ${other.name}, and only one node may be down at a time.`;
+}
+
+function absentNodes(preconditions: RebootPreconditions) {
+  const absent = unavailableNodes(preconditions)
+    .filter(({ mayBeOff }) => !mayBeOff)
+    .map(({ name, detail }) => `${name} (${detail})`);
+  return (
+    absent.length > 0 &&
+    `Not available: ${abbreviateList(absent)}. Bring it back, or name it in spec.nodesThatMayBeOff.`
+  );
+}
+
+/** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
+function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: RebootPreconditions) {
+  return cluster.nodes
+    .flatMap((each) => (each.availability === 'Online' ? [] : [each]))
+    .filter(({ name, availability }) => name !== node || availability !== 'Maintenance')
+    .sort((one, other) => compareNames(one.name, other.name))
+    .map((absent) => {
+      // A node that is still shutting down does not count as off, because the quorum still includes its vote.
+      const isOff = absent.availability === 'Offline' || absent.byRequest === true;
+      const isAllowed = absent.name !== node && matchesAnyGlob(nodesThatMayBeOff, absent.name);
+      return { name: absent.name, detail: absent.detail, mayBeOff: isOff && isAllowed };
+    });
+}
+
+/**
+ * Reports nodes that have just booted and may not be ready for load. The node to reboot needs a minimum
+ * uptime too, because its reboot is later detected by a short uptime.
+ */
+function recentlyBootedNodes({ node, cluster }: RebootPreconditions) {
+  const justBooted = cluster.nodes
+    .filter(({ name, availability }) => name === node || availability === 'Online')
+    .filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
+  return (
+    justBooted.length > 0 &&
+    `Up for less than 5 minutes: ${abbreviateList(justBooted.map(({ name }) => name))}.`
+  );
+}
+
+function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
+  const managed = guests.filter((guest) => guest.ha !== undefined);
+  // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
+  const busy = managed
+    .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
+    .sort((one, other) => one.vmid - other.vmid)
+    .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
+  if (busy.length > 0) return `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`;
+  return managed.length > 0 && ha.hold !== undefined && `Proxmox HA cannot move guests now: ${ha.hold}.`;
+}
+
+function tasks({ node, impact, foreignMigrations }: RebootPreconditions) {
+  const [old] = impact.oldTasks;
+  const message = present([
+    impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
+    old &&
+      `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${old.upid}`)}\`.`,
+    foreignMigrations.length > 0 &&
+      `Another client is migrating guests: ${abbreviateList(foreignMigrations)}.`,
+  ]).join(' ');
+  return old ? { message, stalled: true } : message;
+}
+
+function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions) {
+  const [first] = wouldStart;
+  if (!first || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
+  const command = `${first.type === 'qemu' ? 'qm' : 'pct'} set ${first.vmid} --onboot 0`;
+  const message = `The reboot of ${node} would start guests that are stopped: ${nameAll(wouldStart)}. Clear their onboot: \`${command}\`.`;
+  return { message, stalled: true };
+}
+
+function nameAll(guests: readonly Guest[]): string {
+  return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
+}
+
+/** Returns the messages that are worth reporting but do not block the node. */
+export function notesOf(preconditions: RebootPreconditions): readonly string[] {
+  const { node, wouldStart, cluster } = preconditions;
+  const off = unavailableNodes(preconditions).filter(({ mayBeOff }) => mayBeOff);
+  const inErrorState = cluster.guests.filter(({ ha }) => ha?.state === 'error');
+  const [first] = inErrorState;
+  return present([
+    wouldStart.length > 0 &&
+      `The reboot of ${node} starts guests that are stopped now: ${nameAll(wouldStart)}.`,
+    off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
+    ...assessShutdown(preconditions).notes.map(describeFinding),
+    first &&
+      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
+  ]);
+}
+
+/** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
+export function haErrorCommands({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
+  const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
+  return `fix the cause, then run \`${command} disabled\` and \`${command} started\``;
+}

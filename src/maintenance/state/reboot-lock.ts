@@ -1,0 +1,156 @@
+import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { REBOOT } from '../../api/resource.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
+import { isLockOf, parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { assessLock, isExpired } from './foreign-lock.ts';
+import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/**
+ * The reboot lock ensures that only one maintenance at a time drains and reboots nodes of a Proxmox cluster.
+ * The lock is a Proxmox pool whose comment field names the holder, so it also works across independent
+ * operators (docs/development/decisions/reboot-lock.md).
+ */
+
+const RENEW_INTERVAL_MS = 5 * 60_000;
+
+export const WITHOUT_LOCK =
+  'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/guides/maintenance.md.';
+
+export type LockResult =
+  /** `time` is when the lock was last written, in Proxmox time. */
+  | { readonly kind: 'Taken'; readonly time: number }
+  | { readonly kind: 'Forbidden' }
+  | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
+
+type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
+
+/**
+ * Returns the lock's ID if the lock belongs to this maintenance. The ID is normally the maintenance's UID. A
+ * restored or recreated maintenance has a new UID, so it also owns the lock in these cases:
+ * - The lock's ID and node match `status.hold`.
+ * - The lock has the maintenance's name, and its node and time match `status.reboot`.
+ * - The lock has the maintenance's name and the UID of the maintenance's PveCluster.
+ *
+ * The name alone is not enough, because another Kubernetes cluster may use the same name.
+ */
+export function ownLockId({ record, clusters }: Owner, comment: string): string | undefined {
+  const {
+    object,
+    status: { hold, reboot },
+  } = record;
+  if (isLockOf(object.metadata.uid, comment)) return object.metadata.uid;
+  const holder = parseLock(comment);
+  if (!holder) return undefined;
+  const isRestored = holder.id === hold?.lockId && holder.node === hold.node;
+  const isSameReboot = holder.node === reboot?.node && holder.time === reboot.intentTime;
+  const isRecreated = holder.cluster === clusters.directory.get(clusterKeyOf(object))?.uid;
+  return isRestored || (holder.name === objectKey(object) && (isSameReboot || isRecreated))
+    ? holder.id
+    : undefined;
+}
+
+/**
+ * Takes the lock for a node, or renews the lock if this maintenance already holds it. Stores `status.hold`
+ * first, so that the lock is still released after an operator restart.
+ *
+ * @param reboot The reboot to record in the lock. A lock that records a reboot never expires. Any other lock
+ *   expires unless it is renewed.
+ */
+export async function holdLock(
+  context: MaintenanceContext,
+  node: string,
+  inventory: Inventory,
+  reboot?: RebootIntent,
+): Promise<LockResult> {
+  const { proxmox, signal, record, clusters, leadership, memory, clock } = context;
+  const { proxmoxTime } = inventory;
+  const heldBy = (by: string) => ({ kind: 'Held', why: assess(context, by, inventory) }) as const;
+  const comment = await proxmox.readRebootLock(signal);
+  const found = parseLock(comment ?? '');
+  const ownId = ownLockId(context, comment ?? '');
+  if (comment !== undefined && ownId === undefined) {
+    if (!found || !isExpired(found, proxmoxTime)) return heldBy(comment);
+    await proxmox.releaseRebootLock(found.id, signal);
+  }
+  const id = ownId ?? record.object.metadata.uid;
+  if (!context.isNamespaced) await record.setFinalizer(REBOOT, true);
+  await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
+  memory.lockCheckedAt = clock.monotonic();
+  if (!reboot && found?.isLease && found.id === id && found.node === node) {
+    const time = Date.parse(found.time);
+    if (proxmoxTime - time < RENEW_INTERVAL_MS) return { kind: 'Taken', time };
+  }
+  const holder: RebootHolder = {
+    id,
+    name: objectKey(record.object),
+    cluster: clusters.directory.get(clusterKeyOf(record.object))?.uid ?? '-',
+    node,
+    time: reboot?.intentTime ?? formatTime(await proxmox.readTime(signal)),
+    guests: reboot?.guests ?? [],
+    ...(!reboot && { isLease: true }),
+  };
+  const response = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
+  memory.mayLock = response.kind !== 'Forbidden';
+  switch (response.kind) {
+    case 'Taken':
+      return { kind: 'Taken', time: Date.parse(holder.time) };
+    case 'Forbidden':
+      return response;
+    case 'Held':
+      return heldBy(response.by);
+    case 'Failed': {
+      const message = `The pool ${REBOOT_POOL} could not be written as the cluster's lock: ${response.message}`;
+      return { kind: 'Failed', why: { reason: 'ClusterHeld', message } };
+    }
+  }
+}
+
+/** Whether it is time to renew the lock with `holdLock`. This avoids a renewal on every poll. */
+export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceContext): boolean {
+  return lockCheckedAt === undefined || clock.monotonic() - lockCheckedAt > RENEW_INTERVAL_MS;
+}
+
+/** Returns the lock pool's comment if another maintenance or a user holds the lock. */
+async function foreignLock(context: MaintenanceContext, { pools, proxmoxTime }: Inventory) {
+  if (!pools.includes(REBOOT_POOL)) return undefined;
+  const comment = await context.proxmox.readRebootLock(context.signal);
+  if (comment === undefined || ownLockId(context, comment) !== undefined) return undefined;
+  const holder = parseLock(comment);
+  return holder && isExpired(holder, proxmoxTime) ? undefined : comment;
+}
+
+/** Returns the reason to wait if another maintenance or a user holds the lock. */
+export async function whyLocked(
+  context: MaintenanceContext,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  const comment = await foreignLock(context, inventory);
+  return comment === undefined ? undefined : assess(context, comment, inventory);
+}
+
+/**
+ * Reports another holder's unfinished reboot, which matters even if no node needs maintenance. There are two
+ * cases:
+ * - The lock is abandoned.
+ * - The holder has this maintenance's name. This maintenance may have taken the lock itself and then been
+ *   restored from a backup without its status.
+ */
+export async function whyUnfinished(
+  context: MaintenanceContext,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  const comment = (await foreignLock(context, inventory)) ?? '';
+  const holder = parseLock(comment);
+  if (!holder || holder.isLease) return undefined;
+  const why = assess(context, comment, inventory);
+  return why.stalled || holder.name === objectKey(context.record.object) ? why : undefined;
+}
+
+function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): WaitReason {
+  return assessLock(comment, inventory, timeoutOf(record.object.spec, 'reboot'));
+}

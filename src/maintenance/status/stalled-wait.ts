@@ -1,0 +1,54 @@
+import { findCondition } from '../../api/condition-updates.ts';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { isRebooting } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { EXPECTED_REASONS } from './maintenance-conditions.ts';
+
+/** The wait reasons with a longer timeout. Backups, migrations and other maintenances can take hours. */
+const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating'];
+const SLOW_TIMEOUT_MS = 24 * 3_600_000;
+
+/**
+ * Marks a wait as stalled once it has lasted too long. The waiting time is summed per reason. A brief change
+ * of reason, such as one failed API read, therefore does not restart the timeout. Neither does the end of a
+ * maintenance window, although the time until the next window does not count.
+ */
+export function escalate(
+  { memory, clock, record }: BaseMaintenanceContext,
+  why: WaitReason | undefined,
+): WaitReason | undefined {
+  const now = clock.monotonic();
+  // A wait that was stalled before an operator restart stays stalled, so that its alert keeps firing.
+  const last = memory.wait ?? {
+    reason: findCondition(record.status.conditions, 'Stalled')?.reason,
+    reportedAt: why?.stalled ? now : Number.NEGATIVE_INFINITY,
+    waitedMs: [],
+    earlierMs: [],
+  };
+  const waitedMs = new Map(last.waitedMs);
+  waitedMs.set(last.reason, (waitedMs.get(last.reason) ?? 0) + now - last.reportedAt);
+  const earlierMs = new Map(isSameAttempt(record.status, why) ? last.earlierMs : []);
+  if (why?.reason === 'OutsideWindow')
+    for (const [reason, milliseconds] of waitedMs)
+      earlierMs.set(reason, (earlierMs.get(reason) ?? 0) + milliseconds);
+  memory.wait = { reason: why?.reason, reportedAt: now, waitedMs, earlierMs };
+  // Expected waits never time out, except for `Maintaining`. A reboot that keeps being postponed reports
+  // `Maintaining`, and must eventually count as stalled.
+  if (!why || (why.reason !== 'Maintaining' && EXPECTED_REASONS.includes(why.reason))) {
+    waitedMs.clear();
+    return why;
+  }
+  const timeoutMs = SLOW_REASONS.includes(why.reason)
+    ? SLOW_TIMEOUT_MS
+    : timeoutOf(record.object.spec, 'drain');
+  const totalMs = (waitedMs.get(why.reason) ?? 0) + (earlierMs.get(why.reason) ?? 0);
+  return totalMs > timeoutMs ? { ...why, stalled: true } : why;
+}
+
+/** Whether the maintenance is still trying to take down a node, as it did in earlier windows. */
+function isSameAttempt({ nodes = [] }: NodeMaintenanceStatus, why: WaitReason | undefined): boolean {
+  if (why?.reason === 'Suspended' || why?.reason === 'Drained') return false;
+  return !nodes.some(isRebooting) && nodes.some(({ state }) => state !== 'Done');
+}

@@ -1,0 +1,69 @@
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { ACTIONS, isKnownAction } from '../api/maintenance-actions.ts';
+import type { Cluster } from '../balancing/model/cluster.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
+
+/** A node that a NodeMaintenance has taken out of balancing. */
+export interface HeldNode {
+  readonly name: string;
+  /** `namespace/name` of the NodeMaintenance. */
+  readonly by: string;
+}
+
+/**
+ * States in which a node is held, from the start of its drain until it is done. A failed node is held until
+ * it recovers.
+ */
+const HELD_STATES: readonly MaintainedNode['state'][] = [
+  'Draining',
+  'Drained',
+  'Rebooting',
+  'Settling',
+  'Failed',
+];
+/**
+ * The states in which suspending a maintenance returns its node to balancing. Otherwise the node could stay
+ * half drained for weeks.
+ */
+const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
+
+export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
+  return maintenances.flatMap((maintenance) => {
+    const { action, suspend } = maintenance.spec;
+    const isReleased = suspend && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
+    return (maintenance.status?.nodes ?? [])
+      .filter(
+        ({ state }) =>
+          HELD_STATES.includes(state) && !(isReleased && RELEASED_WHEN_SUSPENDED.includes(state)),
+      )
+      .map(({ name }) => ({ name, by: objectKey(maintenance) }));
+  });
+}
+
+/**
+ * Returns the node that is being drained or rebooted, or is about to be. Policies start no migration while
+ * there is one.
+ */
+export function activeMaintenanceNode(maintenances: readonly StoredMaintenance[]): HeldNode | undefined {
+  for (const maintenance of maintenances) {
+    const name = maintenance.status?.node;
+    if (name !== undefined) return { name, by: objectKey(maintenance) };
+  }
+  return undefined;
+}
+
+/** Returns the cluster with held nodes marked as in maintenance, so that policies ignore them. */
+export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): Cluster {
+  if (held.length === 0) return cluster;
+  return {
+    ...cluster,
+    nodes: cluster.nodes.map((node) => {
+      const { name, uptimeSeconds } = node;
+      const holder = held.findLast((each) => each.name === name);
+      if (!holder || node.availability === 'Offline') return node;
+      const detail = `NodeMaintenance '${holder.by}' has it`;
+      return { name, uptimeSeconds, availability: 'Maintenance', detail };
+    }),
+  };
+}

@@ -1,0 +1,39 @@
+import { createMigrationMemory } from '../migrations/migration-memory.ts';
+import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
+import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
+
+/** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
+export interface ObjectMemory extends PolicyMemory {
+  /** The reason and message of the last failure reported in an Event. */
+  announcedFailure: string | undefined;
+  readonly reports: ReportCache;
+}
+
+function createObjectMemory(): ObjectMemory {
+  return {
+    ...createMigrationMemory(),
+    announcedFailure: undefined,
+    reports: createReportCache(),
+  };
+}
+
+export type ObjectMemories = ReturnType<typeof createObjectMemories>;
+
+export function createObjectMemories() {
+  const memories = new Map<string, { readonly uid: string; readonly memory: ObjectMemory }>();
+  return {
+    /** Returns the state of the object with this key and UID. A recreated object gets a new state. */
+    of(key: string, uid: string): ObjectMemory {
+      const known = memories.get(key);
+      if (known?.uid === uid) return known.memory;
+      const memory = createObjectMemory();
+      memories.set(key, { uid, memory });
+      return memory;
+    },
+    /** Returns when the object's last migration ended, if known. */
+    lastEnd: (key: string) => memories.get(key)?.memory.lastEnd,
+    forget(key: string): void {
+      memories.delete(key);
+    },
+  };
+}

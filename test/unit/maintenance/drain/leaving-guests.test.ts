@@ -1,0 +1,26 @@
+import { expect } from 'chai';
+import {
+  expectCleanEnd,
+  HOUR,
+  MINUTE,
+  outdatedWorld,
+  runUntil,
+} from '../../../support/maintenance/recovery-world.ts';
+import { guestsOn, maintainedNode, rebooted } from '../../../support/policies/maintenance-assertions.ts';
+
+describe('a guest that is migrating to a drained node', () => {
+  it('counts as a guest of that node, and leaves again before the reboot', async () => {
+    const world = outdatedWorld();
+    world.maintain({ nodes: ['pve1'] });
+    await runUntil(world, 'Drained');
+    world.proxmox.startForeign(101, 'pve1', { milliseconds: 10 * MINUTE });
+    await world.run(5 * MINUTE);
+    expect(maintainedNode(world, 'pve1')).to.deep.include({
+      state: 'Draining',
+      guests: [{ vmid: 101, name: 'vm-101' }],
+    });
+    await world.run(HOUR, () => rebooted(world).length > 0);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([]);
+    await expectCleanEnd(world);
+  });
+});

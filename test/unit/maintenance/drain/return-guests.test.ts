@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import {
+  expectNoHarm,
+  guestsOn,
+  isComplete,
+  rebooted,
+  stateOf,
+} from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+
+describe('guests that left a node for its reboot', () => {
+  it('return to it before the next node starts, regardless of cooldowns', async () => {
+    const world = createPolicyWorld(4, 3);
+    world.apply('lab', { spec: { mode: 'DryRun', stabilization: { guestCooldown: '24h' } } });
+    const before = new Map([...world.proxmox.guests.values()].map(({ vmid, node }) => [vmid, node]));
+    const away = () =>
+      [...world.proxmox.guests.values()].filter(({ vmid, node }) => node !== before.get(vmid));
+    world.maintain({ nodes: ['pve1', 'pve2'], onlyIf: 'Always', afterwards: 'Return' });
+    for (const count of [1, 2]) {
+      expect(await world.run(2 * HOUR, () => rebooted(world).length === count)).to.equal(true);
+      const [node = ''] = rebooted(world).slice(-1);
+      expect(guestsOn(world, node)).to.deep.equal([]);
+      expect(away()).to.have.lengthOf(3);
+      expect(await world.run(2 * HOUR, () => stateOf(world, node) === 'Done')).to.equal(true);
+      expect(away()).to.deep.equal([]);
+    }
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(world.maintenance().status).to.not.have.property('away');
+    expectNoHarm(world);
+  });
+
+  it('return even if they left it the night before, and it was not empty in time', async () => {
+    const world = createPolicyWorld();
+    const home = guestsOn(world, 'pve1');
+    const windows = [{ schedule: '0 */12 * * *', duration: '3h' }];
+    const spec = { windows, timeouts: { drain: '2h', reboot: '20m' }, afterwards: 'Return' };
+    for (const vmid of home) world.proxmox.course(vmid, { milliseconds: 50 * MINUTE });
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', ...spec });
+    await world.run(11 * HOUR);
+    expect(guestsOn(world, 'pve1')).to.have.lengthOf.within(1, home.length - 1);
+    for (const vmid of home) world.proxmox.course(vmid, {});
+    expect(await world.run(11 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal(home);
+    expect(world.maintenance().status).to.not.have.any.keys('away', 'awayFrom');
+  });
+
+  it('return after a backup that keeps one of them elsewhere', async () => {
+    const world = createPolicyWorld();
+    const home = guestsOn(world, 'pve1');
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    await world.run(5 * HOUR, () => stateOf(world, 'pve1') === 'Settling');
+    const guest = world.proxmox.guests.get(home[0] ?? 0);
+    if (!guest) throw new Error('pve1 has guests');
+    guest.lock = 'backup';
+    await world.run(HOUR);
+    expect(stateOf(world, 'pve1')).to.equal('Returning');
+    guest.lock = undefined;
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal(home);
+  });
+
+  it('stay where they are when there is no capacity on it any more', async () => {
+    const world = createPolicyWorld(4, 2);
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    expect(await world.run(2 * HOUR, () => rebooted(world).length === 1)).to.equal(true);
+    world.proxmox.addGuest(900, 'pve1', { memoryBytes: 94 * 2 ** 30 });
+    world.proxmox.withLocalDisks.add(900);
+    expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([900]);
+  });
+});

@@ -1,0 +1,135 @@
+import { expect } from 'chai';
+import { RETRY_NODES } from '../../../src/api/resource.ts';
+import { nextSlot } from '../../../src/maintenance/reboot/reboot-slot.ts';
+import {
+  addTenant,
+  conditionMessage,
+  expectCleanEnd,
+  HOUR,
+  MINUTE,
+  outdatedWorld,
+  PVE1,
+  runUntil,
+} from '../../support/maintenance/recovery-world.ts';
+import {
+  expectNoHarm,
+  isComplete,
+  maintenanceCondition,
+  rebooted,
+  stateOf,
+} from '../../support/policies/maintenance-assertions.ts';
+import type { PolicyWorld } from '../../support/policies/policy-world.ts';
+
+function twoTenants(guestsEach: number): PolicyWorld {
+  const world = outdatedWorld(guestsEach);
+  addTenant(world);
+  world.maintain({ nodes: ['pve1'] });
+  world.maintain({ nodes: ['pve2'] }, 'other/kernel');
+  return world;
+}
+
+async function expectBothComplete(world: PolicyWorld): Promise<void> {
+  expect(await world.run(3 * HOUR, () => isComplete(world) && isComplete(world, 'other/kernel'))).to.equal(
+    true,
+  );
+  expect(rebooted(world)).to.have.members(['pve1', 'pve2']);
+  expectNoHarm(world);
+}
+
+describe('two maintenances that know nothing of each other', () => {
+  it('drain their nodes one after the other', async () => {
+    const world = twoTenants(4);
+    await runUntil(world, 'Drained');
+    expect(stateOf(world, 'pve2', 'other/kernel')).to.equal('Waiting');
+    await expectBothComplete(world);
+    expect(world.proxmox.requests).to.have.lengthOf.at.most(12);
+  });
+
+  it('do so also if one migration takes longer than the lease of the lock', async () => {
+    const world = twoTenants(1);
+    world.proxmox.course(100, { milliseconds: 40 * MINUTE });
+    await world.run(35 * MINUTE);
+    expect(conditionMessage(world, 'Ready', 'other/kernel')).to.contain("'lab/kernel' works on pve1");
+    expect(maintenanceCondition(world, 'Stalled', 'other/kernel')).to.equal(undefined);
+  });
+
+  it('do not drain into each other endlessly if the credentials may not lock', async () => {
+    const world = twoTenants(4);
+    world.proxmox.power.mayLock = false;
+    await world.run(HOUR);
+    const migrations = world.proxmox.requests.length;
+    for (const name of ['kernel', 'other/kernel'])
+      expect(isComplete(world, name) || conditionMessage(world, 'Stalled', name) !== undefined).to.equal(
+        true,
+      );
+    await world.run(3 * HOUR);
+    expect(world.proxmox.requests).to.have.lengthOf(migrations);
+    // Each of the 8 guests may leave each of the two nodes twice.
+    expect(migrations).to.be.at.most(32);
+  });
+
+  it('reboot in the time slots of their nodes if the credentials may not lock', async () => {
+    for (let offsetMs = 0; offsetMs < 3 * MINUTE; offsetMs += 35_000) {
+      const world = twoTenants(0);
+      world.proxmox.power.mayLock = false;
+      world.proxmox.aheadMs += offsetMs;
+      await expectBothComplete(world);
+      for (const { node, time } of world.proxmox.power.reboots)
+        expect((time % (3 * MINUTE)) - (node === 'pve1' ? 0 : MINUTE)).to.be.within(0, 30_000);
+    }
+  });
+});
+
+describe('the time slots of reboots', () => {
+  it('are half a minute apart, whenever they are computed and in whatever order nodes are listed', () => {
+    const members = ['pve10', 'a', 'pve2'];
+    const times = Array.from({ length: 30 }, (_, index) => index * 7_001);
+    const own = times.map((time) => nextSlot('pve2', members, time));
+    const others = ['a', 'pve10'].flatMap((node) =>
+      times.map((time) => nextSlot(node, members.toReversed(), time)),
+    );
+    const gaps = own.flatMap((one) =>
+      others.map((other) => Math.max(one.opens - other.closes, other.opens - one.closes)),
+    );
+    expect(Math.min(...gaps)).to.equal(30_000);
+  });
+
+  it('are not overrun by a slow preflight check, which stalls in the end', async () => {
+    const world = outdatedWorld(0);
+    world.proxmox.power.mayLock = false;
+    world.proxmox.takes.set('readShutdownImpact', 31_000);
+    world.maintain({ ...PVE1, timeouts: { drain: '30m' } });
+    await world.run(HOUR);
+    expect(world.proxmox.calls).to.include('rebootNode');
+    expect(world.proxmox.power.requests).to.deep.equal([]);
+    expect(conditionMessage(world, 'Stalled')).to.contain('Pool.Allocate');
+  });
+
+  it('are announced with the missing privilege before anything is due', async () => {
+    const world = outdatedWorld();
+    world.proxmox.power.mayLock = false;
+    world.maintain({ suspend: true });
+    await world.run(MINUTE);
+    expect(conditionMessage(world, 'Ready')).to.contain('lack Pool.Allocate on /pool');
+  });
+});
+
+describe('a drain to which a guest keeps returning', () => {
+  for (const action of ['Reboot', 'Drain']) {
+    it(`stops and stalls until it is retried, with the action ${action}`, async () => {
+      const world = outdatedWorld();
+      const spec = { nodes: ['pve1'], action };
+      world.maintain(spec);
+      await world.run(HOUR, () => {
+        const guest = world.proxmox.guests.get(100);
+        if (guest && stateOf(world, 'pve1') === 'Drained') guest.node = 'pve1';
+        return false;
+      });
+      expect(world.proxmox.requests).to.have.lengthOf(2);
+      expect(conditionMessage(world, 'Stalled')).to.contain('Guests keep coming back to pve1: 100.');
+      expect(world.proxmox.power.lock).to.equal(undefined);
+      world.maintain(spec, 'kernel', { [RETRY_NODES]: 'now' });
+      await expectCleanEnd(world);
+    });
+  }
+});

@@ -1,0 +1,141 @@
+import { expect } from 'chai';
+import { formatTime } from '../../../src/lib/timestamp.ts';
+import {
+  BOUND,
+  boundWorld,
+  conditionMessage,
+  expectCleanEnd,
+  HOUR,
+  MINUTE,
+  outdatedWorld,
+  PVE1,
+  restore,
+  runUntil,
+} from '../../support/maintenance/recovery-world.ts';
+import { addKubernetesNode, cordonedNodes, runKubelets } from '../../support/policies/kubernetes-nodes.ts';
+import { isComplete, maintenanceCondition, rebooted } from '../../support/policies/maintenance-assertions.ts';
+import type { PolicyWorld } from '../../support/policies/policy-world.ts';
+
+const ALWAYS = 1_000;
+
+describe('a complete maintenance whose node cannot be read', () => {
+  async function completed(spec: object): Promise<PolicyWorld> {
+    const world = outdatedWorld();
+    world.maintain({ nodes: ['pve1'], ...spec });
+    await expectCleanEnd(world);
+    return world;
+  }
+
+  it('is not Complete if a guest has come to the drained node', async () => {
+    const world = await completed({ action: 'Drain' });
+    world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', ALWAYS);
+    world.proxmox.addGuest(950, 'pve1');
+    await world.run(2 * MINUTE);
+    expect(isComplete(world)).to.equal(false);
+  });
+
+  for (const action of ['Drain', 'Reboot']) {
+    it(`stays Complete if the node is switched off after the action ${action}`, async () => {
+      const world = await completed({ action });
+      world.proxmox.offline.add('pve1');
+      expect(await world.run(HOUR, () => !isComplete(world))).to.equal(false);
+    });
+  }
+
+  it('stalls if the kernels of a running node stay unknown', async () => {
+    const world = await completed({});
+    world.proxmox.fail('readKernels', 'ServerError', ALWAYS);
+    await world.run(3 * HOUR);
+    expect(isComplete(world)).to.equal(false);
+    expect(conditionMessage(world, 'Stalled')).to.contain('whether pve1 needs a reboot');
+  });
+
+  it('is not Complete for a later bootedBefore', async () => {
+    const world = await completed({});
+    world.proxmox.offline.add('pve1');
+    await world.run(HOUR);
+    world.maintain({
+      nodes: ['pve1'],
+      onlyIf: 'BootedBefore',
+      bootedBefore: formatTime(world.proxmox.now()),
+    });
+    await world.run(MINUTE);
+    expect(isComplete(world)).to.equal(false);
+  });
+});
+
+describe('a cluster whose system reports cannot be read', () => {
+  it('is rebooted only if the maintenance states that there is no QDevice', async () => {
+    const world = outdatedWorld();
+    const { readShutdownImpact } = world.proxmox;
+    world.proxmox.readShutdownImpact = async (node, signal, options) => ({
+      ...(await readShutdownImpact(node, signal)),
+      ...(!options?.hasNoQDevice && { quorum: { kind: 'Unreadable', detail: 'got timeout' } }),
+    });
+    world.maintain({ nodes: ['pve1'] });
+    await world.run(HOUR);
+    expect(rebooted(world)).to.deep.equal([]);
+    world.maintain({ nodes: ['pve1'], qdevice: 'None' });
+    await expectCleanEnd(world);
+  });
+});
+
+describe('a wait under the lock', () => {
+  it('stalls although a failed read interrupts it every hour', async () => {
+    const world = outdatedWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Draining');
+    world.proxmox.power.stake = { ceph: { kind: 'Unreadable', detail: 'got timeout' } };
+    for (let hour = 0; hour < 3; hour += 1) {
+      world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', 1);
+      await world.run(HOUR);
+    }
+    expect(maintenanceCondition(world, 'Stalled')).to.equal('True CephUnhealthy');
+  });
+});
+
+describe('a host that reboots with a Kubernetes node', () => {
+  async function rebooting(): Promise<PolicyWorld> {
+    const world = boundWorld();
+    world.evictsPodsFor = ['lab'];
+    addKubernetesNode(world.api, 'worker-1', BOUND);
+    world.lookForNodes();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    return world;
+  }
+
+  async function runWithKubelets(world: PolicyWorld, milliseconds: number): Promise<void> {
+    await world.run(milliseconds, () => {
+      runKubelets(world);
+      return isComplete(world);
+    });
+  }
+
+  it('keeps the cordon after a restore without status, while the Node still looks Ready', async () => {
+    const world = await rebooting();
+    restore(world, { spec: world.maintenance().spec });
+    await world.run(MINUTE);
+    expect(cordonedNodes(world.api)).to.deep.equal(['worker-1']);
+  });
+
+  it('has the command that starts the guest in Stalled after a restore without status', async () => {
+    const world = await rebooting();
+    await runWithKubelets(world, MINUTE);
+    restore(world, { spec: world.maintenance().spec });
+    await runWithKubelets(world, 30 * MINUTE);
+    expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900');
+  });
+
+  it('is not waited for if it stays off and nodesThatMayBeOff names it', async () => {
+    const world = await rebooting();
+    world.proxmox.power.broken.add('pve1');
+    await runWithKubelets(world, 30 * MINUTE);
+    world.proxmox.power.kernels.set('pve2', ['6.17.2-1-pve']);
+    world.maintain({ ...PVE1, nodes: ['pve1', 'pve2'], nodesThatMayBeOff: ['pve1'] });
+    await runWithKubelets(world, 15 * MINUTE);
+    expect(isComplete(world), conditionMessage(world, 'Ready')).to.equal(true);
+    expect(cordonedNodes(world.api)).to.deep.equal([]);
+    expect(rebooted(world)).to.deep.equal(['pve1']);
+  });
+});

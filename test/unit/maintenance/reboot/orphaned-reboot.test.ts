@@ -1,0 +1,111 @@
+import { expect } from 'chai';
+import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
+import {
+  expectNoHarm,
+  isLeaving,
+  rebooted,
+  stateOf,
+} from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const GUEST = 900;
+
+/** pve3 reboots with a guest that cannot leave it and that Proxmox does not start with its node. */
+async function reboot(isNamespaced: boolean): Promise<PolicyWorld> {
+  const world = createPolicyWorld();
+  world.isNamespaced = isNamespaced;
+  world.proxmox.addGuest(GUEST, 'pve3');
+  world.proxmox.withLocalDisks.add(GUEST);
+  world.proxmox.power.mayStop.set(GUEST, 'ByHand');
+  world.maintain({ onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
+  expect(await world.run(6 * HOUR, () => world.proxmox.guests.get(GUEST)?.status === 'stopped')).to.equal(
+    true,
+  );
+  expect(stateOf(world, 'pve3')).to.equal('Rebooting');
+  return world;
+}
+
+function deleteNamespace(world: PolicyWorld): void {
+  world.api.remove('PveCluster', 'lab/lab');
+  world.removeMaintenance();
+}
+
+const runs = ({ proxmox }: PolicyWorld) => proxmox.guests.get(GUEST)?.status === 'running';
+
+async function expectEnd(world: PolicyWorld): Promise<void> {
+  const before = rebooted(world);
+  expect(await world.run(HOUR, () => runs(world))).to.equal(true);
+  await world.run(HOUR);
+  expect(world.proxmox.power.starts).to.deep.equal([GUEST]);
+  expect(world.proxmox.power.lock).to.equal(undefined);
+  expect(rebooted(world)).to.deep.equal(before);
+  expectNoHarm(world);
+}
+
+describe('a namespace that is deleted while a node reboots', () => {
+  it('goes immediately if the operator has permissions in it only, and the guests start again', async () => {
+    const world = await reboot(true);
+    expect(world.maintenance().metadata.finalizers ?? []).to.deep.equal([]);
+    deleteNamespace(world);
+    await world.run(MINUTE);
+    expect(world.api.read('NodeMaintenance', 'lab/kernel')).to.equal(undefined);
+    expect(world.proxmox.power.lock).to.contain('pve3 reboots.');
+    await expectEnd(world);
+  });
+
+  it('has its guests started even if the permissions of the operator go first', async () => {
+    const world = await reboot(true);
+    world.api.failKind('get', 'NodeMaintenance', apiError(403));
+    deleteNamespace(world);
+    await expectEnd(world);
+  });
+
+  it('goes when the guests run again if the operator has permissions everywhere', async () => {
+    const world = await reboot(false);
+    deleteNamespace(world);
+    expect(isLeaving(world)).to.equal(true);
+    expect(await world.run(HOUR, () => !isLeaving(world))).to.equal(true);
+    expect(runs(world)).to.equal(true);
+    await expectEnd(world);
+  });
+
+  it('has its guests started also on a node that is back too late', async () => {
+    const world = await reboot(true);
+    world.proxmox.power.bootMs = 2 * HOUR;
+    deleteNamespace(world);
+    await world.run(2 * HOUR);
+    expect(runs(world)).to.equal(false);
+    await expectEnd(world);
+  });
+});
+
+describe('a maintenance that is deleted while a node reboots, if nothing keeps it', () => {
+  for (const what of ['deleted', 'created anew'] as const) {
+    it(`has its guests started by the next process of the operator when it is ${what}`, async () => {
+      const world = await reboot(true);
+      world.removeMaintenance();
+      world.setCluster(undefined);
+      world.restart();
+      if (what === 'created anew') world.maintain({ nodes: ['pve3'] });
+      await world.run(MINUTE);
+      await world.adoptOrphan();
+      world.setCluster('Ready');
+      await expectEnd(world);
+    });
+  }
+
+  it('concerns no other Kubernetes cluster', async () => {
+    const world = await reboot(true);
+    const other = createPolicyWorld(undefined, undefined, world);
+    other.api.put({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'gives other UIDs', namespace: '' } });
+    other.removeCluster();
+    other.putCluster();
+    other.setCluster('Ready');
+    await other.adoptOrphan();
+    await other.run(HOUR);
+    expect(other.proxmox.power.starts).to.deep.equal([]);
+    expect(other.proxmox.power.lock).to.contain('pve3 reboots.');
+  });
+});

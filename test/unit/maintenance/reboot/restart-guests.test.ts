@@ -1,0 +1,40 @@
+import { expect } from 'chai';
+import { evaluateRestarts } from '../../../../src/maintenance/reboot/restart-guests.ts';
+import type { Restart } from '../../../../src/proxmox/nodes/node-power.ts';
+
+const MINUTE = 60_000;
+const DOWN: Restart = { kind: 'Down' };
+const STARTING: Restart = { kind: 'Starting' };
+const LEFT_ALONE: Restart = { kind: 'LeftAlone' };
+const FAILED: Restart = { kind: 'Failed', message: 'no device' };
+
+const judge = (restarts: readonly Restart[], sinceRequestMs?: number) =>
+  evaluateRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
+
+describe('guests that a reboot has shut down', () => {
+  it('are started unless already running, including those that did not start with their node', () => {
+    expect(judge([DOWN, LEFT_ALONE, FAILED])).to.deep.equal({ unfinished: [], toStart: [900, 902] });
+  });
+
+  it('are waited for while they start', () => {
+    expect(judge([STARTING, DOWN])).to.deep.equal({
+      unfinished: ['Guests are starting: 900.'],
+      toStart: [],
+    });
+    expect(judge([DOWN, FAILED], MINUTE)).to.deep.equal({
+      unfinished: ['Guests are starting: 900, 901.'],
+      toStart: [],
+    });
+  });
+
+  it('are asked for again only when their request shows nowhere, and not when they fail', () => {
+    expect(judge([DOWN, FAILED, LEFT_ALONE], 3 * MINUTE)).to.deep.equal({
+      unfinished: ['Guests did not start again: 900, 901 (no device).'],
+      toStart: [900],
+    });
+  });
+
+  it('are left alone if they are running, or a user has stopped them', () => {
+    expect(judge([LEFT_ALONE], 3 * MINUTE)).to.deep.equal({ unfinished: [], toStart: [] });
+  });
+});

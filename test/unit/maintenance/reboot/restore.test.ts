@@ -1,0 +1,174 @@
+import { expect } from 'chai';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
+import {
+  addManualGuest,
+  BOUND,
+  boundWorld,
+  conditionMessage,
+  expectCleanEnd,
+  HOUR,
+  MINUTE,
+  outdatedWorld,
+  PVE1,
+  restore,
+  runUntil,
+} from '../../../support/maintenance/recovery-world.ts';
+import {
+  guestsOn,
+  isComplete,
+  maintenanceCondition,
+  rebooted,
+} from '../../../support/policies/maintenance-assertions.ts';
+import { checkpointData } from '../../../support/policies/own-namespace.ts';
+
+describe('a maintenance that is restored', () => {
+  for (const [saved, restored] of [
+    ['Draining', 'Draining'],
+    ['Draining', 'Rebooting'],
+    ['Drained', 'Settling'],
+    ['Rebooting', 'Rebooting'],
+  ] as const) {
+    it(`continues under its lock with a status from ${saved} while its node is ${restored}`, async () => {
+      const world = boundWorld();
+      world.maintain(PVE1);
+      await runUntil(world, saved);
+      const backup = world.maintenance();
+      await runUntil(world, restored);
+      restore(world, backup);
+      await expectCleanEnd(world);
+      expect(rebooted(world)).to.deep.equal(['pve1']);
+      expect(world.events.map(({ reason }) => reason)).not.to.include('ClusterHeld');
+    });
+  }
+
+  for (const restored of ['Rebooting', 'Done']) {
+    it(`finishes the reboot from a checkpoint if it has no status, while its node is ${restored}`, async () => {
+      const world = boundWorld();
+      world.maintain(PVE1);
+      await runUntil(world, 'Rebooting');
+      const checkpoints = checkpointData(world.ownApi);
+      await runUntil(world, restored);
+      await world.run(MINUTE);
+      restore(world, { spec: world.maintenance().spec }, checkpoints);
+      await expectCleanEnd(world);
+      expect(rebooted(world)).to.deep.equal(['pve1']);
+      expect(world.proxmox.power.starts).to.deep.equal([BOUND]);
+    });
+  }
+
+  it('does not drain a finished node again because of an old status', async () => {
+    const world = outdatedWorld(4);
+    world.maintain({ ...PVE1, afterwards: 'Return' });
+    await runUntil(world, 'Draining');
+    const backup = world.maintenance();
+    await expectCleanEnd(world);
+    const migrations = world.proxmox.requests.length;
+    restore(world, backup);
+    await expectCleanEnd(world);
+    expect(world.proxmox.requests).to.have.length(migrations);
+  });
+
+  it('recognizes its lock by status.reboot if an older version wrote the status', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    const { spec, status: { hold: _, ...status } = {} } = world.maintenance();
+    restore(world, { spec, status });
+    await expectCleanEnd(world);
+  });
+
+  it('finishes the reboot from the lock if it kept its UID and lost its status', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    world.wipeMaintenance();
+    world.restart();
+    await expectCleanEnd(world);
+  });
+
+  it('stalls with the guests that are down if it has no status, although no node is due', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Rebooting');
+    restore(world, { spec: world.maintenance().spec });
+    expect(await world.run(15 * MINUTE, () => isComplete(world))).to.equal(false);
+    expect(maintenanceCondition(world, 'Stalled')).to.equal(undefined);
+    await world.run(15 * MINUTE);
+    expect(conditionMessage(world, 'Stalled')).to.contain(
+      'Start them first: `pvesh create /nodes/pve1/startall --force 1 --vms 900`. Remove its lock: `pvesh delete /pools/pve-cslb-reboot`.',
+    );
+    addManualGuest(world, BOUND);
+    world.proxmox.power.lock = undefined;
+    await expectCleanEnd(world);
+  });
+
+  it('replaces the expired lock of its drain if it has no status', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Draining');
+    restore(world, { spec: world.maintenance().spec });
+    await world.run(25 * MINUTE);
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+    await expectCleanEnd(world);
+  });
+
+  it('reboots each node once with BootedBefore, and only after that time', async () => {
+    const world = outdatedWorld(0);
+    world.maintain({ onlyIf: 'BootedBefore', bootedBefore: formatTime(world.proxmox.now() + HOUR) });
+    await world.run(HOUR - MINUTE);
+    expect(rebooted(world)).to.deep.equal([]);
+    await world.run(HOUR);
+    expect(isComplete(world)).to.equal(true);
+    restore(world, { spec: world.maintenance().spec });
+    await expectCleanEnd(world);
+    expect(rebooted(world)).to.deep.equal(['pve1', 'pve2', 'pve3']);
+  });
+
+  for (const mode of ['Automatic', 'DryRun'] as const) {
+    it(`respects a dry run's exclusions beside an older ${mode} policy`, async () => {
+      const world = outdatedWorld();
+      world.apply('first', { spec: { mode, exclusions: { vmids: [101] } } });
+      await world.run(2_000);
+      world.apply('second', { spec: { mode: 'DryRun', exclusions: { vmids: [100] } } });
+      world.maintain({ nodes: ['pve1', 'pve2'] });
+      await world.run(HOUR);
+      expect(rebooted(world)).to.deep.equal([]);
+    });
+  }
+
+  it('keeps a required rule of a younger policy, even if its name is taken', async () => {
+    const world = outdatedWorld();
+    const pinning = (vmid: number, node: string) => ({
+      rules: [{ name: 'licence', type: 'Pin' as const, guests: { vmids: [vmid] }, nodes: [node] }],
+    });
+    world.apply('experiment', { spec: { mode: 'DryRun', placement: pinning(101, 'pve2') } });
+    await world.run(2_000);
+    world.apply('production', { spec: { placement: pinning(100, 'pve1') } });
+    world.maintain(PVE1);
+    await world.run(5 * MINUTE);
+    expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
+    expect(conditionMessage(world, 'Stalled')).to.include('licence');
+  });
+
+  for (const order of [
+    ['production', 'experiment', 'kernel'],
+    ['experiment', 'production', 'kernel'],
+    ['experiment', 'kernel', 'production'],
+  ] as const) {
+    it(`keeps an exclusion if the objects are created as ${order.join(', ')}`, async () => {
+      const world = outdatedWorld();
+      const create = {
+        production: () => world.apply('production', { spec: { exclusions: { vmids: [100] } } }),
+        experiment: () => world.apply('experiment', { spec: { mode: 'DryRun' } }),
+        kernel: () => world.maintain(PVE1),
+      };
+      for (const name of order) {
+        create[name]();
+        await world.run(2_000);
+      }
+      await world.run(5 * MINUTE);
+      expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
+      expect(maintenanceCondition(world, 'Stalled')).to.equal('True GuestsLeft');
+    });
+  }
+});

@@ -1,0 +1,52 @@
+import { expect } from 'chai';
+import { isComplete, maintainedNode, stateOf } from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
+
+const HOUR = 3_600_000;
+
+/** Reboots pve3. A network storage is active on all nodes before, and only on `storageOn` afterwards. */
+async function rebootWith(storageOn: (nodes: readonly string[]) => readonly string[]): Promise<PolicyWorld> {
+  const world = createPolicyWorld();
+  showCluster(world.proxmox, (cluster) => {
+    const all = cluster.nodes.map(({ name }) => name);
+    const nodes = world.proxmox.power.reboots.length > 0 ? storageOn(all) : all;
+    return { ...cluster, storages: [...cluster.storages, { name: 'nas', shared: true, nodes }] };
+  });
+  world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
+  await world.run(2 * HOUR, () => ['Done', 'Failed'].includes(stateOf(world, 'pve3') ?? ''));
+  return world;
+}
+
+describe('a node that has booted', () => {
+  it('is back only when it uses the storages again that others use', async () => {
+    const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
+    expect(stateOf(world, 'pve3')).to.equal('Failed');
+    expect(maintainedNode(world, 'pve3')?.message).to.contain('Storages are not active on pve3: nas.');
+  });
+
+  it('is not done, and no other node reboots, when its new kernel has renamed a network interface', async () => {
+    const world = createPolicyWorld();
+    const { power } = world.proxmox;
+    world.proxmox.addGuest(900, 'pve3');
+    world.proxmox.withLocalDisks.add(900);
+    power.mayStop.set(900, 'ByHand');
+    power.renaming.add('pve3');
+    world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
+    expect(await world.run(12 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
+    expect(maintainedNode(world, 'pve3')?.message).to.contain(
+      'pve3 has no network interface enp3s0 any more.',
+    );
+    expect(power.starts).to.deep.equal([900]);
+    const { length } = power.reboots;
+    await world.run(12 * HOUR);
+    expect(power.reboots).to.have.lengthOf(length);
+    power.renaming.delete('pve3');
+    expect(await world.run(12 * HOUR, () => isComplete(world))).to.equal(true);
+  });
+
+  it('does not wait for a storage that no node reaches, such as a server for backups at night', async () => {
+    const world = await rebootWith(() => []);
+    expect(stateOf(world, 'pve3')).to.equal('Done');
+  });
+});

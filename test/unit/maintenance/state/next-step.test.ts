@@ -1,0 +1,180 @@
+import { expect } from 'chai';
+import type { MaintainedNode } from '../../../../src/api/generated/node-maintenance.ts';
+import {
+  type LeavingGuest,
+  nextStep,
+  type PowerState,
+  type PreRebootFacts,
+  type SettlingFacts,
+  type Step,
+  whileRebooting,
+  whileSettling,
+} from '../../../../src/maintenance/state/next-step.ts';
+
+const NOW = Date.parse('2026-01-01T12:00:00Z');
+const HOUR = 3_600_000;
+const YES_OR_NO = [true, false];
+
+const why = { reason: 'NodeBusy', message: 'Something.' } as const;
+const GUESTS: readonly (readonly LeavingGuest[])[] = [
+  [],
+  [{ vmid: 100, name: 'a', why: undefined }],
+  [
+    { vmid: 100, name: 'a', why: undefined },
+    { vmid: 101, name: 'b', why },
+  ],
+];
+
+function node(state: MaintainedNode['state'], isLate = false): MaintainedNode {
+  const time = new Date(NOW - (isLate ? 3 : 1) * HOUR).toISOString();
+  return { name: 'pve1', state, since: time, drainTime: time, rebootTime: time };
+}
+
+interface Case {
+  readonly node: MaintainedNode;
+  readonly facts: PreRebootFacts;
+  readonly isLate: boolean;
+  readonly step: Step;
+}
+
+/** Yields every combination of states before a reboot. */
+function* cases(): Generator<Case> {
+  for (const state of ['Waiting', 'Draining', 'Drained'] as const)
+    for (const action of ['Reboot', 'Drain'] as const)
+      for (const isWanted of YES_OR_NO)
+        for (const isPaused of YES_OR_NO)
+          for (const isBlocked of YES_OR_NO)
+            for (const isLate of YES_OR_NO)
+              for (const guests of [...GUESTS, undefined]) {
+                const isKeptEmpty = state === 'Drained' && action === 'Drain';
+                const facts: PreRebootFacts = {
+                  action,
+                  isWanted,
+                  pause: isPaused && !isKeptEmpty ? why : undefined,
+                  unreadable: guests ? undefined : why,
+                  obstacle: isBlocked && guests ? why : undefined,
+                  guests: guests ?? [],
+                  notes: [],
+                  isBackupRunning: false,
+                  shutDown: [],
+                  drainTimeoutMs: 2 * HOUR,
+                };
+                const from = node(state, isLate);
+                yield { node: from, facts, isLate, step: nextStep(from, facts, NOW) };
+              }
+}
+
+function kindsOf(select: (each: Case) => boolean): readonly string[] {
+  return [...new Set([...cases()].filter(select).map(({ step }) => step.kind))].toSorted();
+}
+
+describe('the next step of a node that is up', () => {
+  it('is its reboot only if it is empty and nothing blocks it', () => {
+    const reboots = [...cases()].filter(({ step }) => step.kind === 'Reboot');
+    expect(reboots).to.not.be.empty;
+    for (const { node: from, facts } of reboots) {
+      expect(from.state).to.equal('Drained');
+      expect(facts).to.deep.include({ action: 'Reboot', isWanted: true, obstacle: undefined, guests: [] });
+      expect([facts.unreadable, facts.pause]).to.deep.equal([undefined, undefined]);
+    }
+  });
+
+  it('is its release if no work remains', () => {
+    expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['Release']);
+  });
+
+  it('starts only when all guests can leave and nothing blocks it', () => {
+    for (const { node: from, facts, step } of cases()) {
+      if (from.state !== 'Waiting' || step.kind !== 'Drain') continue;
+      expect(facts.obstacle).to.equal(undefined);
+      expect(facts.guests.filter((guest) => guest.why)).to.deep.equal([]);
+      expect([facts.unreadable, facts.pause]).to.deep.equal([undefined, undefined]);
+    }
+    expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
+  });
+
+  it('fails only if its guests take too long, and time outside the windows does not count', () => {
+    for (const { node: from, facts, isLate, step } of cases()) {
+      const fails = step.kind === 'Fail';
+      const isEmpty = facts.guests.length === 0 && !facts.unreadable;
+      const isStuck = from.state === 'Draining' && isLate && !isEmpty;
+      expect(fails).to.equal(isStuck && facts.isWanted && !facts.pause);
+    }
+  });
+
+  it('does not count as empty while it does not respond', () => {
+    const unread = ({ facts }: Case) => facts.unreadable !== undefined && facts.isWanted && !facts.pause;
+    expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);
+    expect(kindsOf((each) => unread(each) && each.node.state !== 'Draining')).to.deep.equal(['Wait']);
+  });
+
+  it('is none once it is drained, with the action Drain', () => {
+    const drained = ({ node: from, facts }: Case) =>
+      from.state === 'Drained' && facts.action === 'Drain' && facts.isWanted;
+    expect(kindsOf((each) => drained(each) && each.facts.guests.length === 0)).to.deep.equal(['Wait']);
+    expect(kindsOf((each) => drained(each) && each.facts.guests.length > 0)).to.deep.equal(['Drain']);
+  });
+});
+
+describe('the next step of a node whose reboot was asked for', () => {
+  const settle = (hours: number, facts: Partial<SettlingFacts> = {}, operatorHours = hours) => {
+    const time = new Date(NOW - operatorHours * HOUR).toISOString();
+    const settling: SettlingFacts = {
+      ...{ missing: [], unfinished: [], toStart: [] },
+      sinceRequestMs: hours * HOUR,
+      rebootTimeoutMs: 2 * HOUR,
+      ...facts,
+    };
+    return whileSettling({ name: 'pve1', state: 'Settling', since: time, rebootTime: time }, settling, NOW)
+      .kind;
+  };
+
+  const step = (power: PowerState, minutes: number, { isLate = false, requests = 1 } = {}) =>
+    whileRebooting(
+      node('Rebooting', isLate),
+      { power, sinceRequestMs: minutes * 60_000, requests, rebootTimeoutMs: 2 * HOUR },
+      NOW,
+    ).kind;
+
+  it('is another request only if this one has had no effect for minutes', () => {
+    expect(step('Up', 4)).to.equal('Follow');
+    expect(step('Up', 5)).to.equal('NotReceived');
+    expect(step('Down', 5)).to.equal('Follow');
+    expect(step('ShuttingDown', 60)).to.equal('Follow');
+    expect(step('Booted', 60)).to.equal('Booted');
+    expect(step('Up', 5, { requests: 3 })).to.equal('Fail');
+  });
+
+  it('is none after the timeout, unless it has booted', () => {
+    for (const power of ['Up', 'Down', 'ShuttingDown'] as const)
+      expect(step(power, 180, { isLate: true })).to.equal('Fail');
+    expect(step('Booted', 180, { isLate: true })).to.equal('Booted');
+  });
+
+  it('ends when the node has fully rejoined the cluster', () => {
+    const missing = ['No quorum.'];
+    expect(settle(1)).to.equal('Finish');
+    expect(settle(9)).to.equal('Finish');
+    expect(settle(1, { missing })).to.equal('Follow');
+    expect(settle(3, { missing })).to.equal('Fail');
+  });
+
+  it('gets a second timeout period once the cluster uses the node', () => {
+    const unfinished = ['It has been up for less than 5 minutes.'];
+    expect(settle(3, { unfinished })).to.equal('Follow');
+    expect(settle(5, { unfinished })).to.equal('Fail');
+  });
+
+  it('does not fail because one of the clocks was set forward', () => {
+    const missing = ['No quorum.'];
+    expect(settle(3, { missing }, 1)).to.equal('Follow');
+    expect(settle(1, { missing }, 3)).to.equal('Follow');
+  });
+
+  it('is to start the guests that it shut down, and once more only in time', () => {
+    const unfinished = ['Guests did not start again: 105.'];
+    expect(settle(1, { toStart: [105] })).to.equal('StartGuests');
+    expect(settle(3, { toStart: [105], unfinished })).to.equal('StartGuests');
+    expect(settle(5, { toStart: [105], unfinished })).to.equal('Fail');
+  });
+});

@@ -1,0 +1,180 @@
+import { expect } from 'chai';
+import { unlockCommands } from '../../../../src/maintenance/state/foreign-lock.ts';
+import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
+import { addTenant } from '../../../support/maintenance/recovery-world.ts';
+import {
+  expectNoHarm,
+  isComplete,
+  maintainedNode,
+  maintenanceCondition,
+  rebooted,
+  stateOf,
+} from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const ONE = { nodes: ['pve3'], onlyIf: 'Always' };
+const ELSEWHERE = "pve5 reboots. NodeMaintenance 'rack/kernel', another-uid";
+
+describe('the lock for reboots of a cluster', () => {
+  it('keeps two tenants who know nothing of each other from taking two nodes down', async () => {
+    const world = createPolicyWorld(4, 2);
+    addTenant(world);
+    world.maintain({ onlyIf: 'Always' });
+    world.maintain({ onlyIf: 'Always' }, 'other/kernel');
+    const isDone = () => isComplete(world) && isComplete(world, 'other/kernel');
+    expect(await world.run(24 * HOUR, isDone)).to.equal(true);
+    expect(rebooted(world)).to.have.lengthOf(8);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+    expectNoHarm(world);
+  });
+
+  it('of another holder is waited for, and named with the command that removes it', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.power.lock = ELSEWHERE;
+    world.maintain(ONE);
+    await world.run(HOUR);
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+    expect(maintainedNode(world, 'pve3')?.message).to.equal(
+      `The pool pve-cslb-reboot says that another node reboots: '${ELSEWHERE}'. If that is over, remove it: \`pvesh delete /pools/pve-cslb-reboot\`.`,
+    );
+    expect(world.proxmox.requests).to.deep.equal([]);
+    expect(world.proxmox.power.lock).to.equal(ELSEWHERE);
+    world.proxmox.power.lock = undefined;
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+  });
+
+  it('names the command that empties the pool if a user has put guests into it', () => {
+    const guests = [guest(101, 'pve1', { pool: 'pve-cslb-reboot' }), guest(102, 'pve1')];
+    expect(unlockCommands(cluster({ guests }))).to.equal(
+      '`pvesh set /pools/pve-cslb-reboot --delete 1 --vms 101`, then `pvesh delete /pools/pve-cslb-reboot`',
+    );
+  });
+
+  it('keeps the drain from starting if another operator is faster', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.onCall = (call) => {
+      if (call === 'takeRebootLock') world.proxmox.power.lock ??= ELSEWHERE;
+    };
+    world.maintain(ONE);
+    await world.run(HOUR);
+    expect(stateOf(world, 'pve3')).to.equal('Waiting');
+    expect(world.proxmox.requests).to.deep.equal([]);
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+    expect(world.maintenance().status).to.not.have.property('reboot');
+    expect(rebooted(world)).to.deep.equal([]);
+  });
+
+  for (const [what, arrange] of [
+    ['a refused request', (world: PolicyWorld) => world.proxmox.power.faults.set('pve3', 'Refused')],
+    ['a node that does not return', (world: PolicyWorld) => world.proxmox.power.broken.add('pve3')],
+  ] as const) {
+    it(`is released after ${what}`, async () => {
+      const world = createPolicyWorld();
+      arrange(world);
+      world.maintain(ONE);
+      expect(await world.run(2 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
+      expect(world.proxmox.power.lock).to.equal(undefined);
+    });
+  }
+
+  it('is removed later when Proxmox did not respond at the end of the reboot', async () => {
+    const world = createPolicyWorld();
+    world.maintain(ONE);
+    await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling');
+    expect(world.proxmox.power.lock).to.contain('pve3 reboots.');
+    world.proxmox.fail('releaseRebootLock', 'Unreachable');
+    expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Done')).to.equal(true);
+    await world.run(HOUR);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+  });
+
+  it('is removed later also for a maintenance that starts nothing more', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.power.broken.add('pve3');
+    world.maintain(ONE);
+    await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
+    world.proxmox.fail('releaseRebootLock', 'Unreachable');
+    expect(await world.run(2 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
+    await world.run(HOUR);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+  });
+
+  it('is released when a user has recreated the maintenance during the reboot', async () => {
+    const world = createPolicyWorld();
+    world.isNamespaced = true;
+    world.maintain(ONE);
+    await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
+    const { uid } = world.maintenance().metadata;
+    world.removeMaintenance();
+    world.maintain(ONE);
+    expect(world.maintenance().metadata.uid).not.to.equal(uid);
+    expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(rebooted(world)).to.deep.equal(['pve3']);
+    expect(world.proxmox.power.lock).to.equal(undefined);
+  });
+
+  it('is waited for with the reason when Proxmox does not give it', async () => {
+    const world = createPolicyWorld();
+    const message = "create pool failed: cfs-lock 'file-user_cfg' error: got lock request timeout";
+    world.proxmox.power.lockAnswer = { kind: 'Failed', message };
+    world.maintain(ONE);
+    await world.run(HOUR);
+    expect(maintenanceCondition(world, 'Ready')).to.equal('False ClusterHeld');
+    expect(maintainedNode(world, 'pve3')?.message).to.contain(message);
+    expect(world.proxmox.calls.filter((call) => call === 'takeRebootLock')).to.have.lengthOf.below(70);
+    world.proxmox.power.lockAnswer = undefined;
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+  });
+
+  it('does not hide a reboot that a user without the lock has just asked for', async () => {
+    const world = createPolicyWorld();
+    const { power } = world.proxmox;
+    world.proxmox.onCall = (call) => {
+      if (call !== 'takeRebootLock' || power.reboots.length > 0) return;
+      // The reboot only becomes visible two seconds later.
+      for (const guest of world.proxmox.guests.values()) if (guest.node === 'pve5') guest.node = 'pve4';
+      void world.proxmox.rebootNode('pve5', new AbortController().signal, () => true);
+    };
+    world.maintain(ONE);
+    expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(rebooted(world)).to.deep.equal(['pve5', 'pve3']);
+    expectNoHarm(world);
+  });
+
+  it('stays with the reboot that another process of the operator has asked for meanwhile', async () => {
+    const world = createPolicyWorld();
+    let isCertain = true;
+    world.leadership = { isCertain: () => isCertain };
+    world.proxmox.onCall = (call) => {
+      const { status, ...rest } = world.maintenance();
+      if (call !== 'rebootNode' || !status?.reboot) return;
+      // This process was paused for so long that its successor has stored a new intent.
+      isCertain = false;
+      const reboot = { ...status.reboot, intentTime: '2030-01-01T00:00:00Z', requests: 2 };
+      world.api.put({ ...rest, status: { ...status, reboot } });
+    };
+    world.maintain(ONE);
+    await world.run(HOUR, () => !isCertain);
+    expect(stateOf(world, 'pve3')).to.equal('Rebooting');
+    expect(world.maintenance().status?.reboot?.requests).to.equal(2);
+    expect(world.proxmox.power.lock).to.contain('pve3 reboots.');
+  });
+
+  it('is replaced by a time slot and the preflight check if the token may not create pools', async () => {
+    const world = createPolicyWorld();
+    world.proxmox.power.mayLock = false;
+    world.proxmox.onCall = (call) => {
+      // A user reboots another node first, which only becomes visible seconds later.
+      if (call === 'takeRebootLock' && world.proxmox.power.reboots.length === 0)
+        world.proxmox.power.rebootByHand('pve5');
+    };
+    world.maintain(ONE);
+    expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(world.proxmox.power.reboots.map(({ node }) => node)).to.deep.equal(['pve5', 'pve3']);
+    const told = world.events.find(({ reason }) => reason === 'NodeRebooting');
+    expect(told?.message).to.contain('Pool.Allocate on /pool');
+    expectNoHarm(world);
+  });
+});
