@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
 const ENGINE = ['api', 'lib', 'balancing', 'proxmox', 'plan-worker'];
-const CONTROLLERS = [...ENGINE, 'migrations', 'policy', 'kubernetes', 'resources'];
+const OBJECTS = [...ENGINE, 'migrations', 'policy', 'kubernetes', 'resources'];
+const CONTROLLERS = [...OBJECTS, 'physical-cluster', 'kubernetes-nodes', 'maintenance'];
 
 /** The other parts that each part of src, and the simulator, may import. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -17,6 +18,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   migrations: ENGINE,
   policy: [...ENGINE, 'migrations'],
   resources: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'policy'],
+  'physical-cluster': OBJECTS,
+  'kubernetes-nodes': [...OBJECTS, 'physical-cluster'],
+  maintenance: [...OBJECTS, 'physical-cluster', 'kubernetes-nodes'],
   controllers: CONTROLLERS,
   metrics: [...CONTROLLERS, 'controllers'],
   presentation: ['api', 'lib', 'balancing', 'kubernetes', 'migrations', 'policy', 'resources'],
@@ -43,9 +47,10 @@ const LAYERS: Readonly<Record<string, string>> = {
   balancing: '. new-guest capacity optimize cslb diagnostics constraints rules load model outage',
   'balancing/capacity': '. recovery model',
   'balancing/optimize': '. explain cpu search order state problem',
-  'controllers/kubernetes-nodes': '. drain discovery access model',
-  'controllers/node-maintenance': '. reboot drain status state',
+  controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes shared',
   kubernetes: 'runtime leader events client kubeconfig',
+  'kubernetes-nodes': 'drain discovery access model',
+  maintenance: '. reboot drain status state',
   migrations: 'follow-migrations.ts run plan outcome . record',
   policy: 'evaluation status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',
@@ -176,14 +181,17 @@ describe('the architecture', () => {
     });
   }
 
-  it('lets no command but `cslb operator` import a controller, and no controller that of policies', () => {
+  it('lets no command but `cslb operator` import a controller, and no controller another', () => {
     const importers = (from: string, to: string) =>
       imports
         .filter((found) => found.from.startsWith(from) && targetOf(found).startsWith(to))
         .map((found) => found.from);
     for (const file of importers('commands/', 'controllers/')) expect(file).to.match(/^commands\/operator/);
-    for (const file of importers('controllers/', 'controllers/balance-policy/')) {
-      expect(file).to.match(/^controllers\/(balance-policy\/|operator\.ts|manager\.ts)/);
+    const controllers = globSync('controllers/*/controller.ts', { cwd: SRC }).map(dirname);
+    expect(controllers).to.include('controllers/balance-policy');
+    for (const controller of controllers) {
+      const outside = importers('', `${controller}/`).filter((file) => dirname(file) !== controller);
+      expect(outside, controller).to.deep.equal(['controllers/operator.ts']);
     }
   });
 
