@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { text } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { pveCslbArguments } from './commands/balance/pve-cslb-arguments.ts';
 import type { ExitCode, ProcessIo } from './commands/command.ts';
@@ -11,6 +10,7 @@ import { runCommandLine } from './commands/command-line.ts';
 import { COMMANDS } from './commands/commands.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-commands.ts';
 import { systemClock } from './lib/clock.ts';
+import { readLimitedStream } from './lib/limited-file.ts';
 
 const OUTPUTS = [process.stdout, process.stderr];
 /** How long a crashing process waits for its last output to be flushed. */
@@ -25,7 +25,7 @@ const io: ProcessIo = {
   env: process.env,
   isTerminal: process.stdout.isTTY === true,
   screenSize: () => ({ columns: process.stdout.columns, rows: process.stdout.rows }),
-  readStdin: () => text(process.stdin),
+  readStdin: (limit) => readLimitedStream(process.stdin, limit),
   prompt,
   stopSignal() {
     if (stop) return stop.signal;

@@ -1,7 +1,6 @@
 import { Ajv, type ErrorObject } from 'ajv';
-import { parse } from 'yaml';
-
-import { messageOf, OperatorError } from '../../src/lib/errors.ts';
+import { invalidInput, isOperatorError, messageOf, OperatorError } from '../../src/lib/errors.ts';
+import { yamlValue } from '../../src/lib/limited-yaml.ts';
 import { trimEndOf } from '../../src/lib/text/trim-end.ts';
 import { SCENARIO, type ScenarioDocument } from './document.ts';
 import { checkReferences } from './references.ts';
@@ -19,8 +18,9 @@ const validate = ajv.compile<ScenarioDocument>(SCENARIO.schema);
 export function parseScenario(yaml: string): ScenarioDocument {
   let value: unknown;
   try {
-    value = parse(yaml);
+    value = yamlValue(yaml);
   } catch (error) {
+    if (isOperatorError(error)) throw invalidInput(`The scenario cannot be read: ${error.message}.`, error);
     throw new OperatorError('InvalidInput', `The scenario is not YAML: ${firstLine(messageOf(error))}.`, {
       cause: error,
     });

@@ -1,4 +1,5 @@
 import { invalidInput, messageOf } from '../lib/errors.ts';
+import { YAML_FILE } from '../lib/limited-yaml.ts';
 import { silentLogger } from '../lib/logger.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
@@ -64,7 +65,7 @@ Examples:
     outputFormat(options.run.output, ['text', 'json']);
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
-    const source = file === undefined ? undefined : { file, text: await readText(file, io) };
+    const source = file === undefined ? undefined : { file, text: await readText(file, io, YAML_FILE) };
     const policy = source && parsePolicy(source.file, source.text);
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;

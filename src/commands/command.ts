@@ -1,4 +1,5 @@
 import type { Clock } from '../lib/clock.ts';
+import type { FileLimit } from '../lib/limited-file.ts';
 import type { Environment, Option, OptionTable } from './option-table.ts';
 
 /**
@@ -17,7 +18,8 @@ export interface ProcessIo {
   readonly isTerminal: boolean;
   /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
-  readStdin(): Promise<string>;
+  /** Rejects as soon as the input exceeds the limit. */
+  readStdin(limit: FileLimit): Promise<string>;
   /**
    * Prompts for a line of input. The input is hidden unless `echo` is set. Returns undefined if stdin is not
    * a terminal.

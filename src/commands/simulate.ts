@@ -1,8 +1,10 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { parseScenario } from '../../simulator/scenario/read-document.ts';
 import { startSimulator } from '../../simulator/simulator.ts';
 import { whenAborted } from '../lib/abort.ts';
 import { orInvalidInput, usageError } from '../lib/errors.ts';
+import { readLimitedFile } from '../lib/limited-file.ts';
+import { YAML_FILE } from '../lib/limited-yaml.ts';
 import type { Command } from './command.ts';
 import { parseAddress } from './operator/http-server.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
@@ -57,7 +59,7 @@ Example:
       throw usageError(`--listen must be ADDRESS:PORT such as 127.0.0.1:8006, not '${address}'.`);
     }
     const text = await orInvalidInput(
-      readFile(values.scenario, 'utf8'),
+      readLimitedFile(values.scenario, YAML_FILE),
       (why) => `The scenario ${values.scenario} cannot be read: ${why}.`,
     );
     const document = parseScenario(text);

@@ -29,9 +29,8 @@ export function violatedRules(
   steps: readonly (string | number)[] = [],
 ): readonly Problem[] {
   const path = formatPath(steps);
-  const own = schemaProblems.some((wrong) => isWithin(wrong.path, path))
-    ? []
-    : (schema['x-kubernetes-validations'] ?? []);
+  const rules = schema['x-kubernetes-validations'] ?? [];
+  const own = rules.length > 0 && schemaProblems.some((wrong) => isWithin(wrong.path, path)) ? [] : rules;
   const problems: Problem[] = own
     .filter((rule) => !isTransitionRule(rule) && !evaluateRule(rule.rule, toCel(schema, value)))
     .map(({ message }) => ({

@@ -4,19 +4,33 @@ import { formatPath, type Problem, type StructuralSchema } from './structural-sc
 
 const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/;
 
-const ajv = new Ajv({
-  allErrors: true,
-  // Include the value and its schema in each error.
-  verbose: true,
-  strict: false,
-  formats: { 'date-time': (text: string) => DATE_TIME.test(text) && !Number.isNaN(Date.parse(text)) },
-});
-const validators = new WeakMap<StructuralSchema, ValidateFunction>();
+const validatorOf = cachedCompiler({ allErrors: true });
+const quickValidatorOf = cachedCompiler({ allErrors: false });
+
+function cachedCompiler({ allErrors }: { readonly allErrors: boolean }) {
+  const ajv = new Ajv({
+    allErrors,
+    // Include the value and its schema in each error.
+    verbose: true,
+    strict: false,
+    formats: { 'date-time': (text: string) => DATE_TIME.test(text) && !Number.isNaN(Date.parse(text)) },
+  });
+  const validators = new WeakMap<StructuralSchema, ValidateFunction>();
+  return (schema: StructuralSchema) => {
+    const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
+    validators.set(schema, validate);
+    return validate;
+  };
+}
+
+/** Whether a value has no schema violation. It stops at the first, so its memory does not grow with their number. */
+export function fitsSchema(schema: StructuralSchema, value: unknown): boolean {
+  return quickValidatorOf(schema)(value);
+}
 
 /** Returns all schema violations in a value, including unknown fields. Does not evaluate CEL rules. */
 export function schemaViolations(schema: StructuralSchema, value: unknown): readonly Problem[] {
-  const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
-  validators.set(schema, validate);
+  const validate = validatorOf(schema);
   if (validate(value)) return [];
   const problems = (validate.errors ?? []).map((error) => problemOf(error, value));
   // Remove duplicates. One field can violate several schema keywords, and each gives the same message.

@@ -7,13 +7,16 @@ import { API_VERSION } from '../resource.ts';
 import { KINDS, type Kind, kindSchema, manifestSchema } from './crd-schema.ts';
 import { withDefaults } from './defaults.ts';
 import { violatedRules } from './rules.ts';
-import { schemaViolations } from './shape.ts';
+import { fitsSchema, schemaViolations } from './shape.ts';
 import type { Problem, StructuralSchema } from './structural-schema.ts';
 
 export type Validation<T> =
   /** `object` has its defaults applied. */
   | { readonly kind: 'Valid'; readonly object: T }
   | { readonly kind: 'Invalid'; readonly problems: readonly Problem[] };
+
+/** Far more than the CRDs allow. Each invalid value costs kilobytes to describe. */
+const MAX_VALUES = 50_000;
 
 type Manifest = PveCluster | BalancePolicy | NodeMaintenance;
 
@@ -42,6 +45,8 @@ export function validatePolicy(document: unknown): Validation<BalancePolicy> {
 function validateAs<T extends Manifest>(kind: Kind, document: Fields): Validation<T> {
   if (document.apiVersion !== API_VERSION) return invalid('apiVersion', `must be '${API_VERSION}'`);
   const { status, ...manifest } = document;
+  if (hasTooManyValues(manifest))
+    return invalid('spec', `and metadata must have at most ${MAX_VALUES.toLocaleString('en')} values`);
   const schema = manifestSchema(kind);
   const object = withDefaults(schema, manifest);
   const schemaProblems = schemaViolations(schema, object);
@@ -49,6 +54,16 @@ function validateAs<T extends Manifest>(kind: Kind, document: Fields): Validatio
   if (problems.length > 0) return { kind: 'Invalid', problems };
   // Safe: the types are generated from the schema that the object was just checked against.
   return { kind: 'Valid', object: { ...(object as T), ...(status !== undefined && { status }) } };
+}
+
+/** Stops counting at the limit, because YAML's aliases can repeat a value endlessly. */
+function hasTooManyValues(manifest: Fields): boolean {
+  const values: unknown[] = [manifest];
+  for (const value of values) {
+    if (typeof value !== 'object' || value === null) continue;
+    for (const child of Object.values(value)) if (values.push(child) > MAX_VALUES) return true;
+  }
+  return false;
 }
 
 function invalid(path: string, message: string): Validation<never> {
@@ -64,7 +79,7 @@ export function readStatus<K extends keyof Statuses>(kind: K, value: unknown): S
   if (schema === undefined) throw new Error(`The CRD of ${kind} has no status.`);
   const status = withoutUnknownFields(schema, value);
   // Safe: the type is generated from the schema.
-  return schemaViolations(schema, status).length === 0 ? (status as Statuses[K]) : undefined;
+  return fitsSchema(schema, status) ? (status as Statuses[K]) : undefined;
 }
 
 interface Statuses {

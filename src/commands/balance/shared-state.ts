@@ -1,7 +1,9 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
+import { readLimitedFileSync } from '../../lib/limited-file.ts';
+import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { readIfPresent } from '../files/state-directory.ts';
 import type { RunLock } from './cluster-lock.ts';
 import { replaceFile } from './record-file.ts';
@@ -65,7 +67,7 @@ function isStream(file: string): boolean {
 
 function readRegularFile(file: string): string | undefined {
   try {
-    return statSync(file).isFile() ? readFileSync(file, 'utf8') : undefined;
+    return statSync(file).isFile() ? readLimitedFileSync(file, YAML_FILE) : undefined;
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { usageError } from '../../lib/errors.ts';
+import { SMALL_FILE } from '../../lib/limited-file.ts';
 import { type Credentials, isTokenId, parseEndpoint } from '../../proxmox/client/settings.ts';
 import { isFingerprint, type TlsTrust } from '../../proxmox/client/tls-agent.ts';
 import type { CommandIo } from '../command.ts';
@@ -113,7 +114,7 @@ function redactSecret(id: string): string {
 /** Reads a secret from `file`, or prompts for it if no file is given. */
 async function readSecret(file: string | undefined, flag: string, what: string, io: CommandIo) {
   // Strip the file's trailing newline.
-  if (file !== undefined) return (await readText(file, io)).replace(/\r?\n$/, '');
+  if (file !== undefined) return (await readText(file, io, SMALL_FILE)).replace(/\r?\n$/, '');
   const answer = await io.prompt(`${what}: `);
   if (answer) return answer;
   throw usageError(`${what} is missing: give it with ${flag}.`);
@@ -138,7 +139,10 @@ async function trustOf(
     if (isFingerprint(fingerprint)) continue;
     throw usageError(`--fingerprint must be 32 pairs of hex digits with colons, not '${fingerprint}'.`);
   }
-  return { fingerprints, ...(file === undefined ? {} : { caCertificates: await readText(file, io) }) };
+  return {
+    fingerprints,
+    ...(file === undefined ? {} : { caCertificates: await readText(file, io, SMALL_FILE) }),
+  };
 }
 
 function knownCertificatesFile({ env }: CommandIo): string {

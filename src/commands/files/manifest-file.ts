@@ -1,7 +1,10 @@
-import { type Document, type ParseOptions, parseAllDocuments, type SchemaOptions, type Tags } from 'yaml';
-import { invalidInput, messageOf, orInvalidInput } from '../../lib/errors.ts';
+import { type Tags, YAMLParseError } from 'yaml';
+import { invalidInput, isOperatorError, messageOf, orInvalidInput } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/is-record.ts';
+import type { FileLimit } from '../../lib/limited-file.ts';
+import { YAML_FILE, type YamlOptions, yamlValues } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';
+import { snapshotLimit } from './snapshot-limit.ts';
 import { readIfPresent } from './state-directory.ts';
 
 export interface ManifestDocument {
@@ -24,32 +27,30 @@ const KUBERNETES_YAML = { version: '1.1', customTags: withoutTimes } as const;
 /**
  * Reads the non-empty documents of a YAML or JSON file (`-` is standard input). A List, as printed by
  * `kubectl get -o yaml`, is expanded into its items.
- * @throws {OperatorError} `InvalidInput` if the file cannot be read or is not YAML
+ * @throws {OperatorError} `InvalidInput` if the file cannot be read, is too large or is not YAML
  */
 export async function readManifestFile(
   file: string,
   io: CommandIo,
-  yaml?: ParseOptions & SchemaOptions,
+  yaml?: YamlOptions,
 ): Promise<readonly ManifestDocument[]> {
-  return parseManifests(file, await readText(file, io), yaml);
+  return parseManifests(file, await readText(file, io, YAML_FILE), yaml);
 }
 
 /** Does what `readManifestFile` does, for a file whose text has already been read. */
 export function parseManifests(
   file: string,
   text: string,
-  yaml: ParseOptions & SchemaOptions = KUBERNETES_YAML,
+  yaml: YamlOptions = KUBERNETES_YAML,
 ): readonly ManifestDocument[] {
-  const documents = parseAllDocuments(text, { ...yaml, prettyErrors: true });
-  if (!Array.isArray(documents)) return [];
-  return documents
-    .map((document, index) => ({ place: `document ${index + 1}`, value: toValue(document, file, text) }))
-    .flatMap(itemsOf)
-    .filter(({ value }) => value !== null);
+  return valuesOf(file, text, yaml).flatMap((value, index) =>
+    itemsOf({ place: `document ${index + 1}`, value }),
+  );
 }
 
 function itemsOf(document: ManifestDocument): readonly ManifestDocument[] {
   const { place, value } = document;
+  if (value === null) return [];
   if (!isRecord(value) || !Array.isArray(value.items) || !/List$/.test(String(value.kind))) return [document];
   return value.items.flatMap((item, index) => itemsOf({ place: `${place}, item ${index + 1}`, value: item }));
 }
@@ -61,24 +62,29 @@ export function nameOf(file: string): string {
 
 /**
  * Reads a text file (`-` is standard input).
- * @throws {OperatorError} `InvalidInput` if the file cannot be read
+ * @param limit Defaults to the largest limit, that of a snapshot.
+ * @throws {OperatorError} `InvalidInput` if the file cannot be read or exceeds the limit
  */
-export async function readText(file: string, io: CommandIo): Promise<string> {
-  if (file === '-') return io.readStdin();
-  const text = await orInvalidInput(readIfPresent(file), (why) => `${file}: cannot be read: ${why}.`);
+export async function readText(
+  file: string,
+  io: CommandIo,
+  limit: FileLimit = snapshotLimit(),
+): Promise<string> {
+  const reading = file === '-' ? io.readStdin(limit) : readIfPresent(file, limit);
+  const text = await orInvalidInput(reading, (why) => `${nameOf(file)}: cannot be read: ${why}.`);
   if (text === undefined) throw invalidInput(`${file}: does not exist.`);
   return text;
 }
 
-function toValue(document: Document.Parsed, file: string, text: string): unknown {
-  const [parseError] = document.errors;
+function valuesOf(file: string, text: string, yaml: YamlOptions): readonly unknown[] {
   try {
-    if (parseError) throw parseError;
-    return document.toJS();
+    return yamlValues(text, yaml);
   } catch (error) {
+    if (isOperatorError(error))
+      throw invalidInput(`${nameOf(file)}: cannot be read: ${error.message}.`, error);
     const [line = ''] = messageOf(error).split('\n');
-    const why = (parseError && describeYamlTypo(text)) ?? line.replace(/:$/, '');
-    throw invalidInput(`${nameOf(file)}: is not valid YAML: ${why}.`, error);
+    const typo = error instanceof YAMLParseError ? describeYamlTypo(text) : undefined;
+    throw invalidInput(`${nameOf(file)}: is not valid YAML: ${typo ?? line}.`, error);
   }
 }
 

@@ -6,6 +6,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Exclusions } from '../../balancing/model/plan.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
@@ -17,7 +18,7 @@ import { nameOf, parseManifests, readText } from './manifest-file.ts';
  *   valid
  */
 export async function readPolicyFile(file: string, io: CommandIo): Promise<BalancePolicy> {
-  return parsePolicy(file, await readText(file, io));
+  return parsePolicy(file, await readText(file, io, YAML_FILE));
 }
 
 /** Does what `readPolicyFile` does, for a file whose text has already been read. */

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { usageError } from '../../lib/errors.ts';
+import { type FileLimit, readLimitedFile, SMALL_FILE } from '../../lib/limited-file.ts';
 import type { Environment } from '../option-table.ts';
 
 /**
@@ -38,9 +39,12 @@ export async function makePrivateDirectory(folder: string): Promise<void> {
 }
 
 /** Reads a text file, or returns undefined if it does not exist. */
-export async function readIfPresent(file: string): Promise<string | undefined> {
+export async function readIfPresent(
+  file: string,
+  limit: FileLimit = SMALL_FILE,
+): Promise<string | undefined> {
   try {
-    return await readFile(file, 'utf8');
+    return await readLimitedFile(file, limit);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
     throw error;

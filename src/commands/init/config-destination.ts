@@ -5,7 +5,13 @@ import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
-import { fileHeader, readOptionalFile, readOwnFile, writePrivateFile } from './private-file.ts';
+import {
+  fileHeader,
+  parseSettings,
+  readOptionalFile,
+  readOwnFile,
+  writePrivateFile,
+} from './private-file.ts';
 
 const INITIAL_SETTINGS = `
 strategy: Optimize
@@ -43,8 +49,8 @@ export async function openConfigFile(
  * with runs of the package's systemd timer.
  */
 async function rejectPackageConfig(file: string): Promise<void> {
-  const settings = parseDocument((await readOptionalFile(file)) ?? '', { schema: 'failsafe' });
-  if (settings.get('proxmox_backend') !== 'local' || !settings.has('shared_state')) return;
+  const settings = await parseSettings(file, (await readOptionalFile(file)) ?? '');
+  if (settings?.get('proxmox_backend') !== 'local' || !settings.has('shared_state')) return;
   const command = commandLine('cslb', 'balance', '--config-file', file, '--dry-run');
   throw invalidInput(`${file} uses pvesh, which needs no token: skip init, and run \`${command}\`.`);
 }

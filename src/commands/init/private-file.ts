@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
-import { type Document, parseDocument } from 'yaml';
+import type { Document } from 'yaml';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
+import { editableYaml } from '../../lib/limited-yaml.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { Environment } from '../option-table.ts';
 
@@ -22,7 +23,17 @@ export function defaultFile(
 }
 
 export function readOptionalFile(file: string): Promise<string | undefined> {
-  return orInvalidInput(readIfPresent(file), (why) => `${file} cannot be read: ${why}.`);
+  return orInvalidInput(readIfPresent(file), cannotRead(file));
+}
+
+/** Parses a file's text, and reads every value as a string. Returns undefined if it is not valid YAML. */
+export function parseSettings(file: string, text: string): Promise<Document | undefined> {
+  const parse = async () => editableYaml(text, { schema: 'failsafe' });
+  return orInvalidInput(parse(), cannotRead(file));
+}
+
+function cannotRead(file: string): (why: string) => string {
+  return (why) => `${file} cannot be read: ${why}.`;
 }
 
 /**
@@ -47,9 +58,9 @@ export async function readOwnFile(
   if (!text.includes(fileHeader(identity))) {
     throw invalidInput(`${file} was not created by init for this cluster: choose another file with ${flag}.`);
   }
-  const document = parseDocument(text, { schema: 'failsafe' });
+  const document = await parseSettings(file, text);
   // Do not print the parser's errors, because they quote the file, which contains a secret.
-  if (document.errors.length > 0) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
+  if (!document) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
   return document;
 }
 

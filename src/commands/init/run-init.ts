@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { SMALL_FILE } from '../../lib/limited-file.ts';
 import { present } from '../../lib/text/listing.ts';
 import {
   type AccountChange,
@@ -167,7 +168,7 @@ async function chooseEndpoints(
   status: readonly ClusterStatusEntry[],
 ) {
   const caFile = options.login['ca-file'];
-  const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io)));
+  const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io, SMALL_FILE)));
   if (givenCa !== undefined) checkCaCertificates(givenCa, '--ca-file');
   if (stored?.endpoints.length && !options.endpoints) {
     if (givenCa !== undefined && givenCa.trim() !== stored.ca) {

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
-import { parse } from 'yaml';
 import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
+import { yamlValue } from '../../lib/limited-yaml.ts';
 
 /** A kubeconfig's cluster entry. `written` holds the raw fields, because client-node drops some of them. */
 export interface KubeCluster extends Cluster {
@@ -32,13 +32,13 @@ const STRING_KEYS = ['name', 'cluster', 'user', 'namespace', 'current-context'];
 
 /**
  * Parses a kubeconfig into client-node's model, and makes its paths absolute.
- * @throws Error if the text is not YAML or has duplicate names
+ * @throws Error if the text is too large, is not YAML or has duplicate names
  */
 export function parseKubeconfig(text: string, path: string): KubeConfig {
   const file = resolve(path);
   const reviveStrings = (key: unknown, value: unknown) =>
     STRING_KEYS.includes(String(key)) && typeof value !== 'object' ? String(value) : value;
-  const root = fieldsOf(parse(text, reviveStrings, { version: '1.1', logLevel: 'error' }));
+  const root = fieldsOf(yamlValue(text, { reviver: reviveStrings, version: '1.1', logLevel: 'error' }));
   const written = (list: string, name: string) =>
     listOf(root[list])
       .map(fieldsOf)

@@ -1,8 +1,9 @@
-import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
 import { messageOf } from '../../lib/errors.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
+import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
+import { yamlDocuments } from '../../lib/limited-yaml.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -28,16 +29,15 @@ export function allowedPlugin(command: string, env: Environment): string {
 
 function readPreferences(file: string, mustExist: boolean): Fields {
   if (!mustExist && statSync(file, { throwIfNoEntry: false }) === undefined) return {};
-  const text = readFileSync(file, 'utf8');
+  const text = readLimitedFileSync(file, SMALL_FILE);
   // Skip parsing if the file has no plugin policy, so that an unrelated syntax error does not block the
   // login.
   if (!text.includes('credentialPlugin')) return {};
-  const preferences = parseAllDocuments(text)
-    .filter(({ errors }) => errors.length === 0)
-    .map((document) => fieldsOf(document.toJS()))
-    .find(({ apiVersion, kind }) => apiVersion === API_VERSION && kind === 'Preference');
-  if (preferences === undefined) throw new Error(`make the file a valid Preference of ${API_VERSION}`);
-  return preferences;
+  for (const document of yamlDocuments(text)) {
+    const fields = document.errors.length === 0 ? fieldsOf(document.toJS()) : {};
+    if (fields.apiVersion === API_VERSION && fields.kind === 'Preference') return fields;
+  }
+  throw new Error(`make the file a valid Preference of ${API_VERSION}`);
 }
 
 function applyPolicy(preferences: Fields, command: string, env: Environment): string {

@@ -1,7 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
-import { invalidInput, messageOf } from '../../lib/errors.ts';
+import { invalidInput, isOperatorError, messageOf } from '../../lib/errors.ts';
+import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
+import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { proxyInEnvironment } from './environment-proxy.ts';
 import { type KubeConnection, openConnection } from './kube-connection.ts';
 import { type KubeCluster, type KubeUser, mergeKubeconfigs, parseKubeconfig } from './kubeconfig.ts';
@@ -41,6 +43,7 @@ export function loadKubeConfig(
   if (source.context !== undefined) config.setCurrentContext(source.context);
   else if (!config.contexts.length && !config.clusters.length && isInPod(env)) config.loadFromCluster();
   const { cluster, user, namespace } = resolveContext(config, origin);
+  for (const file of [cluster.caFile, user.certFile, user.keyFile]) rejectLargeFile(file);
   try {
     const connection = openConnection({
       cluster: { ...cluster, server: urlOf(cluster, user) },
@@ -70,9 +73,18 @@ function filesOf({ kubeconfig }: KubeConfigSource, env: Environment): readonly s
 function readConfig(file: string, mustExist: boolean): readonly KubeConfig[] {
   if (!mustExist && !existsSync(file)) return [];
   try {
-    return [parseKubeconfig(readFileSync(file, 'utf8'), file)];
+    return [parseKubeconfig(readLimitedFileSync(file, YAML_FILE), file)];
   } catch (error) {
     throw invalidInput(`Cannot load ${file}: ${messageOf(error)}`, error);
+  }
+}
+
+/** Checks a file that client-node reads without a limit. Other errors are left to the request that needs it. */
+function rejectLargeFile(file: string | undefined): void {
+  try {
+    if (file) readLimitedFileSync(file, SMALL_FILE);
+  } catch (error) {
+    if (isOperatorError(error)) throw invalidInput(`Cannot load ${file}: ${error.message}`, error);
   }
 }
 

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
+import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
 import { type KubeCredentials, runCredentialPlugin } from './credential-plugin.ts';
 import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { isValidToken, renewToken } from './oidc-token.ts';
@@ -23,7 +23,8 @@ export function createLogin(settings: KubeConnectionSettings): Source<KubeCreden
   const provider = fieldsOf(user.authProvider);
   let config = fieldsOf(provider.config);
   const tokenFile = textOf(config.tokenFile);
-  if (tokenFile !== undefined) return source(async () => ({ token: readFileSync(tokenFile, 'utf8').trim() }));
+  if (tokenFile !== undefined)
+    return source(async () => ({ token: readLimitedFileSync(tokenFile, SMALL_FILE).trim() }));
   // As in kubectl, static credentials take precedence over a plugin.
   if (user.token || user.username || user.certData || user.certFile) return source(async () => ({}));
   if (user.exec) {

@@ -1,8 +1,10 @@
-import { open, readFile, rm, writeFile } from 'node:fs/promises';
+import { open, rm, writeFile } from 'node:fs/promises';
 import { type Dispatcher, request } from 'undici';
-import { isMap, parseDocument } from 'yaml';
+import { isMap } from 'yaml';
 import { messageOf } from '../../lib/errors.ts';
 import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fields.ts';
+import { readLimitedFile } from '../../lib/limited-file.ts';
+import { editableYaml, YAML_FILE } from '../../lib/limited-yaml.ts';
 import { trimEndOf } from '../../lib/text/trim-end.ts';
 import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
@@ -97,7 +99,8 @@ async function storeTokens({ name, file = '' }: KubeUser, config: Fields): Promi
   const lock = `${file}.lock`;
   await (await open(lock, 'wx')).close();
   try {
-    const document = parseDocument(await readFile(file, 'utf8'));
+    const document = editableYaml(await readLimitedFile(file, YAML_FILE));
+    if (!document) throw new Error('is not valid YAML any more');
     const index = listOf(document.toJS().users).findIndex((user) => fieldsOf(user).name === name);
     const provider = document.getIn(['users', index, 'user', 'auth-provider', 'config']);
     if (!isMap(provider)) throw new Error(`has no auth-provider for the user '${name}' any more`);

@@ -1,5 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import fsPromises from 'node:fs/promises';
+import fs, { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { mock } from 'node:test';
@@ -143,9 +142,11 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     const { runOn, migrated, policy } = await startStabilized();
     const automatic = readFileSync(policy, 'utf8');
     writeFileSync(policy, POLICY);
-    const { readFile } = fsPromises;
-    const reading = mock.method(fsPromises, 'readFile', (...args: Parameters<typeof readFile>) =>
-      args[0] === policy ? Promise.resolve(automatic) : readFile(...args),
+    const edited = `${policy}.edited`;
+    writeFileSync(edited, automatic);
+    const { createReadStream } = fs;
+    const reading = mock.method(fs, 'createReadStream', (file: string) =>
+      createReadStream(file === policy ? edited : file),
     );
     syncBuiltinESMExports();
     const { stdout, stderr } = await runOn('pve1').finally(() => {
