@@ -17,8 +17,9 @@ import { createMaintenanceController } from './node-maintenance/controller.ts';
 import { createClusterController } from './pve-cluster/controller.ts';
 import { createSchemaAwareClient } from './schema-aware-client.ts';
 import { createServedSchemas, OLDER_CRD } from './served-schemas.ts';
-import { createManager, type OperatorOptions, runControllers } from './shared/manager.ts';
+import { runControllers } from './shared/manager.ts';
 import { createObjectCache } from './shared/object-cache.ts';
+import { createServices, type OperatorOptions } from './shared/services.ts';
 import { ANNOTATIONS, type Caches } from './shared/triggers.ts';
 
 /** The operator's controllers. Each one sets up its own queue, triggers and reconciler. */
@@ -85,10 +86,10 @@ export function createOperator(options: OperatorOptions) {
 
   async function runUntilStopped(): Promise<void> {
     if (!(await resolvesBeforeAbort(prepare(), signal))) return;
-    const manager = createManager({ ...options, client, signal, graceSignal, checkpoints }, caches);
-    const controllers = CONTROLLER_FACTORIES.map((create) => create(manager));
+    const services = createServices({ ...options, client, signal, graceSignal }, caches, checkpoints);
+    const controllers = CONTROLLER_FACTORIES.map((create) => create(services));
     await Promise.all([
-      runControllers(manager, controllers),
+      runControllers(services, controllers),
       resolvesBeforeAbort(keepCheckpointsInSync(), signal),
     ]);
   }

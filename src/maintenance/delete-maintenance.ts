@@ -10,7 +10,7 @@ import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
-import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
+import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
 import { activeNode, inState, isRebooting, withNode } from './state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 import { howToStart } from './status/maintenance-conditions.ts';
@@ -73,7 +73,7 @@ async function releaseForDeletion(context: BaseMaintenanceContext) {
 /** Drops the in-memory state of a deleted maintenance. */
 export function forget(
   key: string,
-  { memories, clusterLocks, maintenanceMemories }: MaintenanceReconcilerOptions,
+  { memories, clusterLocks, maintenanceMemories }: MaintenanceServices,
 ): ReconcileResult {
   const own = peerKeyOf('NodeMaintenance', key);
   memories.forget(own);

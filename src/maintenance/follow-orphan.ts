@@ -1,4 +1,5 @@
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import type { StatusUpdate } from '../api/status-store.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { EventRecorder } from '../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
@@ -8,7 +9,7 @@ import { formatTime } from '../lib/timestamp.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import { recordOf, type StatusChangeOf } from '../resources/status-record.ts';
+import { recordOf } from '../resources/status-record.ts';
 import { howToUncordon } from './drain/kubernetes-drain.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
 import { howToUnlock, releaseHold } from './drain/release-hold.ts';
@@ -21,7 +22,7 @@ import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
 import {
   type BaseMaintenanceContext,
   type MaintenanceContext,
-  type MaintenanceReconcilerOptions,
+  type MaintenanceServices,
   timeoutOf,
 } from './state/maintenance-context.ts';
 import { MAX_FAILED_NODE_WAIT_MS, rebootingNode, unfinishedReboot } from './state/node-entries.ts';
@@ -53,7 +54,7 @@ const SILENT: EventRecorder = { record: () => undefined, stop: async () => undef
 export async function followOrphan(
   key: string,
   { signal, stopSignal, logger }: ReconcileContext,
-  options: MaintenanceReconcilerOptions,
+  options: MaintenanceServices,
 ): Promise<ReconcileResult | undefined> {
   const { checkpoints, clock } = options;
   const memory = options.maintenanceMemories.of(key);
@@ -207,7 +208,7 @@ export function describeLeftovers(
  */
 export function orphanContext(
   last: StoredMaintenance,
-  options: MaintenanceReconcilerOptions,
+  options: MaintenanceServices,
   { signal, logger }: Pick<ReconcileContext, 'signal' | 'logger'>,
   onStored?: (orphan: StoredMaintenance) => Promise<void>,
 ): BaseMaintenanceContext {
@@ -215,7 +216,7 @@ export function orphanContext(
   const memory = maintenanceMemories.of(objectKey(last));
   const metadata = { deletionTimestamp: formatTime(clock.now()), ...last.metadata };
   const statusStore = { object: { ...last, metadata }, store: change, storeWithRetry: change };
-  async function change(update: StatusChangeOf<NodeMaintenanceStatus>): Promise<void> {
+  async function change(update: StatusUpdate<NodeMaintenanceStatus>): Promise<void> {
     statusStore.object = { ...statusStore.object, status: update(statusStore.object.status ?? {}) };
     memory.last = statusStore.object;
     await onStored?.(statusStore.object);

@@ -10,7 +10,7 @@ import { releaseHold } from './drain/release-hold.ts';
 import { describeLeftovers, orphanContext } from './follow-orphan.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
-import type { BaseMaintenanceContext, MaintenanceReconcilerOptions } from './state/maintenance-context.ts';
+import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
 
 /**
  * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods
@@ -24,10 +24,7 @@ const NAMESPACES: ResourceKind = { apiVersion: 'v1', plural: 'namespaces', kind:
  * Ends or hands over the work of the maintenances in the operator's namespace, if that namespace is being
  * deleted. Removes their finalizers, which no operator could remove later. Call it after the last reconcile.
  */
-export async function handOverMaintenances(
-  options: MaintenanceReconcilerOptions,
-  logger: Logger,
-): Promise<void> {
+export async function handOverMaintenances(options: MaintenanceServices, logger: Logger): Promise<void> {
   const { client, maintenanceMemories, nodeAccess, graceSignal: signal } = options;
   const namespace = nodeAccess.ownPod?.namespace;
   const active = maintenanceMemories
@@ -46,7 +43,7 @@ export async function handOverMaintenances(
 
 async function handOver(
   maintenance: StoredMaintenance,
-  options: MaintenanceReconcilerOptions,
+  options: MaintenanceServices,
   { signal, logger }: Pick<ReconcileContext, 'signal' | 'logger'>,
 ): Promise<void> {
   const key = objectKey(maintenance);

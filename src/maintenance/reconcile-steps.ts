@@ -1,4 +1,5 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import type { StatusUpdate } from '../api/status-store.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
@@ -8,7 +9,6 @@ import { movedGuests } from '../migrations/record/companions.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
-import type { StatusChangeOf } from '../resources/status-record.ts';
 import { type Decision, decide } from './decide-step.ts';
 import { drainKubernetesNodes, isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
@@ -151,7 +151,7 @@ async function release(context: MaintenanceContext, { name }: MaintainedNode): P
 /** Abandons the work on the current node, so that the maintenance continues with the others. */
 async function abandonNode(
   context: MaintenanceContext,
-  change: StatusChangeOf<NodeMaintenanceStatus>,
+  change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
   context.clusterLocks.release(context.ownKey);
   await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));

@@ -1,5 +1,6 @@
 import { Registry } from 'prom-client';
-import { CONTROLLERS, type OperatorObservers, WORKERS } from '../controllers/shared/manager.ts';
+import { WORKERS } from '../controllers/shared/manager.ts';
+import { CONTROLLERS, type OperatorObservers } from '../controllers/shared/services.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ProxmoxClientObserver } from '../proxmox/client/client-observer.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';

@@ -1,4 +1,5 @@
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { StatusStore } from '../api/status-store.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Logger } from '../lib/logger.ts';
 import type { ClusterIdentity } from '../proxmox/access/identity.ts';
@@ -20,7 +21,7 @@ export interface MigrationContext extends ClusterIdentity {
    * @param until See `ProxmoxCluster.readInventory`.
    */
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
-  readonly record: RecordStore;
+  readonly record: StatusStore<MigrationRecord, RecordChange>;
   readonly memory: MigrationMemory;
   readonly announce: MigrationAnnouncer;
   /** Returns the owner's current limits. */
@@ -57,22 +58,6 @@ export const SOLE_LEADERSHIP: Leadership = { isCertain: () => true };
 
 /** A status update that changes only `MigrationRecord` fields, and so works for every kind of owner. */
 export type RecordChange = <S extends MigrationRecord>(status: S) => S;
-
-/** Persists the migration record in an object's status or in a file. */
-export interface RecordStore {
-  /** The record as it was last read or written. */
-  readonly status: MigrationRecord;
-  /**
-   * Makes one attempt to write the change, and skips the write if nothing changes. Throws `Conflict` if
-   * another client has changed the record since it was read.
-   */
-  store(change: RecordChange): Promise<void>;
-  /**
-   * Retries until the change is written. Use it for data that must not be lost, such as a task ID or an
-   * outcome. Throws `ObjectGone` if the object has been deleted.
-   */
-  storeWithRetry(change: RecordChange): Promise<void>;
-}
 
 export interface MigrationLimits {
   readonly concurrency: ConcurrencyLimits;

@@ -1,4 +1,5 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../api/generated/balance-policy.ts';
+import type { StatusStore } from '../api/status-store.ts';
 
 /** The input of a policy evaluation. It is built from a BalancePolicy object or by `cslb balance`. */
 export interface Policy {
@@ -23,17 +24,9 @@ export interface PolicyRequests {
   readonly approval?: string | undefined;
 }
 
-type StatusChange = (status: BalancePolicyStatus) => BalancePolicyStatus;
-
-/** The storage of a policy's status: the API server, or a state file. */
-export interface PolicyStore {
+export interface PolicyStore extends StatusStore<BalancePolicyStatus> {
   /** The policy as last read or stored. */
   readonly policy: Policy;
-  readonly status: BalancePolicyStatus;
-  /** Makes one attempt to write the change. Throws `Conflict` if another client wrote since the last read. */
-  store(change: StatusChange): Promise<void>;
-  /** Writes the change, and retries until it is stored. */
-  storeWithRetry(change: StatusChange): Promise<void>;
 }
 
 /** Returns the status with an updated `inFlight` count, which `kubectl get` shows as a column. */

@@ -1,5 +1,6 @@
 import { type ConditionUpdate, withConditions } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
+import type { StatusStore, StatusUpdate } from '../api/status-store.ts';
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/runtime/status-writer.ts';
@@ -7,8 +8,6 @@ import type { Clock } from '../lib/clock.ts';
 import { OperatorError } from '../lib/errors.ts';
 import type { ControllerClient } from './controller-client.ts';
 import { FIELD_MANAGER, type OwnKind } from './kinds.ts';
-
-export type StatusChangeOf<S> = (status: S) => S;
 
 export interface Status {
   readonly conditions?: readonly Condition[];
@@ -19,26 +18,12 @@ export interface ObjectWithStatus<S> extends KubernetesObject {
 }
 
 /** Reads and writes one object's status during a reconcile. */
-export interface StatusRecord<T, S> {
+export interface StatusRecord<T, S> extends StatusStore<S> {
   /** The object as it was last read or written. */
   readonly object: T;
-  /**
-   * Writes the change without retrying. Skips the write if nothing changes. Throws `Conflict` if the object
-   * has changed since it was read.
-   */
-  store(change: StatusChangeOf<S>): Promise<void>;
-  /**
-   * Retries until the change is written. Use it for data that must not be lost, such as a Proxmox task ID or
-   * a migration's outcome. Throws `ObjectGone` if the object has been deleted.
-   */
-  storeWithRetry(change: StatusChangeOf<S>): Promise<void>;
-  readonly status: S;
   /** Like `store`, but also updates conditions for the current generation. */
-  storeConditions(conditions: readonly ConditionUpdate[], change?: StatusChangeOf<S>): Promise<void>;
+  storeConditions(conditions: readonly ConditionUpdate[], change?: StatusUpdate<S>): Promise<void>;
 }
-
-/** The storage behind a `StatusRecord`. */
-type StatusStore<T, S> = Pick<StatusRecord<T, S>, 'object' | 'store' | 'storeWithRetry'>;
 
 /** A record that can also change the object's finalizers. */
 export interface FinalizerRecord<T, S> extends StatusRecord<T, S> {
@@ -52,7 +37,7 @@ function statusOf<S>({ status }: ObjectWithStatus<S>): S {
 }
 
 export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
-  backend: StatusStore<T, S>,
+  backend: Omit<StatusRecord<T, S>, 'status' | 'storeConditions'>,
   clock: Pick<Clock, 'now'>,
 ): StatusRecord<T, S> {
   return {
@@ -93,7 +78,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     readonly object: T;
     readonly memory?: StatusMemory<S>;
     /** A final change that is applied to the status before every write. */
-    readonly beforeWrite?: StatusChangeOf<S>;
+    readonly beforeWrite?: StatusUpdate<S>;
     /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
     readonly onStored?: (object: T) => Promise<void>;
   },
@@ -113,7 +98,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     return stored;
   }
 
-  const backend: StatusStore<T, S> = {
+  const backend: Omit<StatusRecord<T, S>, 'status' | 'storeConditions'> = {
     get object() {
       return object;
     },

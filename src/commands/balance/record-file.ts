@@ -2,14 +2,14 @@ import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { orInvalidInput } from '../../lib/errors.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
-import type { RecordStore } from './run-record.ts';
+import type { StateFile } from './run-record.ts';
 
 /**
  * Returns a store that keeps the state of `cslb balance` in a file. File errors are thrown as `InvalidInput`,
  * because the user has to free disk space or fix permissions.
  * @param isDryRun Whether to skip all writes.
  */
-export function recordFile(file: string, isDryRun: boolean): RecordStore {
+export function recordFile(file: string, isDryRun: boolean): StateFile {
   return {
     name: file,
     read: () => orInvalidInput(readIfPresent(file), fileErrorMessage(file, 'read')),

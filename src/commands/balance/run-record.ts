@@ -7,7 +7,7 @@ import { parseFields } from '../../lib/fields.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 
 /** Storage for the state that `cslb balance` keeps between runs. */
-export interface RecordStore {
+export interface StateFile {
   /** The store's name in messages. */
   readonly name: string;
   /** Returns the stored text, or undefined before the first write. */
@@ -17,7 +17,7 @@ export interface RecordStore {
 }
 
 export interface RunRecordOptions {
-  readonly store: RecordStore;
+  readonly store: StateFile;
   readonly spec: BalancePolicySpec;
   /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */
   readonly identity: string;

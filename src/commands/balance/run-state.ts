@@ -8,7 +8,7 @@ import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { takeFileLock } from './file-lock.ts';
 import { makeParentDirectory, recordFile } from './record-file.ts';
-import type { RecordStore } from './run-record.ts';
+import type { StateFile } from './run-record.ts';
 import { isMounted, sharedRecordFile } from './shared-state.ts';
 
 /** Where runs keep their state: on this machine, or in the cluster file system that all nodes share. */
@@ -17,7 +17,7 @@ export type StateLocation =
   | { readonly kind: 'Shared'; readonly mountPoint: string };
 
 interface RunState {
-  readonly store: RecordStore;
+  readonly store: StateFile;
   readonly lock: RunLock;
 }
 

@@ -7,7 +7,7 @@ import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { readIfPresent } from '../files/state-directory.ts';
 import type { RunLock } from './cluster-lock.ts';
 import { replaceFile } from './record-file.ts';
-import type { RecordStore } from './run-record.ts';
+import type { StateFile } from './run-record.ts';
 
 /** Whether pmxcfs, the Proxmox cluster file system, is mounted. Only pmxcfs has the file `.members`. */
 export function isMounted(mountPoint: string): boolean {
@@ -19,7 +19,7 @@ export function isMounted(mountPoint: string): boolean {
  * held, so that it cannot overwrite a later run's state. File errors count as transient, because a lost
  * quorum or a restart of pmxcfs can cause them.
  */
-export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock): RecordStore {
+export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock): StateFile {
   const fail = (verb: 'read' | 'written', cause: unknown): never => {
     const message = `${file} cannot be ${verb} (${messageOf(cause)}): check \`pvecm status\` and \`systemctl status pve-cluster\`.`;
     throw new OperatorError('NotQuorate', message, { cause });

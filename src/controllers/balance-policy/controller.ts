@@ -1,22 +1,19 @@
-import { createReportWriter } from '../../resources/report-writer.ts';
-import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../shared/manager.ts';
+import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
+import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
 import { reconcilePolicy } from './policy-reconciler.ts';
 
 /** Wires the controller that evaluates each BalancePolicy and executes its plans. */
-export function createPolicyController(manager: Manager): Controller {
-  const { dependencies, caches } = manager;
-  const queue = createQueue(manager, 'balancepolicy', caches.policies);
-  watchDependents(queue, caches.policies, caches.clusters, dependencies.clusters.directory);
-  const reports = createReportWriter(manager.options);
-  const observer = manager.options.observers?.migrations;
-  const options = { ...dependencies, reports, ...(observer && { observer }) };
+export function createPolicyController(services: Services): Controller {
+  const { caches } = services;
+  const queue = services.createQueue('balancepolicy', caches.policies);
+  watchDependents(queue, caches.policies, caches.clusters, services.clusters.directory);
   return {
     name: 'balancepolicy',
     queue,
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
-    reconcile: (key, context) => reconcilePolicy(key, context, options),
-    close: () => reports.idle(),
+    reconcile: (key, context) => reconcilePolicy(key, context, services),
+    close: () => services.reports.idle(),
   };
 }

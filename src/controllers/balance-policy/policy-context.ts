@@ -3,7 +3,6 @@ import {
   describeControlPlanesTogether,
   withKubernetesNodes,
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
-import type { ControllerDependencies } from '../../maintenance/state/dependencies.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
@@ -14,7 +13,7 @@ import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
-import type { ReportWriter } from '../../resources/report-writer.ts';
+import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
 /** The context of one reconcile of a BalancePolicy. */
@@ -28,7 +27,7 @@ type PolicyContextOptions = Pick<
   PolicyContext,
   'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'
 > &
-  ControllerDependencies & { readonly reports?: ReportWriter };
+  Services;
 
 /** Creates the reconcile context of a BalancePolicy for its cluster. */
 export function createPolicyContext(
@@ -75,7 +74,7 @@ export function createPolicyContext(
       notes: ({ cluster, settings }) => describeControlPlanesTogether(cluster, settings),
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
-      reportGuests: (live, plan) => reports?.write(record.object, { ...live, plan }, options.memory.reports),
+      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, options.memory.reports),
     },
   };
 }

@@ -2,7 +2,6 @@ import { type ConditionUpdate, failedConditions, initialConditions } from '../..
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors.ts';
-import type { ControllerDependencies } from '../../maintenance/state/dependencies.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
@@ -24,16 +23,11 @@ import {
   settlingConditions,
 } from '../../policy/status/policy-conditions.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
-import type { ReportWriter } from '../../resources/report-writer.ts';
-import { type MigrationObserver, withObserver } from '../shared/migration-observer.ts';
+import { withObserver } from '../shared/migration-observer.ts';
 import { runReconcile, storeFailure } from '../shared/run-reconcile.ts';
+import type { Services } from '../shared/services.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
-
-export interface PolicyReconcilerOptions extends ControllerDependencies {
-  readonly observer?: MigrationObserver;
-  readonly reports?: ReportWriter;
-}
 
 /** The poll interval for in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const POLL_MS = 2_000;
@@ -49,7 +43,7 @@ const POLL_AFTER_FAILURE_MS = 5_000;
 export async function reconcilePolicy(
   key: string,
   context: ReconcileContext,
-  options: PolicyReconcilerOptions,
+  options: Services,
 ): Promise<ReconcileResult> {
   const { signal, stopSignal, logger } = context;
   const { client, memories, clusterLocks } = options;
@@ -64,7 +58,7 @@ export async function reconcilePolicy(
   const memory = memories.of(peerKey, policy.metadata.uid);
   const record = createPolicyRecord({ ...options, policy, memory, logger, signal: stopSignal });
   const announcer = createPolicyAnnouncer((event) => options.events.record(policy, event), logger);
-  const announce = withObserver(announcer, policy.metadata, options.observer);
+  const announce = withObserver(announcer, policy.metadata, options.observers?.migrations);
   const shared = { ...options, record, announce, logger, signal, memory };
   const initial = initialConditions('The operator has not evaluated the policy yet.', POLICY_CONDITION_TYPES);
   return await runReconcile(context, record, {
@@ -179,8 +173,7 @@ function ruleConflictOf({ object, status }: PolicyRecord): string | undefined {
     : undefined;
 }
 
-type FailureContext = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'logger'> &
-  ControllerDependencies;
+type FailureContext = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'logger'> & Services;
 
 async function fail(shared: FailureContext, error: unknown): Promise<ReconcileResult> {
   const { record } = shared;

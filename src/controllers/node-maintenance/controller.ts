@@ -1,18 +1,16 @@
 import { isOperatorError } from '../../lib/errors.ts';
 import { handOverMaintenances } from '../../maintenance/hand-over.ts';
 import { adoptOrphan } from '../../maintenance/reboot/orphaned-reboot.ts';
-import { type Controller, createQueue, type Manager, PLANNING_DEADLINE } from '../shared/manager.ts';
+import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
+import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
-export function createMaintenanceController(manager: Manager): Controller {
-  const { dependencies, caches, maintenanceMemories, nodeAccess } = manager;
-  const { checkpoints, logger } = manager.options;
-  const queue = createQueue(manager, 'nodemaintenance', caches.maintenances);
-  watchDependents(queue, caches.maintenances, caches.clusters, dependencies.clusters.directory);
-  const isNamespaced = manager.options.namespaces.length > 0;
-  const options = { ...dependencies, maintenanceMemories, checkpoints, isNamespaced, nodeAccess };
+export function createMaintenanceController(services: Services): Controller {
+  const { caches, checkpoints, logger } = services;
+  const queue = services.createQueue('nodemaintenance', caches.maintenances);
+  watchDependents(queue, caches.maintenances, caches.clusters, services.clusters.directory);
   checkpoints.onChange(queue.add);
 
   /**
@@ -20,10 +18,10 @@ export function createMaintenanceController(manager: Manager): Controller {
    * operator process may have left such a reboot behind.
    */
   const checkedClusters = new Set<string>();
-  manager.probeHooks.add(async (cluster, signal) => {
+  services.probeHooks.add(async (cluster, signal) => {
     if (checkedClusters.has(cluster.uid) || caches.maintenances.problem() !== undefined) return;
     try {
-      const orphan = await adoptOrphan(cluster, options, signal);
+      const orphan = await adoptOrphan(cluster, services, signal);
       checkedClusters.add(cluster.uid);
       if (orphan !== undefined) queue.add(orphan);
     } catch (error) {
@@ -37,7 +35,7 @@ export function createMaintenanceController(manager: Manager): Controller {
     queue,
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
-    reconcile: (key, context) => reconcileMaintenance(key, context, options),
-    finish: () => handOverMaintenances(options, logger),
+    reconcile: (key, context) => reconcileMaintenance(key, context, services),
+    finish: () => handOverMaintenances(services, logger),
   };
 }

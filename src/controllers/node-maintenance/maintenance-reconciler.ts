@@ -1,36 +1,22 @@
 import { initialConditions } from '../../api/condition-updates.ts';
-import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { isKnownAction } from '../../api/maintenance-actions.ts';
-import { REBOOT, RETRY_NODES } from '../../api/resource.ts';
+import { REBOOT } from '../../api/resource.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
-import { formatTime } from '../../lib/timestamp.ts';
 import { finishDeletion, forget } from '../../maintenance/delete-maintenance.ts';
-import { withoutCordons } from '../../maintenance/drain/cordon-record.ts';
 import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
 import { needsHold } from '../../maintenance/drain/release-hold.ts';
 import { followOrphan } from '../../maintenance/follow-orphan.ts';
+import { createMaintenanceRecord } from '../../maintenance/maintenance-record.ts';
 import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
-import { bootedOldKernel } from '../../maintenance/state/candidates.ts';
-import { checkpointOf, hasOpenReboot, isStalledDeletion } from '../../maintenance/state/checkpoint.ts';
+import { retryIfRequested } from '../../maintenance/retry-node.ts';
+import { hasOpenReboot } from '../../maintenance/state/checkpoint.ts';
 import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
-import type {
-  MaintenanceContext,
-  MaintenanceReconcilerOptions,
-  MaintenanceRecord,
-} from '../../maintenance/state/maintenance-context.ts';
+import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
-import {
-  activeNode,
-  awaitsGuests,
-  inState,
-  isRebooting,
-  rebootingNode,
-  withNode,
-} from '../../maintenance/state/node-entries.ts';
-import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
+import { rebootingNode } from '../../maintenance/state/node-entries.ts';
 import {
   findCluster,
   hasUnprobedClusters,
@@ -39,8 +25,6 @@ import {
 import { peerKeyOf } from '../../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
-import { requestAnnotation } from '../../resources/request-annotation.ts';
-import { createStatusRecord } from '../../resources/status-record.ts';
 import { runReconcile } from '../shared/run-reconcile.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 
@@ -51,10 +35,10 @@ const FORBIDDEN_GRACE_MS = 120_000;
 export async function reconcileMaintenance(
   key: string,
   context: ReconcileContext,
-  options: MaintenanceReconcilerOptions,
+  options: MaintenanceServices,
 ): Promise<ReconcileResult> {
-  const { signal, stopSignal, logger } = context;
-  const { client, clock, random, graceSignal, maintenanceMemories, checkpoints } = options;
+  const { signal, logger } = context;
+  const { clock, maintenanceMemories, checkpoints } = options;
   const memory = maintenanceMemories.of(key);
   const { object, refusal } = await readMaintenance(key, options, signal);
   const checkpoint = checkpoints.get(key)?.maintenance;
@@ -70,25 +54,7 @@ export async function reconcileMaintenance(
   memory.hasGivenUp = false;
   memory.stalledSince = undefined;
   const { uid } = object.metadata;
-  const record: MaintenanceRecord = createStatusRecord({
-    ...{ client, clock, random, logger, signal: stopSignal, graceSignal },
-    kind: NODE_MAINTENANCES,
-    object,
-    memory: {
-      restore: (status: NodeMaintenanceStatus) =>
-        restoreRemovedEntries(
-          withReboot(withRecordedCordons(status, memory.last), memory.last, uid),
-          memory.last?.status?.migrations ?? [],
-        ),
-      remember(status: NodeMaintenanceStatus) {
-        memory.last = { ...object, status };
-      },
-    },
-    async onStored(stored) {
-      const maintenance = isStalledDeletion(stored) ? undefined : checkpointOf(stored);
-      await checkpoints.save(key, maintenance && { maintenance }, graceSignal);
-    },
-  });
+  const record = createMaintenanceRecord(object, options, context);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   const reboots = rebootingNode(record.status) !== undefined;
   const announce = createMaintenanceAnnouncer(object, options.events, logger);
@@ -131,7 +97,7 @@ export async function reconcileMaintenance(
 /** Reads the object. Returns the error instead if the operator's permissions are gone, as with its namespace. */
 async function readMaintenance(
   key: string,
-  { client, nodeAccess }: MaintenanceReconcilerOptions,
+  { client, nodeAccess }: MaintenanceServices,
   signal: AbortSignal,
 ): Promise<{ readonly object?: StoredMaintenance | undefined; readonly refusal?: OperatorError }> {
   const { namespace, name } = parseKey(key);
@@ -151,38 +117,6 @@ function awaitsPermission({ last, forbiddenSince }: MaintenanceMemory, now: numb
   return needsHold(last) && !hasOpenReboot(last.status ?? {});
 }
 
-/**
- * Copies an unfinished reboot from memory back into the status. This is needed if a user has removed the
- * status or recreated the object.
- */
-function withReboot(
-  status: NodeMaintenanceStatus,
-  last: StoredMaintenance | undefined,
-  uid: string,
-): NodeMaintenanceStatus {
-  const { nodes = [], reboot, lastHandledRetry } = last?.status ?? {};
-  const node = nodes.find(({ name }) => name === reboot?.node);
-  if (status.nodes !== undefined || !node || !reboot) return status;
-  if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // Restore a failed node's entry too. A recreated object inherits it only if guests may still be down.
-  if (node.state !== 'Failed' || (last?.metadata.uid !== uid && !reboot.guests?.length)) return status;
-  // Restore `lastHandledRetry`, or an old retry annotation would look like a new retry request.
-  const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
-  return withNode({ ...status, ...handled, reboot }, node);
-}
-
-/**
- * Copies the record of cordons in other Kubernetes clusters from memory back into an empty status, so that
- * they are still reported if the operator has lost its access to them.
- */
-function withRecordedCordons(
-  status: NodeMaintenanceStatus,
-  last: StoredMaintenance | undefined,
-): NodeMaintenanceStatus {
-  const { hold } = last?.status ?? {};
-  return status.nodes === undefined && hold?.cordoned ? { hold, ...status } : status;
-}
-
 function rejectUnknownAction({ spec: { action } }: StoredMaintenance): void {
   if (isKnownAction(action)) return;
   const message = `This version of the operator has no action '${action}': upgrade it, or delete this maintenance`;
@@ -196,37 +130,4 @@ function rejectOtherCluster({ spec, status = {} }: StoredMaintenance, identity: 
     'ClusterChanged',
     `PveCluster '${spec.clusterRef.name}' is now ${identity}, but ${node.name} reboots in ${status.reboot.identity}: point it back there, or delete this maintenance`,
   );
-}
-
-/** Retries the failed node if a user has set the retry annotation. */
-async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<void> {
-  const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
-  if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
-  const now = clock.now();
-  await record.store((status) => {
-    const failed = status.nodes?.find(({ state }) => state === 'Failed');
-    const handled = {
-      // Forget the recorded cordons if no node is in progress. By requesting a retry, the user confirms that
-      // any Kubernetes Nodes that the operator cannot reach were uncordoned manually.
-      ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
-      lastHandledRetry,
-      failingTargets: [],
-      ...(status.nodes && { nodes: status.nodes.map(withoutKernels) }),
-    };
-    if (!failed) return handled;
-    if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
-    if (awaitsGuests(status, failed)) return withNode(handled, { ...failed, reason: 'NodeFailed' });
-    // Resume tracking the existing reboot, because the node may have come back long ago. Another reboot
-    // request is sent only if the first request never arrived.
-    const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);
-    const { startTime: _, ...reboot } = status.reboot;
-    return withNode({ ...handled, reboot: { ...reboot, requests: 1 } }, followed);
-  });
-}
-
-/** Forgets that the node did not boot its new kernel, so that the reboot is tried again. */
-function withoutKernels(node: MaintainedNode): MaintainedNode {
-  if (!bootedOldKernel(node)) return node;
-  const { kernelBefore: _, kernelAfter: __, kernelInstalled: ___, message: ____, ...rest } = node;
-  return rest;
 }

@@ -2,20 +2,21 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { findNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
 import { nodesStatus } from '../../kubernetes-nodes/discovery/nodes-status.ts';
 import { createConnections } from '../shared/connections.ts';
-import { type Controller, createQueue, type Manager, PROBE_DEADLINE } from '../shared/manager.ts';
+import { type Controller, PROBE_DEADLINE } from '../shared/manager.ts';
+import type { Services } from '../shared/services.ts';
 import { watchClusters } from '../shared/triggers.ts';
 import { reconcileCluster } from './cluster-reconciler.ts';
 
 /** Wires the controller that connects to each PveCluster and probes it. */
-export function createClusterController(manager: Manager): Controller {
-  const { dependencies, caches, nodeAccess, maintenanceMemories, probeHooks } = manager;
-  const { clock, kubernetesNodes } = dependencies;
-  const { directory } = dependencies.clusters;
-  const queue = createQueue(manager, 'pvecluster');
-  const connections = createConnections(manager.options.openProxmox);
+export function createClusterController(services: Services): Controller {
+  const { caches, maintenanceMemories, probeHooks } = services;
+  const { clock, kubernetesNodes } = services;
+  const { directory } = services.clusters;
+  const queue = services.createQueue('pvecluster');
+  const connections = createConnections(services.openProxmox);
   watchClusters(queue, caches.clusters, directory);
   const options: Parameters<typeof reconcileCluster>[2] = {
-    ...dependencies,
+    ...services,
     connections,
     directory,
     clusters: caches.clusters.list,
@@ -25,8 +26,7 @@ export function createClusterController(manager: Manager): Controller {
       const key = objectKey({ metadata: cluster });
       // Find out which guests are Kubernetes nodes before any policy plans migrations. A guest must not
       // migrate while its Node is not Ready.
-      if (!kubernetesNodes.has(key))
-        await findNodes(key, cluster.proxmox, { ...dependencies, nodeAccess }, signal);
+      if (!kubernetesNodes.has(key)) await findNodes(key, cluster.proxmox, services, signal);
       for (const hook of probeHooks) await hook(cluster, signal);
     },
   };

@@ -1,5 +1,6 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import { type ErrorOutcome, outcomeOfError } from '../../api/error-outcomes.ts';
+import type { StatusUpdate } from '../../api/status-store.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { WORK_ENDED } from '../../lib/abort.ts';
 import { isOperatorError } from '../../lib/errors.ts';
@@ -7,7 +8,7 @@ import type { Logger } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import type { Status, StatusChangeOf, StatusRecord } from '../../resources/status-record.ts';
+import type { Status, StatusRecord } from '../../resources/status-record.ts';
 
 /** The kind-specific parts of a reconcile. */
 export interface ReconcileHandlers {
@@ -65,7 +66,7 @@ interface FailureReport<S> {
   /** The log message, such as `Could not evaluate policy`. */
   readonly logMessage: string;
   conditions(failure: ErrorOutcome): readonly ConditionUpdate[];
-  change(failure: ErrorOutcome): StatusChangeOf<S>;
+  change(failure: ErrorOutcome): StatusUpdate<S>;
   /** The maximum delay before the retry. If undefined, only the queue's exponential backoff applies. */
   readonly withinMs: number | undefined;
 }

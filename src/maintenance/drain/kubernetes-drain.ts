@@ -27,7 +27,7 @@ import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import {
   type MaintenanceContext,
-  type MaintenanceReconcilerOptions,
+  type MaintenanceServices,
   timeoutOf,
 } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -141,7 +141,7 @@ async function drain(target: CordonedTarget, signal: AbortSignal): Promise<Drain
  * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
  */
 export async function releaseKubernetesNodes(
-  { nodeAccess }: Pick<MaintenanceReconcilerOptions, 'nodeAccess'>,
+  { nodeAccess }: Pick<MaintenanceServices, 'nodeAccess'>,
   maintenance: StoredMaintenance,
   signal: AbortSignal,
   isHostOff = false,

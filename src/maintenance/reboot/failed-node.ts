@@ -1,9 +1,9 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { StatusChangeOf } from '../../resources/status-record.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
@@ -24,7 +24,7 @@ export async function recoveryOf(
   context: MaintenanceContext,
   failed: MaintainedNode,
   inventory: Inventory,
-): Promise<StatusChangeOf<NodeMaintenanceStatus> | undefined> {
+): Promise<StatusUpdate<NodeMaintenanceStatus> | undefined> {
   const { reboot } = context.record.status;
   const now = context.clock.now();
   const waiting = inState(failed, 'Waiting', now);

@@ -7,7 +7,7 @@ import { NO_CLUSTER, parseLock } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { checkpointOf, parseCheckpoint } from '../state/checkpoint.ts';
-import type { MaintenanceReconcilerOptions } from '../state/maintenance-context.ts';
+import type { MaintenanceServices } from '../state/maintenance-context.ts';
 import { withLock } from './restored-reboot.ts';
 
 /** Finds the cluster and the state of a reboot whose NodeMaintenance or PveCluster was deleted. */
@@ -75,7 +75,4 @@ export interface ProbedCluster extends ReachableCluster {
   readonly uid: string;
 }
 
-type Adoption = Pick<
-  MaintenanceReconcilerOptions,
-  'clusters' | 'maintenanceMemories' | 'checkpoints' | 'clock'
->;
+type Adoption = Pick<MaintenanceServices, 'clusters' | 'maintenanceMemories' | 'checkpoints' | 'clock'>;

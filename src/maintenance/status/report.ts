@@ -1,8 +1,8 @@
 import { findCondition, withConditions } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { StatusUpdate } from '../../api/status-store.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { StatusChangeOf } from '../../resources/status-record.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { isSkippedAsOffline, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -21,7 +21,7 @@ export interface Outcome {
   /** The node's new entry in `status.nodes`. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
-  readonly change?: StatusChangeOf<NodeMaintenanceStatus>;
+  readonly change?: StatusUpdate<NodeMaintenanceStatus>;
   /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
   /** The requeue delay. */

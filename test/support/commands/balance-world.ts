@@ -3,7 +3,7 @@ import { createBalanceProgress } from '../../../src/commands/balance/balance-pro
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
 import { balanceSpec } from '../../../src/commands/balance/balance-spec.ts';
 import { runBalance } from '../../../src/commands/balance/run-balance.ts';
-import { createRunRecord, type RecordStore } from '../../../src/commands/balance/run-record.ts';
+import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createKillableCalls, type KillableCalls } from '../policies/killable-calls.ts';
@@ -47,7 +47,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
   const violations: string[] = [];
   const warnings: string[] = [];
   let stored: string | undefined;
-  const store: RecordStore = {
+  const store: StateFile = {
     name: 'memory',
     read: async () => stored,
     write: async (text) => {

@@ -1,33 +1,28 @@
+import { createPolicyController } from '../../../src/controllers/balance-policy/controller.ts';
 import {
-  type PolicyReconcilerOptions,
-  reconcilePolicy,
-} from '../../../src/controllers/balance-policy/policy-reconciler.ts';
-import { reconcileMaintenance } from '../../../src/controllers/node-maintenance/maintenance-reconciler.ts';
+  createKubernetesNodesController,
+  SWEEP_KEY,
+} from '../../../src/controllers/kubernetes-nodes/controller.ts';
+import { createMaintenanceController } from '../../../src/controllers/node-maintenance/controller.ts';
+import type { Controller } from '../../../src/controllers/shared/manager.ts';
+import { createServices, type Services } from '../../../src/controllers/shared/services.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ObjectEvent } from '../../../src/kubernetes/events/event-recorder.ts';
 import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
+import { createWorkQueue } from '../../../src/kubernetes/runtime/work-queue.ts';
 import type { KnownNodes } from '../../../src/kubernetes-nodes/discovery/find-nodes.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
-import { handOverMaintenances } from '../../../src/maintenance/hand-over.ts';
-import { adoptOrphan } from '../../../src/maintenance/reboot/orphaned-reboot.ts';
 import { createCheckpointStore } from '../../../src/maintenance/state/checkpoint-store.ts';
-import type { MaintenanceReconcilerOptions } from '../../../src/maintenance/state/maintenance-context.ts';
-import { createMaintenanceMemories } from '../../../src/maintenance/state/maintenance-memory.ts';
 import { type Leadership, SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
-import {
-  type ClusterState,
-  createClusterDirectory,
-} from '../../../src/physical-cluster/cluster-directory.ts';
-import { createClusterLocks } from '../../../src/physical-cluster/cluster-locks.ts';
-import { createObjectMemories } from '../../../src/physical-cluster/object-memory.ts';
+import type { ClusterState } from '../../../src/physical-cluster/cluster-directory.ts';
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
-import { clusterKeyOf } from '../../../src/resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { statusProblems } from '../crds/crd-status.ts';
 import { createFakeApiClient, type FakeApiClient, type FakeObject } from '../kubernetes/fake-api-client.ts';
+import { cacheOf } from '../kubernetes/instant-cache.ts';
 import {
   createFakeProxmoxCluster,
   type FakeProxmoxCluster,
@@ -37,7 +32,7 @@ import { drive } from '../virtual-time/drive.ts';
 import { createPausableClock } from '../virtual-time/pausable-clock.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
 import { appliedPolicy, type PolicyChange } from './applied-policy.ts';
-import { discoverNodes, type KubernetesSettings, nodeAccessOf } from './discover-nodes.ts';
+import { type KubernetesSettings, OWN_POD, openOtherCluster } from './discover-nodes.ts';
 import { type CrashPoint, createKillableCalls, type KillableProcess } from './killable-calls.ts';
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
 import { CHECKPOINTS, checkpointData, createOwnNamespace } from './own-namespace.ts';
@@ -112,8 +107,8 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
 }
 
 interface Process extends KillableProcess {
-  readonly options: PolicyReconcilerOptions & MaintenanceReconcilerOptions & { readonly client: ApiClient };
-  readonly signal: AbortSignal;
+  readonly services: Services;
+  readonly controllers: Readonly<Record<'policies' | 'maintenances' | 'nodes', Controller>>;
 }
 
 const NAMESPACE = 'lab';
@@ -141,6 +136,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const calls = createKillableCalls();
   const states = new Map<string, ClusterState>();
   const judged = new WeakSet<object>();
+  let started: Process | undefined;
   let reconciles = 0;
   let late = new AbortController();
 
@@ -167,59 +163,70 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     return found;
   }
 
-  function start(): Process {
-    const controller = new AbortController();
-    const process: Process = {
-      options: optionsOf(() => process),
-      signal: controller.signal,
-      dead: false,
-      expire: () => late.abort(new OperatorError('DeadlineExceeded', 'The time was up.')),
-    };
-    for (const [key, state] of states) process.options.clusters.directory.set(key, state);
-    return process;
+  /** Returns the operator's process. It starts at first use, so that a test can choose its settings. */
+  function running(): Process {
+    started ??= start();
+    return started;
   }
 
-  function optionsOf(process: () => Process): Process['options'] {
-    const directory = createClusterDirectory();
-    const maintenanceMemories = createMaintenanceMemories();
-    directory.onChange((key) => {
-      for (const each of policies()) if (clusterKeyOf(each) === key) queue.add(objectKey(each));
-    });
-    directory.onProbeRequested((key) => doubts.push(key));
-    const client = calls.mortal<ApiClient>(ownApi, ['get', 'patch'], process);
-    const checkpoints = createCheckpointStore({ client, checkpointConfigMap: CHECKPOINTS, logger });
-    checkpoints.onChange((key) => queue.add(`${MAINTENANCE}${key}`));
-    return {
-      checkpoints,
-      client: calls.mortal<ApiClient>(api, ['get', 'list', 'applyStatus', 'patch', 'evict'], process),
+  /** Wires the real controllers. The world replaces only their caches, queues and outputs. */
+  function start(): Process {
+    const self = () => process;
+    const ownClient = calls.mortal<ApiClient>(ownApi, ['get', 'patch'], self);
+    const { evictsPodsFor, nodeLabels, ownPod = OWN_POD } = world;
+    const { signal } = new AbortController();
+    const services: Services = {
+      ...createServices(
+        {
+          ...{ evictsPodsFor, nodeLabels, ownPod, logger, signal, graceSignal: signal },
+          client: calls.mortal<ApiClient>(api, ['get', 'list', 'applyStatus', 'patch', 'evict'], self),
+          clock: operatorClock,
+          random: () => 0.5,
+          instance: ownPod.name,
+          namespaces: [],
+          openProxmox: () => proxmox,
+          openKubernetes: ({ server }) => openOtherCluster(world, server),
+          planner: { makePlan: (...wanted) => world.planner.makePlan(...wanted) },
+        },
+        {
+          clusters: cacheOf(api, 'PveCluster'),
+          policies: {
+            ...cacheOf<StoredPolicy>(api, 'BalancePolicy'),
+            list: () => world.cachedPolicies?.() ?? policies(),
+          },
+          maintenances: cacheOf(api, 'NodeMaintenance'),
+        },
+        createCheckpointStore({ client: ownClient, checkpointConfigMap: CHECKPOINTS, logger }),
+      ),
       events: {
         record: (object, event) => events.push({ object: objectKey(object), ...event }),
         stop: async () => undefined,
       },
-      clock: operatorClock,
-      random: () => 0.5,
-      graceSignal: new AbortController().signal,
-      clusters: {
-        cluster: (key) => api.read<StoredCluster>('PveCluster', key),
-        policies: () => world.cachedPolicies?.() ?? policies(),
-        maintenances: () => maintenanceMemories.known(maintenances()),
-        directory,
-      },
-      memories: createObjectMemories(),
-      maintenanceMemories,
+      reports: { write: () => undefined, idle: async () => undefined },
+      leadership: { isCertain: () => world.leadership.isCertain() },
       get isNamespaced() {
         return world.isNamespaced;
       },
-      clusterLocks: createClusterLocks(),
-      get kubernetesNodes() {
-        return world.kubernetesNodes;
-      },
-      get nodeAccess() {
-        return nodeAccessOf(process().options, world);
-      },
-      leadership: { isCertain: () => world.leadership.isCertain() },
-      planner: { makePlan: (...wanted) => world.planner.makePlan(...wanted) },
+      createQueue: (name) => ({
+        ...createWorkQueue({ clock, random: () => 0.5 }),
+        // Kubernetes nodes are polled only after `lookForNodes`.
+        add: (key) => name && queue.add(name === 'nodemaintenance' ? `${MAINTENANCE}${key}` : key),
+      }),
     };
+    const { directory } = services.clusters;
+    for (const [key, state] of states) directory.set(key, state);
+    directory.onProbeRequested((key) => doubts.push(key));
+    const process: Process = {
+      services,
+      controllers: {
+        policies: createPolicyController(services),
+        maintenances: createMaintenanceController(services),
+        nodes: createKubernetesNodesController(services),
+      },
+      dead: false,
+      expire: () => late.abort(new OperatorError('DeadlineExceeded', 'The time was up.')),
+    };
+    return process;
   }
 
   function readyState(name = 'lab'): ClusterState & { readonly kind: 'Ready' } {
@@ -227,41 +234,33 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     if (!cluster) throw new Error(`there is no cluster '${name}'`);
     const { uid, generation = 1 } = cluster.metadata;
     const { identity, identityProven } = proxmox;
-    const port = calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, () => running);
+    const port = calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, running);
     return { kind: 'Ready', uid, generation, identity, identityProven, proxmox: port };
   }
 
   async function reconcile(key: string): Promise<ReconcileResult> {
     reconciles += 1;
-    const { signal: stopSignal, options } = running;
+    const { services, controllers } = running();
     late = new AbortController();
-    const context = { signal: late.signal, stopSignal, logger };
-    try {
-      if (key === SYNC)
-        return await drive(
-          clock,
-          options.checkpoints.sync(stopSignal).then(() => ({ kind: 'Done' })),
-        );
-      if (key.startsWith(NODES))
-        return await drive(clock, discoverNodes(key.slice(NODES.length), context, options));
-      return await drive(
-        clock,
-        key.startsWith(MAINTENANCE)
-          ? reconcileMaintenance(key.slice(MAINTENANCE.length), context, options)
-          : reconcilePolicy(key, context, options),
-      );
-    } catch (error) {
-      return { kind: 'Retry', error };
+    const context = { signal: late.signal, stopSignal: services.signal, logger };
+    async function dispatch(): Promise<ReconcileResult> {
+      if (key === SYNC) return services.checkpoints.sync(services.signal).then(() => ({ kind: 'Done' }));
+      if (key.startsWith(MAINTENANCE))
+        return controllers.maintenances.reconcile(key.slice(MAINTENANCE.length), context);
+      if (!key.startsWith(NODES)) return controllers.policies.reconcile(key, context);
+      const polled = await controllers.nodes.reconcile(key.slice(NODES.length), context);
+      const swept = await controllers.nodes.reconcile(SWEEP_KEY, context);
+      return polled.kind === 'Done' ? swept : polled;
     }
+    return await drive(clock, dispatch()).catch((error: unknown) => ({ kind: 'Retry', error }));
   }
 
   function restart(): void {
-    running.dead = true;
+    if (started) started.dead = true;
+    started = undefined;
     calls.spare();
-    running = start();
     queue.clear();
     if (Object.keys(checkpointData(ownApi)).length > 0) queue.add(SYNC);
-    world.kubernetesNodes.clear();
     if (world.evictsPodsFor.length + world.otherClusters.size > 0) world.lookForNodes();
     for (const each of policies()) queue.add(objectKey(each));
     for (const each of maintenances()) queue.add(`${MAINTENANCE}${objectKey(each)}`);
@@ -283,7 +282,9 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     doubts,
     leadership: SOLE_LEADERSHIP,
     isNamespaced: false,
-    kubernetesNodes: new Map(),
+    get kubernetesNodes() {
+      return running().services.kubernetesNodes;
+    },
     evictsPodsFor: [],
     otherClusters: new Map(),
     lookForNodes: (cluster = 'lab') => queue.add(`${NODES}${keyOf(cluster)}`),
@@ -321,15 +322,15 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     },
     setCluster(state, name = 'lab') {
       const key = keyOf(name);
-      const { directory } = running.options.clusters;
+      const directory = started?.services.clusters.directory;
       if (state === undefined) {
         states.delete(key);
-        directory.delete(key);
+        directory?.delete(key);
         return;
       }
       const found = state === 'Ready' ? readyState(name) : state;
       states.set(key, found);
-      directory.set(key, found);
+      directory?.set(key, found);
     },
     readyCluster: readyState,
     putCluster(name = 'lab', metadata = {}) {
@@ -357,11 +358,10 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     leapWall: operatorClock.leapWall,
     restart,
     syncCheckpoints: () => queue.add(SYNC),
-    shutDown: () => drive(clock, handOverMaintenances(running.options, logger)),
+    shutDown: async () => drive(clock, running().controllers.maintenances.finish?.() ?? Promise.resolve()),
     async adoptOrphan() {
-      const cluster = { ...namesOf('lab'), ...world.readyCluster() };
-      const key = await adoptOrphan(cluster, running.options, running.signal);
-      if (key !== undefined) queue.add(`${MAINTENANCE}${key}`);
+      const { probeHooks, signal } = running().services;
+      for (const hook of probeHooks) await hook({ ...namesOf('lab'), ...world.readyCluster() }, signal);
     },
     crashAt: calls.crashAt,
     async run(milliseconds, done = () => false) {
@@ -376,7 +376,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
         await clock.advance(Math.max(0, at - clock.monotonic()));
         queue.delete(key);
         const result = await reconcile(key);
-        if (running.dead) restart();
+        if (running().dead) restart();
         else queue.schedule(key, result);
         for (const { kind, status } of [...policies(), ...maintenances()]) {
           if (!status || judged.has(status)) continue;
@@ -387,7 +387,6 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       }
     },
   };
-  let running = start();
   world.putCluster();
   world.setCluster('Ready');
   return world;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Manager } from '../../../src/controllers/shared/manager.ts';
+import type { Services } from '../../../src/controllers/shared/services.ts';
 import { nodesStatus } from '../../../src/kubernetes-nodes/discovery/nodes-status.ts';
 import { apiError } from '../../support/kubernetes/fake-api-client.ts';
 import {
@@ -145,7 +145,7 @@ describe('a cluster in kubernetesClusters', () => {
 });
 
 // The compiler checks that a controller's client can neither write a Node nor evict a pod.
-type Client = Manager['dependencies' | 'options']['client'];
+type Client = Services['client'];
 type WritableKind = Parameters<Client['applyStatus' | 'create' | 'update' | 'patch' | 'delete']>[0];
 // @ts-expect-error
 'v1' satisfies WritableKind['apiVersion'];
