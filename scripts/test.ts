@@ -1,8 +1,8 @@
 // Runs all test suites, or the named ones.
 //
-//   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [MOCHA OPTION ...]
+//   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [FILE ...] [MOCHA OPTION ...]
 //
-// `core` and `extended` select a tier (test/tiers.ts). By default both run.
+// `core` and `extended` select a tier (test/tiers.ts). By default both run. Files run whole, whatever the tier and suites.
 //
 // Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
 // when the part ends. With a mocha option such as --grep, the suites run one after the other and print
@@ -12,6 +12,7 @@
 // The time of every file is written to .cache/test-times-TIER.tsv. The exit code is 1 if a test failed or a
 // suite ran no test, so name the suite when you pass --grep.
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import {
   addCounts,
   type Counts,
@@ -57,8 +58,8 @@ function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[]
   if (name === 'lint') return [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
     const all = splitIntoParts(
-      filesOfTier(testFiles(suite), tier),
-      mochaOptions.length === 0 ? suite.parts : 1,
+      filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file)),
+      mochaOptions.length + chosen.length === 0 ? suite.parts : 1,
     );
     return all.map((files, index) => ({
       suite: name,
@@ -78,11 +79,15 @@ function summary(total: Counts): string {
   return ['', ...slowestFiles(total), ...time, '', ...failureLines(total), closingLine(total)].join('\n');
 }
 
-const tier = TIERS.find((name) => name === process.argv[2]);
-const args = process.argv.slice(tier === undefined ? 2 : 3);
+const namedTier = TIERS.find((name) => name === process.argv[2]);
+const args = process.argv.slice(namedTier === undefined ? 2 : 3);
 const firstOption = args.findIndex((arg) => arg.startsWith('-'));
-const named = firstOption === -1 ? args : args.slice(0, firstOption);
-const mochaOptions = args.slice(named.length);
+const operands = firstOption === -1 ? args : args.slice(0, firstOption);
+const mochaOptions = args.slice(operands.length);
+const chosen = operands.filter((operand) => operand.endsWith('.ts')).map((file) => relative('.', file));
+const tier = chosen.length === 0 ? namedTier : undefined;
+const suiteOf = (file: string) => MOCHA_SUITES.find((suite) => testFiles(suite).includes(file))?.name ?? file;
+const named = chosen.length === 0 ? operands : chosen.map(suiteOf);
 const unknown = named.find((name) => !SUITES.includes(name));
 if (unknown === undefined) {
   const names = SUITES.filter((name) =>
@@ -111,6 +116,8 @@ if (unknown === undefined) {
   console.log(summary(total));
   process.exitCode = total.failures.length === 0 ? 0 : 1;
 } else {
-  console.error(`Unknown test suite ${unknown}: choose from ${SUITES.join(', ')}.`);
+  console.error(
+    `Unknown test suite or file ${unknown}: name a file under test/, or choose from ${SUITES.join(', ')}.`,
+  );
   process.exitCode = 1;
 }
