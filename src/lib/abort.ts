@@ -1,13 +1,33 @@
 import type { Clock } from './clock.ts';
 
 /**
+ * The listeners of each signal. They share one event listener, because `addEventListener` takes time in
+ * proportion to the listeners that a signal has, and thousands of reads may wait on one signal.
+ */
+const listenersBySignal = new WeakMap<AbortSignal, Set<() => void>>();
+
+function callListeners(this: AbortSignal): void {
+  for (const listener of listenersBySignal.get(this) ?? []) listener();
+  listenersBySignal.delete(this);
+}
+
+/**
  * Calls `listener` once when the signal is aborted, or immediately if it already is. The returned function
  * removes the listener.
  */
 export function whenAborted(signal: AbortSignal, listener: () => void): () => void {
-  if (signal.aborted) listener();
-  else signal.addEventListener('abort', listener, { once: true });
-  return () => signal.removeEventListener('abort', listener);
+  if (signal.aborted) {
+    listener();
+    return () => undefined;
+  }
+  const listeners = listenersBySignal.get(signal) ?? new Set();
+  listenersBySignal.set(signal, listeners);
+  if (listeners.size === 0) signal.addEventListener('abort', callListeners, { once: true });
+  listeners.add(listener);
+  return () => {
+    listeners.delete(listener);
+    if (listeners.size === 0) signal.removeEventListener('abort', callListeners);
+  };
 }
 
 /**

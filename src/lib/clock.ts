@@ -55,3 +55,11 @@ export function scaledClock(base: Clock, speed: number): Clock {
     sleep: (milliseconds, signal) => base.sleep(milliseconds / speed, signal),
   };
 }
+
+/**
+ * Whether `time` is less than `maxAgeMs` away from `now` on the same wall clock. A time far in the future is
+ * not recent, because an admin may have set the clock back.
+ */
+export function isRecent(time: number, now: number, maxAgeMs: number): boolean {
+  return Math.abs(now - time) < maxAgeMs;
+}

@@ -6,12 +6,16 @@ export function createConcurrencyLimit(
   limit: number,
   nextAfterMs: number,
 ): <T>(task: () => Promise<T>) => Promise<T> {
-  const waiting: (() => void)[] = [];
+  // The queue is two stacks, because `shift` copies a long array, and a command may queue 30,000 requests.
+  let arrived: (() => void)[] = [];
+  let nextLast: (() => void)[] = [];
   let running = 0;
   let isBlocked = false;
 
   function startNext(): void {
-    if (!isBlocked && running < limit) waiting.shift()?.();
+    if (isBlocked || running >= limit) return;
+    if (nextLast.length === 0) [nextLast, arrived] = [arrived.reverse(), []];
+    nextLast.pop()?.();
   }
 
   return async (task) => {
@@ -23,7 +27,7 @@ export function createConcurrencyLimit(
       isBlocking = false;
       startNext();
     };
-    waiting.push(() => {
+    arrived.push(() => {
       running += 1;
       isBlocked = true;
       timer = setTimeout(unblockNext, nextAfterMs);

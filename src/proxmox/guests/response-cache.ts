@@ -1,8 +1,10 @@
 import { orAborted } from '../../lib/abort.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { MAX_RESPONSE_BYTES, type MemoryAccount, type OpenAccount } from '../responses/memory-budget.ts';
-import type { ProxmoxReader, Query } from '../responses/reader.ts';
+import { apiPath, type ProxmoxReader, type Query } from '../responses/reader.ts';
+import { matches, type Schema } from '../responses/schema.ts';
 
 export type CachedResponse =
   | { readonly kind: 'Data'; readonly data: unknown }
@@ -23,27 +25,66 @@ export const SHORT_TTL_MS = 300_000;
 /** The maximum age of any cached response. */
 export const LONG_TTL_MS = 3_600_000;
 
+/** A node's response. The cache returns the same object until it reads the node again. */
+export type NodeResponse = CachedResponse & { readonly node: string };
+
+/** Reads through the cache on behalf of one caller. */
+export interface CachedReader {
+  /** Reads a path that belongs to no node. */
+  ofCluster(path: string, query?: Query): Promise<CachedResponse>;
+  /** Reads a path below `/nodes/{node}`. */
+  ofNode(node: string, path: string, query?: Query): Promise<CachedResponse>;
+  /** Like `ofNode` for many nodes, in their order. Cached responses cost no promise and no listener. */
+  ofNodes(nodes: readonly string[], path: string, query?: Query): Promise<readonly NodeResponse[]>;
+}
+
+export interface CachedReaderOptions {
+  /** Proxmox time, in milliseconds since the epoch. */
+  readonly now: number;
+  /** How old a response may be. `node` is undefined for a path that belongs to no node. */
+  readonly maxAgeMs: (node: string | undefined) => number;
+  readonly signal: AbortSignal;
+  /** Called whenever the reader returns a `Failed` response. */
+  readonly onFailed?: (node: string | undefined) => void;
+}
+
 interface CacheEntry {
   readonly time: number;
   readonly account: MemoryAccount | undefined;
-  readonly response: Promise<CachedResponse>;
-  ttlMs: number;
-  isPending: boolean;
+  readonly request: Promise<NodeResponse>;
+  /** Undefined while the request is pending. */
+  response: NodeResponse | undefined;
+}
+
+/** The key for a path that belongs to no node. No node has an empty name. */
+const CLUSTER = '';
+
+function isUsable({ time, response }: CacheEntry, now: number, maxAgeMs: number): boolean {
+  if (response === undefined) return isRecent(time, now, SHORT_TTL_MS);
+  return isRecent(time, now, Math.min(maxAgeMs, response.kind === 'Data' ? LONG_TTL_MS : SHORT_TTL_MS));
 }
 
 /** Caches responses that rarely change. Entries count against the memory budget until they are evicted. */
 export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAccount) {
-  const entries = new Map<string, CacheEntry>();
+  /** The entries by path, and then by node. */
+  const entries = new Map<string, Map<string, CacheEntry>>();
+  let sweepTime: number | undefined;
 
-  function evict(path: string, entry: CacheEntry): void {
+  function evict(path: string, node: string, entry: CacheEntry): void {
     entry.account?.close();
+    const byNode = entries.get(path);
     // A newer entry may have replaced this one.
-    if (entries.get(path) === entry) entries.delete(path);
+    if (byNode?.get(node) === entry) byNode.delete(node);
+    if (byNode?.size === 0) entries.delete(path);
   }
 
-  // Compare the absolute difference, because an admin may set the cluster's clock back.
-  const isUsable = ({ time, ttlMs }: CacheEntry, now: number, maxAgeMs: number) =>
-    Math.abs(now - time) < Math.min(ttlMs, maxAgeMs);
+  function evictExpired(now: number): void {
+    if (now === sweepTime) return;
+    sweepTime = now;
+    for (const [path, byNode] of entries) {
+      for (const [node, entry] of byNode) if (!isUsable(entry, now, LONG_TTL_MS)) evict(path, node, entry);
+    }
+  }
 
   /**
    * Sends the request, and throws only cluster-wide errors. It takes no signal, because several callers may
@@ -60,35 +101,70 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
     }
   }
 
-  function load(path: string, query: Query, now: number): CacheEntry {
-    for (const [old, entry] of entries) {
-      if (!isUsable(entry, now, LONG_TTL_MS)) evict(old, entry);
-    }
+  function load(path: string, node: string, query: Query, now: number): CacheEntry {
+    const old = entries.get(path)?.get(node);
+    if (old) evict(path, node, old);
+    evictExpired(now);
     const account = openAccount?.(MAX_RESPONSE_BYTES);
-    const response = read(path, query, account);
-    const entry: CacheEntry = { time: now, account, response, ttlMs: SHORT_TTL_MS, isPending: true };
-    response.then(
-      ({ kind }) => {
-        entry.isPending = false;
-        if (kind === 'Data') entry.ttlMs = LONG_TTL_MS;
+    const fullPath = node === CLUSTER ? path : apiPath('nodes', node) + path;
+    const request = read(fullPath, query, account).then((response) => ({ ...response, node }));
+    const entry: CacheEntry = { time: now, account, request, response: undefined };
+    request.then(
+      (response) => {
+        entry.response = response;
       },
-      () => evict(path, entry),
+      () => evict(path, node, entry),
     );
-    entries.set(path, entry);
+    entries.set(path, (entries.get(path) ?? new Map<string, CacheEntry>()).set(node, entry));
     return entry;
   }
 
   return {
-    /**
-     * Returns a response no older than `maxAgeMs`. `now` is Proxmox time, in milliseconds since the epoch.
-     */
-    async get(path: string, query: Query, now: number, maxAgeMs: number, signal: AbortSignal) {
-      signal.throwIfAborted();
-      const known = entries.get(path);
-      if (known && isUsable(known, now, known.isPending ? SHORT_TTL_MS : maxAgeMs))
-        return await orAborted(known.response, signal);
-      if (known) evict(path, known);
-      return await orAborted(load(path, query, now).response, signal);
+    reader({ now, maxAgeMs, signal, onFailed }: CachedReaderOptions): CachedReader {
+      function entryOf(node: string, path: string, query: Query): CacheEntry {
+        const known = entries.get(path)?.get(node);
+        const isKnown = known && isUsable(known, now, maxAgeMs(node === CLUSTER ? undefined : node));
+        return isKnown ? known : load(path, node, query, now);
+      }
+
+      function reported(response: NodeResponse): NodeResponse {
+        if (response.kind === 'Failed') onFailed?.(response.node === CLUSTER ? undefined : response.node);
+        return response;
+      }
+
+      async function ofNode(node: string, path: string, query: Query = {}) {
+        signal.throwIfAborted();
+        const { response, request } = entryOf(node, path, query);
+        return reported(response ?? (await orAborted(request, signal)));
+      }
+
+      return {
+        ofCluster: (path, query) => ofNode(CLUSTER, path, query),
+        ofNode,
+        async ofNodes(nodes, path, query = {}) {
+          signal.throwIfAborted();
+          const found = nodes.map((node) => entryOf(node, path, query));
+          const cached = found.map(({ response }) => response).filter((response) => response !== undefined);
+          if (cached.length === found.length) return cached.map(reported);
+          return (await orAborted(Promise.all(found.map(({ request }) => request)), signal)).map(reported);
+        },
+      };
     },
+  };
+}
+
+/**
+ * Returns a function that validates and parses a response once, however many guests need it. Its result is
+ * undefined if the response has no data that matches the schema.
+ */
+export function parsedOnce<Data, Parsed>(schema: Schema<Data>, parse: (data: Data) => Parsed) {
+  const results = new WeakMap<CachedResponse, { readonly parsed: Parsed | undefined }>();
+  return (response: CachedResponse): Parsed | undefined => {
+    if (response.kind !== 'Data') return undefined;
+    const known = results.get(response);
+    if (known) return known.parsed;
+    const parsed = matches(schema, response.data) ? parse(response.data) : undefined;
+    results.set(response, { parsed });
+    return parsed;
   };
 }

@@ -1,16 +1,32 @@
 import type { UnmetRequirement } from '../../balancing/model/guest-examination.ts';
 import { compareVersions } from '../responses/lenient.ts';
-import { apiPath, type Query } from '../responses/reader.ts';
-import { list, matches, object, text } from '../responses/schema.ts';
-import { type CachedResponse, LONG_TTL_MS, type ResponseCache, SHORT_TTL_MS } from './response-cache.ts';
+import { apiPath } from '../responses/reader.ts';
+import { list, object, text } from '../responses/schema.ts';
+import {
+  type CachedReader,
+  LONG_TTL_MS,
+  parsedOnce,
+  type ResponseCache,
+  SHORT_TTL_MS,
+} from './response-cache.ts';
 
 /**
  * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15). Versions look like
  * `10.1` or `9.2+pve1`.
  */
-const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) }));
+const machineVersionsIn = parsedOnce(
+  list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) })),
+  (types) => {
+    const known = types.map(({ version }) => version);
+    const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
+    return { known: new Set(known), newest };
+  },
+);
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
-const networkInterfaces = list(object({ iface: text() }));
+const interfacesIn = parsedOnce(
+  list(object({ iface: text() })),
+  (interfaces) => new Set(interfaces.map(({ iface }) => iface)),
+);
 
 /** What a guest needs on a node to start, besides hardware and storages. */
 export interface StartRequirements {
@@ -28,8 +44,6 @@ export interface StartRequirements {
    */
   readonly target: string | undefined;
 }
-
-type CachedGet = (path: string, query?: Query) => Promise<CachedResponse>;
 
 /** Asks other nodes whether they have what a guest needs. */
 export function createRequirementChecks(responses: ResponseCache) {
@@ -51,81 +65,95 @@ export function createRequirementChecks(responses: ResponseCache) {
       now: number,
       signal: AbortSignal,
     ): Promise<readonly UnmetRequirement[]> {
-      const missingOn = (node: string, maxAgeMs: number) =>
-        findMissing((path, query = {}) => responses.get(path, query, now, maxAgeMs, signal), node, needs);
-      const found = await Promise.all(
-        nodes
-          .filter((name) => name !== needs.node)
-          .map(async (node) => {
-            const hadAll = node !== needs.target && (await missingOn(node, LONG_TTL_MS)).length === 0;
-            return hadAll ? [] : await missingOn(node, SHORT_TTL_MS);
-          }),
+      const missingOn = (some: readonly string[], maxAgeMs: number) =>
+        findMissing(responses.reader({ now, maxAgeMs: () => maxAgeMs, signal }), some, needs);
+      const others = nodes.filter((name) => name !== needs.node);
+      const suspected = await missingOn(
+        others.filter((name) => name !== needs.target),
+        LONG_TTL_MS,
       );
-      return found.flat();
+      const doubtful = new Set([needs.target, ...suspected.map(({ node }) => node)]);
+      return await missingOn(
+        others.filter((name) => doubtful.has(name)),
+        SHORT_TTL_MS,
+      );
     },
     /**
      * Returns the nodes on which one of the guest's networks could not be verified, because a request failed
      * or the user may not see the VNet.
      */
     async findUnverified({ node: source, networks }: StartRequirements, now: number, signal: AbortSignal) {
-      const get: CachedGet = (path, query = {}) => responses.get(path, query, now, LONG_TTL_MS, signal);
-      async function isVerified(node: string, network: string): Promise<boolean> {
-        const { kind } = await get(apiPath('nodes', node, 'network', network));
-        if (kind !== 'Missing') return kind !== 'Failed';
-        const hasVnet = await hasNetwork(get, node, network);
-        return hasVnet === true || (hasVnet === false && (await hasNetwork(get, source, network)) === true);
-      }
+      const cached = responses.reader({ now, maxAgeMs: () => LONG_TTL_MS, signal });
       const others = nodes.filter((name) => name !== source);
       const results = await Promise.all(
-        others.map((node) => Promise.all(networks.map((network) => isVerified(node, network)))),
+        networks.map((network) => checkNetwork(cached, others, source, network)),
       );
-      return others.filter((_, at) => results[at]?.includes(false));
+      const unverified = new Set(results.flatMap((result) => result.unverified));
+      return others.filter((name) => unverified.has(name));
     },
   };
 }
 
+/** Returns what these nodes lack, in the order of the nodes. */
 async function findMissing(
-  get: CachedGet,
-  node: string,
+  cached: CachedReader,
+  nodes: readonly string[],
   { node: source, machine, networks }: StartRequirements,
-) {
+): Promise<readonly UnmetRequirement[]> {
   const missing = await Promise.all([
-    ...(machine === undefined ? [] : [checkMachineVersion(get, node, machine)]),
+    machine === undefined ? [] : checkMachineVersion(cached, nodes, machine),
     ...networks.map(async (network): Promise<readonly UnmetRequirement[]> => {
-      if ((await hasNetwork(get, node, network)) !== false) return [];
-      // Report the network as missing only if the guest's current node lists it. Otherwise, the network is
-      // merely hidden from this user.
-      return (await hasNetwork(get, source, network)) ? [{ node, kind: 'Network', network }] : [];
+      const { lacking } = await checkNetwork(cached, nodes, source, network);
+      return lacking.map((node) => ({ node, kind: 'Network', network }));
     }),
   ]);
-  return missing.flat();
+  const byNode = Map.groupBy(missing.flat(), ({ node }) => node);
+  return byNode.size === 0 ? [] : nodes.flatMap((node) => byNode.get(node) ?? []);
 }
 
 async function checkMachineVersion(
-  get: CachedGet,
-  node: string,
+  cached: CachedReader,
+  nodes: readonly string[],
   machine: string,
 ): Promise<readonly UnmetRequirement[]> {
-  const response = await get(apiPath('nodes', node, 'capabilities', 'qemu', 'machines'));
-  if (response.kind !== 'Data' || !matches(machineTypes, response.data)) return [];
-  const newest = newestIfTooOld(
-    machine,
-    response.data.map(({ version }) => version),
-  );
-  return newest === undefined ? [] : [{ node, kind: 'Machine', machine, newest }];
+  const unmet: UnmetRequirement[] = [];
+  for (const response of await cached.ofNodes(nodes, '/capabilities/qemu/machines')) {
+    const versions = machineVersionsIn(response);
+    if (versions === undefined || supports(versions, machine)) continue;
+    unmet.push({ node: response.node, kind: 'Machine', machine, newest: versions.newest });
+  }
+  return unmet;
+}
+
+/** Returns the nodes that lack a bridge or VNet, and those on which a failed or filtered response hides it. */
+async function checkNetwork(cached: CachedReader, nodes: readonly string[], source: string, network: string) {
+  const { absent, unread } = await findNetwork(cached, nodes, network);
+  // Report the network as missing only if the guest's current node lists it. Otherwise, the network is merely
+  // hidden from this user.
+  const isVisible = absent.length > 0 && (await findNetwork(cached, [source], network)).isOnAny;
+  return isVisible
+    ? { lacking: absent, unverified: unread }
+    : { lacking: [], unverified: [...unread, ...absent] };
 }
 
 /**
- * Whether a node has a bridge or VNet, or undefined if the node does not respond. A bridge can be requested
- * by name, which needs Sys.Audit. A VNet appears only in the node's interface list, and only if the user has
- * SDN privileges.
+ * Looks for a bridge or VNet on each node. A bridge can be requested by name, which needs Sys.Audit. A VNet
+ * appears only in the node's interface list, and only if the user has SDN privileges.
  */
-async function hasNetwork(get: CachedGet, node: string, network: string): Promise<boolean | undefined> {
-  const bridge = await get(apiPath('nodes', node, 'network', network));
-  if (bridge.kind !== 'Missing') return bridge.kind === 'Data' || undefined;
-  const all = await get(apiPath('nodes', node, 'network'), { type: 'any_bridge' });
-  if (all.kind !== 'Data' || !matches(networkInterfaces, all.data)) return undefined;
-  return all.data.some(({ iface }) => iface === network);
+async function findNetwork(cached: CachedReader, nodes: readonly string[], network: string) {
+  const namesOf = (responses: readonly { readonly node: string }[]) => responses.map(({ node }) => node);
+  const bridges = await cached.ofNodes(nodes, apiPath('network', network));
+  const withoutBridge = namesOf(bridges.filter(({ kind }) => kind === 'Missing'));
+  const lists = await cached.ofNodes(withoutBridge, '/network', { type: 'any_bridge' });
+  return {
+    isOnAny:
+      bridges.some(({ kind }) => kind === 'Data') || lists.some((each) => interfacesIn(each)?.has(network)),
+    absent: namesOf(lists.filter((each) => interfacesIn(each)?.has(network) === false)),
+    unread: namesOf([
+      ...bridges.filter(({ kind }) => kind === 'Failed'),
+      ...lists.filter((each) => interfacesIn(each) === undefined),
+    ]),
+  };
 }
 
 /**
@@ -138,16 +166,15 @@ export function machineVersion(machine: string): string | undefined {
 }
 
 /**
- * Returns the node's newest machine version if it is too old for the VM, and undefined otherwise. PVE makes
- * the same comparison when it starts a VM (docs/development/proxmox-api.md §6.6).
- *
- * @param known The versions that the node's QEMU and qemu-server support, in any order.
+ * Whether a node can run a VM of this machine version. PVE makes the same comparison when it starts a VM
+ * (docs/development/proxmox-api.md §6.6). `known` has the versions that the node's QEMU and qemu-server list.
  */
-function newestIfTooOld(machine: string, known: readonly string[]): string | undefined {
-  const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
+function supports(
+  { known, newest }: { readonly known: ReadonlySet<string>; readonly newest: string },
+  machine: string,
+): boolean {
+  if (known.size === 0 || known.has(machine)) return true;
   const [version = machine] = machine.split('+');
   // Nodes list `+pve` revisions since qemu-server 8.3.9. Before that, only version 4.1 had revisions.
-  const listsRevision = version === '4.1' || known.includes(machine);
-  const isSupported = compareVersions(version, newest) <= 0 && (version === machine || listsRevision);
-  return known.length === 0 || isSupported ? undefined : newest;
+  return compareVersions(version, newest) <= 0 && (version === machine || version === '4.1');
 }

@@ -1,9 +1,9 @@
-import { type Cluster, type ClusterStorage, onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { ExaminedGuest, NodeTie } from '../../balancing/model/guest-examination.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type GuestConfig, networksOf } from '../responses/guest-responses.ts';
 import type { OpenAccount } from '../responses/memory-budget.ts';
-import { nodeOfPath, type ProxmoxReader } from '../responses/reader.ts';
+import type { ProxmoxReader } from '../responses/reader.ts';
 import type { GuestToExamine } from './guest.ts';
 import { createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
 import { createRequirementChecks } from './start-requirements.ts';
@@ -32,23 +32,23 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   const requirementChecks = createRequirementChecks(responses);
   const knownOutages = createKnownOutages();
   let nodes: readonly string[] = [];
-  let storages: readonly ClusterStorage[] = [];
+  let storages: TieContext['storages'] = new Map();
   let pools: ReadonlyMap<number, string> = new Map();
 
   async function findTies(guest: GuestToExamine, config: GuestConfig, now: number, signal: AbortSignal) {
     const targets = nodes.filter((name) => name !== guest.node);
     if (targets.length === 0) return [];
-    const isForPreflight = (path: string) =>
-      guest.target !== undefined && [undefined, guest.node, guest.target].includes(nodeOfPath(path));
+    const isForPreflight = (node: string | undefined) =>
+      guest.target !== undefined && [undefined, guest.node, guest.target].includes(node);
     const failedNodes = new Set<string>();
     const context = (maxAgeMs: number): TieContext => ({
       ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages },
-      async get(path, query = {}) {
-        const allowedAgeMs = isForPreflight(path) ? MAX_PREFLIGHT_AGE_MS : maxAgeMs;
-        const response = await responses.get(path, query, now, allowedAgeMs, signal);
-        if (response.kind === 'Failed') failedNodes.add(nodeOfPath(path) ?? guest.node);
-        return response;
-      },
+      cached: responses.reader({
+        now,
+        maxAgeMs: (node) => (isForPreflight(node) ? MAX_PREFLIGHT_AGE_MS : maxAgeMs),
+        signal,
+        onFailed: (node) => failedNodes.add(node ?? guest.node),
+      }),
     });
     // A tie is a dependency of the guest on its node. If cached data shows a tie, check again with recent
     // data, so that a user's fix does not take an hour to be noticed.
@@ -70,7 +70,9 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     /** Sets the cluster whose online nodes are checked from now on. */
     setCluster(cluster: Cluster): void {
       nodes = onlineNodes(cluster).map(({ name }) => name);
-      storages = cluster.storages;
+      storages = new Map(
+        cluster.storages.map(({ name, shared, nodes }) => [name, { name, shared, nodes: new Set(nodes) }]),
+      );
       pools = new Map(cluster.guests.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[vmid, pool]])));
       requirementChecks.setNodes(nodes);
       knownOutages.retain(cluster.guests);

@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { expect } from 'chai';
 import { orAborted, whenAborted, withTimeout } from '../../../src/lib/abort.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
@@ -5,6 +6,23 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 const REASON = new Error('stopped');
 
 describe('whenAborted', () => {
+  it('gives a signal one event listener however many wait for it, and none once nobody waits', () => {
+    const { signal } = new AbortController();
+    const removers = Array.from({ length: 100 }, () => whenAborted(signal, () => undefined));
+    expect(getEventListeners(signal, 'abort')).to.have.lengthOf(1);
+    for (const remove of removers) remove();
+    expect(getEventListeners(signal, 'abort')).to.deep.equal([]);
+  });
+
+  it('calls the remaining listeners in order after another one was removed', () => {
+    const controller = new AbortController();
+    const called: number[] = [];
+    const removers = [1, 2, 3].map((each) => whenAborted(controller.signal, () => called.push(each)));
+    removers[1]?.();
+    controller.abort();
+    expect(called).to.deep.equal([1, 3]);
+  });
+
   it('calls the listener immediately when the signal is aborted already', () => {
     let calls = 0;
     whenAborted(AbortSignal.abort(), () => {

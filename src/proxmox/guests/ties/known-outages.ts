@@ -22,8 +22,9 @@ export function createKnownOutages() {
      */
     merge(guest: GuestOnNode, found: readonly NodeTie[], hasFailed: (target: string) => boolean) {
       const isInDoubt = ({ kind }: NodeTie, target: string) => {
+        if (!hasFailed(target)) return false;
         const sameKind = found.filter((tie) => tie.kind === kind && tie.nodes.includes(target));
-        return hasFailed(target) && sameKind.length > 0 && !sameKind.some(isOutage);
+        return sameKind.length > 0 && !sameKind.some(isOutage);
       };
       const hidden = (outages.get(keyOf(guest)) ?? [])
         .map((tie) => ({ ...tie, nodes: tie.nodes.filter((target) => isInDoubt(tie, target)) }))

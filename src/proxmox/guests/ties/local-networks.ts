@@ -2,45 +2,66 @@ import { isIPv4 } from 'node:net';
 import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import { networksOf } from '../../responses/guest-responses.ts';
 import { apiPath } from '../../responses/reader.ts';
-import { type Infer, list, matches, object, partial, text } from '../../responses/schema.ts';
+import { type Infer, list, object, partial, text } from '../../responses/schema.ts';
+import { type CachedResponse, parsedOnce } from '../response-cache.ts';
 import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 
 /** GET /nodes/{node}/network/{iface}. */
 const bridgeConfig = partial({ method: text(), bridge_ports: text(), ovs_ports: text(), cidr: text() });
 /** GET /cluster/sdn/vnets and /cluster/sdn/zones. Both list only what the user has SDN.Audit for. */
-const vnetList = list(object({ vnet: text() }, { zone: text() }));
-const zoneList = list(object({ zone: text(), type: text() }, { bridge: text() }));
+const zonesByVnetIn = parsedOnce(
+  list(object({ vnet: text() }, { zone: text() })),
+  (vnets) => new Map(vnets.map(({ vnet, zone }) => [vnet, zone])),
+);
+const zonesIn = parsedOnce(
+  list(object({ zone: text(), type: text() }, { bridge: text() })),
+  (zones) => zones,
+);
 
-type Bridge = Infer<typeof bridgeConfig>;
+interface Bridge {
+  readonly hasNoPorts: boolean;
+  /** The result of `subnetOf`. Undefined if the bridge has no address. */
+  readonly subnet: string | undefined;
+}
+
+const bridgeIn = parsedOnce(
+  bridgeConfig,
+  (config): Bridge => ({
+    hasNoPorts: hasNoPorts(config),
+    subnet: config.cidr === undefined ? undefined : subnetOf(config.cidr),
+  }),
+);
 
 /** Returns the targets on which a guest's bridge or VNet has the same name but is a different network. */
 export async function networkTies(context: TieContext): Promise<readonly NodeTie[]> {
   const devices = optionsOf(context.guest.type, context.config, 'LocalNetwork');
   const networks = networksOf(Object.fromEntries(devices.map(({ key, value }) => [key, value])));
   const ties = networks.map(async (network) =>
-    (await readBridge(context, context.guest.node, network)) === 'Missing'
+    (await readSourceBridge(context, network)) === 'Missing'
       ? await vnetTies(context, network)
       : await bridgeTies(context, network),
   );
   return (await Promise.all(ties)).flat();
 }
 
-async function readBridge({ get }: TieContext, node: string, name: string) {
-  const response = await get(apiPath('nodes', node, 'network', name));
-  if (response.kind !== 'Data') return response.kind;
-  return matches(bridgeConfig, response.data) ? response.data : 'Failed';
+function bridgeOf(response: CachedResponse) {
+  return response.kind === 'Data' ? (bridgeIn(response) ?? 'Failed') : response.kind;
+}
+
+async function readSourceBridge({ cached, guest }: TieContext, name: string) {
+  return bridgeOf(await cached.ofNode(guest.node, apiPath('network', name)));
 }
 
 async function bridgeTies(context: TieContext, name: string): Promise<readonly NodeTie[]> {
-  const source = await readBridge(context, context.guest.node, name);
-  return await tiesByTarget('LocalNetwork', context.targets, async (node) => {
-    const target = await readBridge(context, node, name);
+  const source = await readSourceBridge(context, name);
+  const bridges = (await context.cached.ofNodes(context.targets, apiPath('network', name))).map(bridgeOf);
+  return tiesByTarget('LocalNetwork', context.targets, (_, position) => {
+    const target = bridges[position];
     // A missing bridge is reported by another check.
     if (target === 'Missing') return undefined;
     if (source === 'Failed' || target === 'Failed') return unreadable(name);
-    if (![source, target].some((bridge) => typeof bridge === 'object' && hasNoPorts(bridge)))
-      return undefined;
+    if (![source, target].some((bridge) => typeof bridge === 'object' && bridge.hasNoPorts)) return undefined;
     return typeof source === 'object' && typeof target === 'object' && isCutOff(source, target)
       ? {
           harm: 'Outage',
@@ -53,7 +74,7 @@ async function bridgeTies(context: TieContext, name: string): Promise<readonly N
   });
 }
 
-function hasNoPorts({ method, bridge_ports, ovs_ports }: Bridge): boolean {
+function hasNoPorts({ method, bridge_ports, ovs_ports }: Infer<typeof bridgeConfig>): boolean {
   const ports = bridge_ports ?? ovs_ports;
   // Proxmox always sends `method`. A bridge without it comes from an older anonymised cluster snapshot, which
   // did not record ports. Do not treat that bridge as having no ports.
@@ -65,9 +86,9 @@ function hasNoPorts({ method, bridge_ports, ovs_ports }: Bridge): boolean {
  * a NAT bridge with the same subnet, because that setup may still work.
  */
 function isCutOff(source: Bridge, target: Bridge): boolean {
-  if (!hasNoPorts(target)) return false;
-  if (target.cidr === undefined) return !hasNoPorts(source);
-  return source.cidr !== undefined && subnetOf(source.cidr) !== subnetOf(target.cidr);
+  if (!target.hasNoPorts) return false;
+  if (target.subnet === undefined) return !source.hasNoPorts;
+  return source.subnet !== undefined && source.subnet !== target.subnet;
 }
 
 /** Returns a key that is equal for addresses in the same IPv4 subnet. Other text is returned unchanged. */
@@ -79,17 +100,16 @@ export function subnetOf(cidr: string): string {
 }
 
 async function vnetTies(context: TieContext, name: string): Promise<readonly NodeTie[]> {
-  const { get, targets } = context;
+  const { cached, targets } = context;
   const everywhere = (finding: Finding) => [{ kind: 'LocalNetwork', ...finding, nodes: targets } as const];
   const [vnets, zones] = await Promise.all([
-    get('/cluster/sdn/vnets', { running: 1 }),
-    get('/cluster/sdn/zones', { running: 1 }),
+    cached.ofCluster('/cluster/sdn/vnets', { running: 1 }),
+    cached.ofCluster('/cluster/sdn/zones', { running: 1 }),
   ]);
   if (vnets.kind === 'Unavailable' || zones.kind === 'Unavailable') return [];
-  if (vnets.kind !== 'Data' || !matches(vnetList, vnets.data)) return everywhere(unreadable(name));
-  if (zones.kind !== 'Data' || !matches(zoneList, zones.data)) return everywhere(unreadable(name));
-  const zoneName = vnets.data.find(({ vnet }) => vnet === name)?.zone;
-  const zone = zones.data.find((each) => each.zone === zoneName);
+  const [zonesByVnet, allZones] = [zonesByVnetIn(vnets), zonesIn(zones)];
+  if (zonesByVnet === undefined || allZones === undefined) return everywhere(unreadable(name));
+  const zone = allZones.find((each) => each.zone === zonesByVnet.get(name));
   if (zone?.type === 'simple') {
     const detail = `it may lose its network, because VNet ${name} is in a simple zone, which does not connect nodes`;
     return everywhere({ harm: 'Possible', detail });

@@ -1,11 +1,15 @@
 import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import { apiPath } from '../../responses/reader.ts';
-import { list, matches, object, text } from '../../responses/schema.ts';
+import { list, object, text } from '../../responses/schema.ts';
+import { parsedOnce } from '../response-cache.ts';
 import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 
 /** GET /nodes/{node}/storage/{storage}/content. Without Datastore.Allocate, it lists no snippets. */
-const storageContent = list(object({ volid: text() }));
+const volumesIn = parsedOnce(
+  list(object({ volid: text() })),
+  (files) => new Set(files.map(({ volid }) => volid)),
+);
 
 /** A guest has at most one hookscript and four cloud-init files. */
 const MAX_SNIPPETS = 5;
@@ -18,11 +22,10 @@ export async function snippetTies(context: TieContext): Promise<readonly NodeTie
   const ties = snippets
     .filter(({ volume }) => volume !== '')
     .slice(0, MAX_SNIPPETS)
-    .map(({ key, volume }) =>
-      tiesByTarget('Snippet', context.targets, async (target) =>
-        findingOf(key, volume, await hasSnippet(context, volume, target)),
-      ),
-    );
+    .map(async ({ key, volume }) => {
+      const isOn = await findSnippet(context, volume);
+      return tiesByTarget('Snippet', context.targets, (target) => findingOf(key, volume, isOn(target)));
+    });
   return (await Promise.all(ties)).flat();
 }
 
@@ -37,22 +40,28 @@ function findingOf(key: string, volume: string, isPresent: boolean | undefined):
   return { harm: key === 'hookscript' ? 'Outage' : 'Later', detail: `${need}, which the target lacks` };
 }
 
-/** Whether the target has the file. Undefined if that is unknown. */
-async function hasSnippet({ guest, storages, get }: TieContext, volume: string, target: string) {
-  const storage = storages.find(({ name }) => volume.startsWith(`${name}:`));
-  if (storage === undefined) return undefined;
-  if (!storage.nodes.includes(target)) return false;
-  if (storage.shared) return true;
-  const listOn = async (node: string) => {
-    const response = await get(apiPath('nodes', node, 'storage', storage.name, 'content'), {
-      content: 'snippets',
-    });
-    return response.kind === 'Data' && matches(storageContent, response.data) ? response.data : undefined;
-  };
-  const onTarget = await listOn(target);
-  if (onTarget === undefined) return undefined;
-  if (onTarget.length > 0) return onTarget.some(({ volid }) => volid === volume);
-  // The target's list may be empty only because this user cannot see snippets. So report the file as missing
+/** Returns a function that tells whether a target has the file. Its result is undefined if that is unknown. */
+async function findSnippet(
+  { guest, targets, storages, cached }: TieContext,
+  volume: string,
+): Promise<(target: string) => boolean | undefined> {
+  const storage = storages.get(/^([^:]*):/.exec(volume)?.[1] ?? '');
+  if (storage === undefined) return () => undefined;
+  if (storage.shared) return (target) => storage.nodes.has(target);
+  const [path, query] = [apiPath('storage', storage.name, 'content'), { content: 'snippets' }];
+  const responses = await cached.ofNodes(
+    targets.filter((target) => storage.nodes.has(target)),
+    path,
+    query,
+  );
+  const lists = new Map(responses.map((response) => [response.node, volumesIn(response)]));
+  // A target's list may be empty only because this user cannot see snippets. So report the file as missing
   // only if the guest's current node does list snippets.
-  return (await listOn(guest.node))?.length ? false : undefined;
+  const isAnyEmpty = [...lists.values()].some((files) => files?.size === 0);
+  const onSource = isAnyEmpty ? volumesIn(await cached.ofNode(guest.node, path, query)) : undefined;
+  return (target) => {
+    if (!storage.nodes.has(target)) return false;
+    const files = lists.get(target);
+    return files && (files.size > 0 || onSource?.size) ? files.has(volume) : undefined;
+  };
 }
