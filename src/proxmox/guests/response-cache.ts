@@ -144,9 +144,12 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
         async ofNodes(nodes, path, query = {}) {
           signal.throwIfAborted();
           const found = nodes.map((node) => entryOf(node, path, query));
-          const cached = found.map(({ response }) => response).filter((response) => response !== undefined);
-          if (cached.length === found.length) return cached.map(reported);
-          return (await orAborted(Promise.all(found.map(({ request }) => request)), signal)).map(reported);
+          const responses: NodeResponse[] = [];
+          // Wait for the last request first. The others have usually ended by then, and need no promise.
+          for (const entry of found.toReversed()) {
+            responses.push(reported(entry.response ?? (await orAborted(entry.request, signal))));
+          }
+          return responses.reverse();
         },
       };
     },
