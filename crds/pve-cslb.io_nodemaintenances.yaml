@@ -51,6 +51,10 @@ spec:
           description: The message of the Ready condition.
           priority: 1
           jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Suspension
+          type: string
+          description: Since when the maintenance is suspended or stopped, and how to resume it.
+          jsonPath: .status.suspension.message
       schema:
         openAPIV3Schema:
           description: >-
@@ -315,6 +319,27 @@ spec:
                   type: integer
                   minimum: -1
                   maximum: 9007199254740991
+                suspension:
+                  description: Set once the operator starts nothing more because of a stop or `spec.suspend`.
+                  type: object
+                  required: [cause, since, message]
+                  properties:
+                    cause:
+                      description: >-
+                        `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise
+                        `Spec`.
+                      type: string
+                      enum: [Stop, Spec]
+                      maxLength: 4
+                    since:
+                      description: The time in the annotation, or else when the operator first saw the cause.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    message:
+                      description: The same for people, with the way to resume.
+                      type: string
+                      maxLength: 512
                 lastHandledRetry:
                   description: >-
                     The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.

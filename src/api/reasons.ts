@@ -4,7 +4,7 @@ export const REASONS = {
   Succeeded: 'The last reconcile succeeded.',
   Progressing: 'The operator has not handled the current spec yet.',
   ProgressingWithRetry: 'The last reconcile failed and will be retried.',
-  Suspended: 'Nothing starts because of `spec.suspend`.',
+  Suspended: 'Nothing starts because of a stop or `spec.suspend`. See `status.suspension`.',
   DryRun: 'The policy only plans.',
 
   // The balance of a cluster

@@ -21,6 +21,11 @@ export const APPROVE = `${GROUP}/approve`;
  * migration targets again, and a NodeMaintenance that stopped at a failed node continues.
  */
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
+/**
+ * While a policy or maintenance has this annotation, it is suspended, whatever `spec.suspend` says. GitOps
+ * tools leave it alone, because no manifest contains it. Its value is the time of the stop.
+ */
+export const STOPPED = `${GROUP}/stopped`;
 /** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */

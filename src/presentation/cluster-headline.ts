@@ -1,10 +1,11 @@
 import { findCondition } from '../api/condition-updates.ts';
+import { isSuspended } from '../api/suspension.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
-import { readyMessage, readyOf } from './readiness.ts';
+import { readyMessage, readyOf, withSuspensionNote } from './readiness.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
@@ -60,15 +61,15 @@ function describeActivity({ name, policy, maintenances }: ClusterFacts): Headlin
 }
 
 function describePolicy(name: string, policy: PolicyFacts): Headline {
-  const { metadata, spec, status = {} } = policy;
+  const { metadata, status = {} } = policy;
   const state = (indicator: Indicator, text: string): Headline => ({
     indicator,
     headline: `${name} ${text}.`,
-    why: readyMessage(policy),
+    why: withSuspensionNote(readyMessage(policy), policy),
   });
   if (status.migrations?.length) return state('Working', `is being balanced. ${describeInFlight(policy)}`);
   if (status.lastEvaluationTime === undefined) return state('Unknown', 'has not been evaluated yet');
-  if (status.activity === 'AwaitingApproval' && !spec.suspend) {
+  if (status.activity === 'AwaitingApproval' && !isSuspended(policy)) {
     return state('Asking', `has a plan for you: ${countOf(status.plan?.migrationCount ?? 0, 'migration')}`);
   }
   if (status.activity === 'Settling') return state('Working', 'is being balanced');
@@ -76,7 +77,7 @@ function describePolicy(name: string, policy: PolicyFacts): Headline {
   const balance = { True: 'is balanced', False: 'is not balanced', Unknown: 'is not known to be balanced' }[
     balanced
   ];
-  if (spec.suspend) return state('Paused', `${balance}, and suspended`);
+  if (isSuspended(policy)) return state('Paused', `${balance}, and suspended`);
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation) {
     return state('Unknown', 'has not been evaluated since its policy changed');
   }

@@ -30,6 +30,11 @@ export function readyMessage(policy: PolicyFacts): string {
   return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
 }
 
+/** Appends since when the object is suspended and how to resume it, once the operator has reported that. */
+export function withSuspensionNote(message: string, { status }: PolicyFacts | StoredMaintenance): string {
+  return status?.suspension ? `${message} ${status.suspension.message}` : message;
+}
+
 /** Whether a maintenance is working on the node, so that its state should change soon. */
 export function isInProgress({ state }: MaintainedNode): boolean {
   return state === 'Draining' || state === 'Rebooting' || state === 'Settling' || state === 'Returning';

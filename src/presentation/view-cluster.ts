@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { isSuspended } from '../api/suspension.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { planAwaitingApproval } from '../policy/evaluation/approval.ts';
@@ -69,18 +70,19 @@ function dueEvaluation({ status }: PolicyFacts): string | undefined {
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {
-  const pending = policy.spec.suspend ? undefined : planAwaitingApproval(policyOf(policy), now);
+  const pending = isSuspended(policy) ? undefined : planAwaitingApproval(policyOf(policy), now);
   return pending && { id: pending.plan.id, expires: formatTime(pending.expires) };
 }
 
-function viewSettings({ metadata, spec }: PolicyFacts, clusterName: string): PolicyView {
+function viewSettings(policy: PolicyFacts, clusterName: string): PolicyView {
+  const { metadata, spec } = policy;
   const { apiVersion, kind } = BALANCE_POLICIES;
   const { namespace = '', name = clusterName } = metadata ?? {};
   const place = namespace === '' ? {} : { namespace };
   return {
     namespace,
     name,
-    suspended: spec.suspend,
+    suspended: isSuspended(policy),
     summary: `${spec.strategy}, ${spec.mode}, tolerance ${spec.tolerance}`,
     yaml: stringify({ apiVersion, kind, metadata: { name, ...place }, spec }),
   };

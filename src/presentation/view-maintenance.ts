@@ -1,6 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { isSuspended } from '../api/suspension.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
   type Indicator,
@@ -9,7 +10,7 @@ import {
   SEVERITY_INDICATORS,
 } from './cluster-view.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { isInProgress, readyOf } from './readiness.ts';
+import { isInProgress, readyOf, withSuspensionNote } from './readiness.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
@@ -17,9 +18,9 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     namespace: metadata.namespace,
     name: metadata.name,
     purpose: rebootsNodes(spec.action) ? 'reboots nodes' : 'keeps a node empty',
-    suspended: spec.suspend,
+    suspended: isSuspended(maintenance),
     indicator: indicatorOf(maintenance),
-    message: readyOf(maintenance, 'this maintenance').message,
+    message: withSuspensionNote(readyOf(maintenance, 'this maintenance').message, maintenance),
     nodes: (status.nodes ?? []).map((node) => viewNode(node, spec)),
   };
 }
@@ -33,11 +34,11 @@ export function nodesInMaintenance(maintenances: readonly StoredMaintenance[]): 
 }
 
 function indicatorOf(maintenance: StoredMaintenance): Indicator {
-  const { spec, status = {} } = maintenance;
+  const { status = {} } = maintenance;
   const [problem] = maintenanceProblems(maintenance);
   if (problem) return SEVERITY_INDICATORS[problem.severity];
   if (status.node !== undefined) return 'Working';
-  if (spec.suspend) return 'Paused';
+  if (isSuspended(maintenance)) return 'Paused';
   return findCondition(status.conditions, 'Complete')?.status === 'True' ? 'Good' : 'Paused';
 }
 

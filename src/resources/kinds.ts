@@ -10,6 +10,7 @@ import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 import { isRecord } from '../lib/is-record.ts';
+import { type ToolOwnership, toolOwnership } from './deployment-tools.ts';
 import { type OwnerlessRule, ownerlessRules } from './ownerless-rules.ts';
 
 /** The kinds that the controllers read and write. */
@@ -40,25 +41,26 @@ function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKin
 export const FIELD_MANAGER = 'pve-cslb-operator';
 
 export type StoredPolicy = BalancePolicy &
-  KubernetesObject & {
+  KubernetesObject &
+  ToolOwnership & {
     /**
      * The placement rules that no field manager owns. They are moved out of `spec` when the object is read.
      */
     readonly ownerlessRules?: readonly OwnerlessRule[];
   };
 export type StoredCluster = PveCluster & KubernetesObject;
-export type StoredMaintenance = NodeMaintenance & KubernetesObject;
+export type StoredMaintenance = NodeMaintenance & KubernetesObject & ToolOwnership;
 export type StoredReport = GuestReport & KubernetesObject;
 
 /**
  * Returns a function that normalizes objects from the API server. It fills in defaults that an older CRD
- * lacks, and removes placement rules without a field manager.
+ * lacks, notes what deployment tools own, and removes placement rules without a field manager.
  */
 function readStored(kind: Kind): (object: Fields) => Fields {
   return (object) => {
     const schema = kindSchema(kind).properties?.spec;
     if (schema === undefined || !isRecord(object.spec)) return object;
-    const complete = { ...object, spec: withDefaults(schema, object.spec) };
+    const complete = { ...object, spec: withDefaults(schema, object.spec), ...toolOwnership(object) };
     return kind === 'BalancePolicy' ? withoutOwnerlessRules(complete) : complete;
   };
 }

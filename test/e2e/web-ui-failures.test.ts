@@ -193,7 +193,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await sees('db (300) stays on pve3');
     await press('Stop everything');
     await sees('Stop everything: pending');
-    await sees('Not stopped yet, trying again');
+    await sees('Not confirmed yet, trying again');
     server.recover();
     await sees('Stop everything: done');
     expect(isSuspended()).to.equal(true);

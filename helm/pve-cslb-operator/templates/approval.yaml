@@ -93,9 +93,14 @@ spec:
       expression: >-
         variables.retry != '' && oldObject != null
         && oldObject.metadata.?annotations[?'pve-cslb.io/retry-nodes'].orValue('') != variables.retry
+    # Ending a stop starts the work again, although the spec stays as it is.
+    - name: resumes
+      expression: >-
+        oldObject != null && oldObject.metadata.?annotations[?'pve-cslb.io/stopped'].hasValue()
+        && !object.metadata.?annotations[?'pve-cslb.io/stopped'].hasValue()
   validations:
     - expression: >-
-        !variables.retries && (object.spec.suspend || oldObject != null && oldObject.spec == object.spec)
+        !variables.retries && (object.spec.suspend || oldObject != null && oldObject.spec == object.spec && !variables.resumes)
         || authorizer.group('pve-cslb.io').resource('nodemaintenances')
         .namespace(object.metadata.namespace).name(object.metadata.name).check('approve').allowed()
       reason: Forbidden

@@ -414,6 +414,23 @@ export interface BalancePolicyStatus {
    */
   readonly lastHandledReconcileAt?: string;
   /**
+   * Set once the operator starts nothing more because of a stop or `spec.suspend`.
+   */
+  readonly suspension?: {
+    /**
+     * `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise `Spec`.
+     */
+    readonly cause: 'Stop' | 'Spec';
+    /**
+     * The time in the annotation, or else when the operator first saw the cause.
+     */
+    readonly since: string;
+    /**
+     * The same for people, with the way to resume.
+     */
+    readonly message: string;
+  };
+  /**
    * The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
    */
   readonly lastHandledRetry?: string;

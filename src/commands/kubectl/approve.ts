@@ -1,4 +1,5 @@
 import { APPROVE } from '../../api/resource.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -33,10 +34,10 @@ export const approve = policyCommand({
  * @throws OperatorError `InvalidInput` if an approval would have no effect
  */
 function pendingPlan(policy: StoredPolicy, now: number) {
-  const { mode, suspend } = policy.spec;
+  const { mode } = policy.spec;
   const reject = (why: string) => invalidInput(`${titleOf(policy)} ${why}`);
   if (mode !== 'Approve') throw reject(`has the mode ${mode}: plans wait for approval only in mode Approve.`);
-  if (suspend) throw reject('is suspended. Resume it first, and it makes a new plan.');
+  if (isSuspended(policy)) throw reject('is suspended. Resume it first, and it makes a new plan.');
   const plan = planAwaitingApproval(policyOf(policy), now)?.plan;
   if (!plan || plan.migrationCount === 0) throw reject('has no plan that waits for approval.');
   return plan;

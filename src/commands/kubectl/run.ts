@@ -1,4 +1,5 @@
 import { REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
@@ -32,8 +33,9 @@ export const run = policyCommand({
   },
 });
 
-function obstacle({ spec }: StoredPolicy): string | undefined {
-  if (spec.suspend) return 'It is suspended, so it only makes a plan.';
+function obstacle(policy: StoredPolicy): string | undefined {
+  const { spec } = policy;
+  if (isSuspended(policy)) return 'It is suspended, so it only makes a plan.';
   if (spec.mode === 'DryRun') return 'Its mode is DryRun, so it only makes a plan.';
   return spec.mode === 'Approve' ? 'Its mode is Approve, so a plan waits until you approve it.' : undefined;
 }

@@ -1,3 +1,4 @@
+import { isSuspended } from '../../api/suspension.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { isOperatorError, usageError } from '../../lib/errors.ts';
 import {
@@ -179,7 +180,7 @@ function onePolicy(
   const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
   const above = [
-    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${policy.spec.suspend ? ', suspended' : ''}`,
+    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}`,
     ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
     ...(activity === '' ? [] : wrap(activity)),
     ...(policy.status?.activity === 'AwaitingApproval'
@@ -246,7 +247,8 @@ function statusReport(
   const { status: ready, message } = readyOf(policy);
   return reportOf(policy, {
     mode: spec.mode,
-    suspend: spec.suspend,
+    suspend: isSuspended(policy),
+    suspension: status.suspension ?? null,
     ready,
     message,
     activity: status.activity ?? null,

@@ -2,7 +2,7 @@ import { usageError } from '../../lib/errors.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { type PolicyRequest, policyCommand } from './shared/policy-command.ts';
 import { setSuspendOnAll } from './shared/suspend-all.ts';
-import { gitAdvice, inFlightLines, rebootLines, suspensionReport } from './suspension.ts';
+import { inFlightLines, rebootLines, suspensionReport } from './suspension.ts';
 
 const OPTIONS = {
   all: { help: 'required, to prevent stopping everything by mistake' },
@@ -18,7 +18,8 @@ export const stop = policyCommand({
   name: 'stop',
   words: [],
   about: `Suspends every policy and every NodeMaintenance that you may change, in all namespaces or the one that --namespace names, and lists the
-migrations and reboots that still run. If the API server does not respond, it retries for five minutes.
+migrations and reboots that still run. The stop holds until you resume it, whatever Flux, Argo CD or Helm apply.
+It waits ten seconds for the operator to confirm. If the API server does not respond, it retries for five minutes.
 Exit code: 1 when something could not be suspended.`,
   options: OPTIONS,
   examples: ['stop --all'],
@@ -30,7 +31,6 @@ Exit code: 1 when something could not be suspended.`,
     return {
       lines: [
         ...lines,
-        ...gitAdvice(changed),
         ...inFlightLines([...policies, ...maintenances].map(({ object }) => object)),
         ...maintenances.flatMap(({ object }) => rebootLines(object)).flatMap(request.wrap),
         ...resumeAdvice(changed, request),

@@ -1,9 +1,12 @@
 import { findCondition } from '../../api/condition-updates.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { type ItemColumn, tableOf } from '../terminal/table.ts';
+import { awaitConfirmation, confirmationOf } from './shared/confirmation.ts';
+import type { ObjectClient } from './shared/objects.ts';
 import {
   type CommandOutput,
   type PolicyRequest,
@@ -11,7 +14,9 @@ import {
   reportOf,
   titleOf,
 } from './shared/policy-command.ts';
-import { setSuspendOnAll } from './shared/suspend-all.ts';
+import { setSuspendOnAll, whyNotAsRequested } from './shared/suspend-all.ts';
+import { confirmationLines, resumeInGitLines } from './shared/suspension-advice.ts';
+import { type Pausable, resumePatch, suspendPatch } from './shared/suspension-patch.ts';
 
 const OPTIONS = {
   maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },
@@ -21,18 +26,25 @@ type Request = PolicyRequest<typeof OPTIONS>;
 
 export const suspend = policyCommand({
   name: 'suspend',
-  about: `Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in flight finish.`,
+  about: `Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in flight finish.
+This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits ten seconds for the operator to confirm.`,
   options: OPTIONS,
   examples: ['suspend', 'suspend lab --namespace proxmox', 'suspend --maintenance kernel'],
   async execute(request) {
-    const object = await setSuspend(request, true);
+    const { clock } = request.io;
+    const { found, client } = await select(request);
+    const patched = await client.override(found, suspendPatch(found, clock.now()));
+    const [object = patched] = await awaitConfirmation([patched], client.list, clock);
+    const error = whyNotAsRequested(object, true);
+    if (error)
+      return { ...outputFor(object, [`${titleOf(object)} is NOT suspended: ${error}`]), exitCode: 1 };
     const remaining =
       object.kind === 'BalancePolicy'
         ? await remainingWork(object, request)
         : [...inFlightLines([object]), ...rebootLines(object).flatMap(request.wrap)];
     return outputFor(object, [
       `${titleOf(object)} is suspended.`,
-      ...gitAdvice([object]),
+      ...confirmationLines([object], request.wrap),
       ...remaining,
       `Resume ${object.metadata.name} with: ${request.commandFor('resume', object)}`,
     ]);
@@ -42,7 +54,8 @@ export const suspend = policyCommand({
 export const resume = policyCommand({
   name: 'resume',
   about: `Resumes a suspended policy or maintenance. The operator makes a new plan immediately.
-With --all, it resumes everything that is suspended, whoever suspended it, and exits with 1 if anything stays suspended.`,
+With --all, it resumes everything that is suspended, whoever suspended it. A stopped object that Git suspends too stays suspended.
+Exit code: 1 if anything stays suspended.`,
   options: {
     ...OPTIONS,
     all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
@@ -50,8 +63,11 @@ With --all, it resumes everything that is suspended, whoever suspended it, and e
   examples: ['resume', 'resume --maintenance kernel', 'resume --all'],
   async execute(request) {
     if (request.values.all) return resumeAll(request);
-    const object = await setSuspend(request, false);
-    return outputFor(object, [`${titleOf(object)} is no longer suspended.`, ...gitAdvice([object])]);
+    const { found, client } = await select(request);
+    const object = await client.override(found, resumePatch(found));
+    const error = whyNotAsRequested(object, false);
+    const result = `${titleOf(object)} ${error ? `is NOT resumed: ${error}` : 'is no longer suspended.'}`;
+    return { ...outputFor(object, [result, ...resumeInGitLines([found])]), exitCode: error ? 1 : 0 };
   },
 });
 
@@ -59,32 +75,34 @@ async function resumeAll(request: Request): Promise<CommandOutput> {
   if (request.policyName !== undefined || request.values.maintenance !== undefined) {
     throw usageError('give either --all or a name, not both.');
   }
-  const { policies, maintenances, changed, lines, exitCode } = await setSuspendOnAll(request, false);
+  const { policies, maintenances, lines, exitCode } = await setSuspendOnAll(request, false);
   return {
-    lines: lines.length === 0 ? ['Nothing is suspended.'] : [...lines, ...gitAdvice(changed)],
+    lines: lines.length === 0 ? ['Nothing is suspended.'] : lines,
     reports: policies.map(({ object, error }) => suspensionReport(object, { error })),
     maintenances: maintenances.map(({ object, error }) => suspensionReport(object, { error })),
     exitCode,
   };
 }
 
-/** Patches the one policy or maintenance that the command line selects. */
-async function setSuspend(
-  { policies, policyName, objects, values }: Request,
-  value: boolean,
-): Promise<StoredPolicy | StoredMaintenance> {
+/** Finds the one policy or maintenance that the command line selects, and the client for its kind. */
+async function select({
+  policies,
+  policyName,
+  objects,
+  values,
+}: Request): Promise<{ readonly found: Pausable; readonly client: ObjectClient<Pausable> }> {
   const name = values.maintenance;
-  if (name === undefined) return policies.setSuspend(await policies.one(), value);
+  if (name === undefined) return { found: await policies.one(), client: policies };
   if (policyName !== undefined) throw usageError('give either a policy or --maintenance, not both.');
-  const maintenances = objects<StoredMaintenance>(NODE_MAINTENANCES, 'Here');
-  const found = (await maintenances.list()).find(({ metadata }) => metadata.name === name);
-  if (found) return maintenances.setSuspend(found, value);
+  const client = objects<StoredMaintenance>(NODE_MAINTENANCES, 'Here');
+  const found = (await client.list()).find(({ metadata }) => metadata.name === name);
+  if (found) return { found, client };
   throw invalidInput(
     `there is no NodeMaintenance '${name}' in this namespace: check the name, or give --namespace.`,
   );
 }
 
-function outputFor(object: StoredPolicy | StoredMaintenance, lines: readonly string[]): CommandOutput {
+function outputFor(object: Pausable, lines: readonly string[]): CommandOutput {
   const reports = [suspensionReport(object)];
   return object.kind === 'BalancePolicy' ? { lines, reports } : { lines, reports: [], maintenances: reports };
 }
@@ -109,7 +127,7 @@ async function remainingWork(
     ];
   }
   const warnings = facts.maintenances
-    .filter(({ spec }) => !spec.suspend)
+    .filter((maintenance) => !isSuspended(maintenance))
     .flatMap((maintenance) => {
       const isComplete = findCondition(maintenance.status?.conditions, 'Complete')?.status === 'True';
       const outlook = isComplete ? 'may start again' : 'goes on';
@@ -136,12 +154,17 @@ export function rebootLines({ metadata, status }: StoredMaintenance): readonly s
   ];
 }
 
-export function suspensionReport(object: StoredPolicy | StoredMaintenance, more: object = {}) {
-  const { spec, status } = object;
-  return reportOf(object, { suspend: spec.suspend, migrations: status?.migrations ?? [], ...more });
+export function suspensionReport(object: Pausable, more: object = {}) {
+  const suspend = isSuspended(object);
+  return reportOf(object, {
+    suspend,
+    ...(suspend && { confirmed: confirmationOf(object) === 'Obeyed' }),
+    migrations: object.status?.migrations ?? [],
+    ...more,
+  });
 }
 
-export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
+export function inFlightLines(objects: readonly Pausable[]): readonly string[] {
   const entries = objects.flatMap(({ metadata: { namespace, name }, status }) =>
     (status?.migrations ?? []).map((entry) => ({ ...entry, owner: `${namespace}/${name}` })),
   );
@@ -154,29 +177,4 @@ export function inFlightLines(objects: readonly (StoredPolicy | StoredMaintenanc
     { title: 'STATE', cell: (entry) => `${entry.state} ${describeProgress(entry) ?? ''}` },
   ];
   return ['These migrations continue until they finish:', ...tableOf(entries, columns)];
-}
-
-const GITOPS_KEY = /^(kustomize\.toolkit\.fluxcd\.io|helm\.toolkit\.fluxcd\.io|argocd\.argoproj\.io)\//;
-const POLICIES_CHART = /^pve-cslb-policies-/;
-
-/**
- * Returns lines that advise the user to set `spec.suspend` in Git too. Without that edit, Flux and Argo CD
- * revert the field within minutes, and Helm reverts it at the next upgrade.
- */
-export function gitAdvice(objects: readonly (StoredPolicy | StoredMaintenance)[]): readonly string[] {
-  const entries = objects.flatMap(({ metadata, spec }) => {
-    const { name, namespace, labels = {}, annotations = {} } = metadata;
-    const release = annotations['meta.helm.sh/release-name'];
-    const isGitOpsManaged = Object.keys({ ...labels, ...annotations }).some((key) => GITOPS_KEY.test(key));
-    if (release === undefined && !isGitOpsManaged) return [];
-    const field = `spec: {suspend: ${spec.suspend}}`;
-    return POLICIES_CHART.test(labels['helm.sh/chart'] ?? '')
-      ? [`  ${namespace}/${name}: policies: {${name}: {${field}}} in the values of the release ${release}`]
-      : [`  ${namespace}/${name}: ${field}`];
-  });
-  if (entries.length === 0) return [];
-  return [
-    'Write this into Git too. Otherwise Flux, Argo CD or the next release of Helm may undo it:',
-    ...entries,
-  ];
 }

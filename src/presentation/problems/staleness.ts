@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/condition-updates.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
@@ -91,13 +92,12 @@ function overdueEvaluation(
  */
 function silentMaintenance({ policy, lease, maintenances }: ClusterFacts, now: number): Problem | undefined {
   if (policy || lease?.kind === 'Live') return undefined;
-  const times = maintenances.flatMap(
-    ({ spec, status: { nodes = [], migrations = [], history = [] } = {} }) => {
-      const active = nodes.find(isInProgress);
-      if (!active || (spec.suspend && active.state === 'Draining')) return [];
-      return [active.since, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
-    },
-  );
+  const times = maintenances.flatMap((maintenance) => {
+    const { nodes = [], migrations = [], history = [] } = maintenance.status ?? {};
+    const active = nodes.find(isInProgress);
+    if (!active || (isSuspended(maintenance) && active.state === 'Draining')) return [];
+    return [active.since, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
+  });
   const activeAt = latest(times);
   if (activeAt === 0 || now - activeAt <= MAX_SILENCE_MS) return undefined;
   return {

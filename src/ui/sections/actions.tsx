@@ -117,7 +117,9 @@ function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly
     return () => clearTimeout(timer);
   }, [state]);
   const isStop = action.kind === 'StopEverything';
-  const delay = isStop ? 'Not stopped yet, trying again for up to five minutes.' : 'Waiting for a response.';
+  const delay = isStop
+    ? 'Not confirmed yet, trying again for up to five minutes.'
+    : 'Waiting for a response.';
   return (
     <div class="notice" data-state={state}>
       <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${state}`}</b>

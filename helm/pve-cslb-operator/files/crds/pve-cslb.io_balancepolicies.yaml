@@ -63,6 +63,10 @@ spec:
             The time since the last evaluation. If it exceeds twice the interval, check that the operator is
             running.
           jsonPath: .status.lastEvaluationTime
+        - name: Suspension
+          type: string
+          description: Since when the policy is suspended or stopped, and how to resume it.
+          jsonPath: .status.suspension.message
       schema:
         openAPIV3Schema:
           description: >-
@@ -853,6 +857,27 @@ spec:
                     characters.
                   type: string
                   maxLength: 256
+                suspension:
+                  description: Set once the operator starts nothing more because of a stop or `spec.suspend`.
+                  type: object
+                  required: [cause, since, message]
+                  properties:
+                    cause:
+                      description: >-
+                        `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise
+                        `Spec`.
+                      type: string
+                      enum: [Stop, Spec]
+                      maxLength: 4
+                    since:
+                      description: The time in the annotation, or else when the operator first saw the cause.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    message:
+                      description: The same for people, with the way to resume.
+                      type: string
+                      maxLength: 512
                 lastHandledRetry:
                   description: >-
                     The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.

@@ -1,5 +1,6 @@
 import { findCondition } from '../../../api/condition-updates.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
+import { isSuspended } from '../../../api/suspension.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
@@ -57,7 +58,7 @@ export function waitForPlan(options: WaitOptions): Promise<StoredPolicy> {
     options,
     BALANCE_POLICIES,
     (policy) =>
-      policy.spec.suspend ||
+      isSuspended(policy) ||
       (policy.status?.lastEvaluationTime !== undefined && readyCondition(policy)?.status === 'True'),
   );
 }

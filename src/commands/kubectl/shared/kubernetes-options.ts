@@ -35,7 +35,7 @@ export interface CommandClient extends ApiClient {
   /** The name of the kubeconfig context. Undefined if a pod's ServiceAccount is used. */
   readonly context: string | undefined;
   readonly server: string;
-  /** Gives up ownership of the fields that this command changed. See `disownFields`. */
+  /** Gives up ownership of the spec fields that this command changed. See `disownFields`. */
   disown(kind: ResourceKind, object: NamespacedName, signal: AbortSignal): Promise<void>;
   /** Whether the user has an RBAC permission. */
   may(permission: Permission, signal: AbortSignal): Promise<boolean>;

@@ -20,11 +20,8 @@ export interface ObjectClient<T> {
   list(): Promise<readonly T[]>;
   /** Applies a JSON merge patch. */
   change(object: T, patch: object): Promise<T>;
-  /**
-   * Sets `spec.suspend`. The patch is sent even if `object` already has the requested value, because another
-   * client may have changed the field since it was read.
-   */
-  setSuspend(object: T, suspend: boolean): Promise<T>;
+  /** Like `change`, but leaves the spec's fields without an owner, so that any tool can set them again. */
+  override(object: T, patch: object): Promise<T>;
 }
 
 /** Creates a client for one kind in one namespace, or in all if `namespace` is undefined. */
@@ -40,10 +37,10 @@ export function createObjectClient<T extends KubernetesObject>(
   return {
     list: async () => (await withAuthErrors(listAll<T>(client, kind, scope, signal))).items,
     change,
-    async setSuspend(object, suspend) {
-      const changed = await change(object, { spec: { suspend } });
-      // Give up ownership of `spec.suspend` in `managedFields`. Otherwise a Helm 4 upgrade that sets the
-      // field would fail with a conflict. Errors are ignored, because the patch has already succeeded.
+    async override(object, patch) {
+      const changed = await change(object, patch);
+      // If the command kept its ownership, a Helm 4 upgrade that sets such a field would fail with a
+      // conflict. Errors are ignored, because the patch has already succeeded.
       await client.disown(kind, changed.metadata, signal).catch(() => undefined);
       return changed;
     },

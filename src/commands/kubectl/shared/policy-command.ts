@@ -5,6 +5,7 @@ import { usageError } from '../../../lib/errors.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { readReports } from '../../../resources/report-contents.ts';
+import { pluginCommand } from '../../../resources/suspension-status.ts';
 import type { Command, CommandIo, ExitCode } from '../../command.ts';
 import {
   describeOptions,
@@ -136,8 +137,7 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
             io,
             style: styleFor(io),
             wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
-            commandFor: (subcommand, { kind, metadata }) =>
-              `kubectl cslb ${subcommand} ${kind === 'NodeMaintenance' ? '--maintenance ' : ''}${metadata.name} --namespace ${metadata.namespace}${clusterOptions}`,
+            commandFor: (subcommand, object) => `${pluginCommand(subcommand, object)}${clusterOptions}`,
             clusterOptions,
           });
         },

@@ -1,4 +1,6 @@
+import { isSuspended } from '../../../api/suspension.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { exponentialBackoff } from '../../../lib/backoff.ts';
 import { invalidInput, isOperatorError, messageOf, type OperatorError } from '../../../lib/errors.ts';
@@ -12,7 +14,10 @@ import {
 import type { CommandIo } from '../../command.ts';
 import type { OptionTable } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
+import { awaitConfirmation } from './confirmation.ts';
 import { type PolicyRequest, titleOf } from './policy-command.ts';
+import { confirmationLines, resumeInGitLines } from './suspension-advice.ts';
+import { type Pausable, resumePatch, suspendPatch } from './suspension-patch.ts';
 
 /**
  * The maximum number of concurrent requests. Requests are sent one at a time unless they take longer than
@@ -49,7 +54,7 @@ export async function setSuspendOnAll(request: Request, suspend: boolean) {
   }
   const results = [...policies.results, ...maintenances.results];
   const failed = results.filter(({ error }) => error !== undefined);
-  const changed = results.map(({ object }) => object).filter(({ spec }) => spec.suspend === suspend);
+  const changed = results.map(({ object }) => object).filter((object) => isSuspended(object) === suspend);
   const state = suspend ? 'suspended' : 'resumed';
   const alarm = (text: string) => wrap(text).map((line) => style('red', line));
   const partial = `You may not list all namespaces, so there may be others that ${suspend ? 'go on' : 'stay suspended'}.`;
@@ -62,6 +67,9 @@ export async function setSuspendOnAll(request: Request, suspend: boolean) {
       ...failed.flatMap(({ object, error }) => alarm(`${titleOf(object)} is NOT ${state}: ${error}`)),
       ...errors.flatMap((error) => alarm(`${INCOMPLETE_WARNING} ${state}: ${error.message}`)),
       ...(policies.isPartial || maintenances.isPartial ? wrap(partial) : []),
+      ...(suspend
+        ? confirmationLines(changed, wrap)
+        : resumeInGitLines([...policies.found, ...maintenances.found])),
     ],
     // Objects that the user may not list do not count as failures.
     exitCode: failed.length > 0 || errors.some(({ code }) => code !== 'Forbidden') ? 1 : 0,
@@ -76,13 +84,18 @@ interface Found<T> {
   readonly error?: OperatorError;
 }
 
-async function setSuspendOnKind<T extends StoredPolicy | StoredMaintenance>(
-  { objects }: Request,
+/** An object after the command, and why it is not as requested. */
+interface Result<T> {
+  readonly object: T;
+  readonly error?: string | undefined;
+}
+
+async function setSuspendOnKind<T extends Pausable>(
+  { objects, io: { clock } }: Request,
   kind: ResourceKind,
   suspend: boolean,
   retry: Retry,
 ) {
-  const everywhere = objects<T>(kind, 'Everywhere');
   const read = async (where: 'Everywhere' | 'Here'): Promise<Found<T>> => {
     const isPartial = where === 'Here';
     try {
@@ -96,18 +109,34 @@ async function setSuspendOnKind<T extends StoredPolicy | StoredMaintenance>(
     }
   };
   const listed = await read('Everywhere');
+  const client = objects<T>(kind, listed.isPartial ? 'Here' : 'Everywhere');
   const limited = createConcurrencyLimit(MAX_REQUESTS, SLOW_REQUEST_MS);
+  const patch = (object: T): Promise<Result<T>> =>
+    retry(() =>
+      limited(() =>
+        client.override(object, suspend ? suspendPatch(object, clock.now()) : resumePatch(object)),
+      ),
+    ).then(
+      (changed) => ({ object: changed }),
+      (error: unknown) => ({ object, error: messageOf(error) }),
+    );
   // When suspending, also patch objects that are already suspended, because another client may be resuming
   // them.
-  const results = listed.found
-    .filter(({ spec }) => suspend || spec.suspend)
-    .map((object) =>
-      retry(() => limited(() => everywhere.setSuspend(object, suspend))).then(
-        (changed) => ({ object: changed, error: undefined }),
-        (error: unknown) => ({ object, error: messageOf(error) }),
-      ),
-    );
-  return { ...listed, results: await Promise.all(results) };
+  const patched = await Promise.all(listed.found.filter((each) => suspend || isSuspended(each)).map(patch));
+  const accepted = patched.flatMap(({ object, error }) => (error === undefined ? [object] : []));
+  const latest = suspend ? await awaitConfirmation(accepted, client.list, clock) : accepted;
+  const byKey = new Map(latest.map((object) => [objectKey(object), object]));
+  const results = patched.map((result): Result<T> => {
+    const object = byKey.get(objectKey(result.object));
+    return object ? { object, error: whyNotAsRequested(object, suspend) } : result;
+  });
+  return { ...listed, results };
+}
+
+/** Explains why an object is not as requested, although the API server has accepted the patch. */
+export function whyNotAsRequested(object: Pausable, suspend: boolean): string | undefined {
+  if (isSuspended(object) === suspend) return undefined;
+  return suspend ? 'another client has resumed it at once.' : 'its stop has ended, but Git suspends it too.';
 }
 
 /** Returns a retry function whose requests share a five-minute deadline. It warns on the first retry. */

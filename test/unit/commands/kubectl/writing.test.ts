@@ -181,7 +181,14 @@ describe('kubectl cslb, when it changes policies,', () => {
       const report = JSON.parse((await run('stop', '--all', '-o', 'json')).stdout);
       expect(report.policies).to.have.lengthOf(1);
       expect(report.maintenances).to.deep.equal([
-        { namespace: 'proxmox', name: 'kernel', suspend: true, migrations: [], reboot: 'pve3' },
+        {
+          namespace: 'proxmox',
+          name: 'kernel',
+          suspend: true,
+          confirmed: false,
+          migrations: [],
+          reboot: 'pve3',
+        },
       ]);
     });
 

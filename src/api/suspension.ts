@@ -1,0 +1,24 @@
+import { STOPPED } from './resource.ts';
+
+/** A BalancePolicy or NodeMaintenance. A policy from a file may have no metadata. */
+export interface Suspendable {
+  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> } | undefined;
+  readonly spec: { readonly suspend: boolean };
+}
+
+/** Whether a person has stopped the object. Any value of the annotation counts, so a typo still stops. */
+export function isStopped({ metadata }: Pick<Suspendable, 'metadata'>): boolean {
+  return metadata?.annotations?.[STOPPED] !== undefined;
+}
+
+/** Whether the object may start no migration and no reboot, because of a stop or `spec.suspend`. */
+export function isSuspended(object: Suspendable): boolean {
+  return object.spec.suspend || isStopped(object);
+}
+
+/** Returns when the object was stopped, in epoch milliseconds, if its annotation has a UTC time. */
+export function stopTime({ metadata }: Pick<Suspendable, 'metadata'>): number | undefined {
+  const value = metadata?.annotations?.[STOPPED] ?? '';
+  const time = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/.test(value) ? Date.parse(value) : Number.NaN;
+  return Number.isNaN(time) ? undefined : time;
+}

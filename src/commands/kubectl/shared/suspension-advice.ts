@@ -1,0 +1,71 @@
+import { isStopped } from '../../../api/suspension.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { abbreviateList } from '../../../lib/text/listing.ts';
+import { isSuspendedByTool } from '../../../resources/deployment-tools.ts';
+import { printable } from '../../terminal/table.ts';
+import { type Confirmation, confirmationOf } from './confirmation.ts';
+import type { Pausable } from './suspension-patch.ts';
+
+/** Tells the user whether a suspension or resumption will last, and what to do if it may not. */
+
+type Wrap = (text: string) => readonly string[];
+
+const POLICIES_CHART = /^pve-cslb-policies-/;
+
+/** Says whether the operator has obeyed, and whether a sync can undo that. */
+export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): readonly string[] {
+  const answered = (answer: Confirmation) => suspended.filter((each) => confirmationOf(each) === answer);
+  const [obeyed, specOnly, unconfirmed] = [answered('Obeyed'), answered('SpecOnly'), answered('Unconfirmed')];
+  const say = (objects: readonly Pausable[], sentence: (names: string) => string) =>
+    objects.length === 0 ? [] : wrap(sentence(abbreviateList(objects.map(objectKey))));
+  const atRisk = [...specOnly, ...unconfirmed].filter(isStopped);
+  return [
+    ...say(obeyed, (names) => `The operator has confirmed that it starts nothing more for ${names}.`),
+    ...say(obeyed.filter(isStopped), (names) => `No sync or rollback resumes ${names}, so commit nothing.`),
+    ...say(
+      specOnly,
+      (names) => `The operator has suspended ${names}, but it or its CRDs are too old to confirm a stop.`,
+    ),
+    ...say(
+      unconfirmed,
+      (names) =>
+        `The operator has NOT confirmed this for ${names}. Check that it runs, and repeat this command.`,
+    ),
+    ...gitEntries(
+      atRisk,
+      true,
+      'Write this into Git too. An older operator continues after the next sync. Revert it before you resume:',
+    ),
+  ];
+}
+
+/**
+ * Advises a commit for objects whose manifest says `suspend: true`.
+ *
+ * @param resumed The objects as they were before the command changed them.
+ */
+export function resumeInGitLines(resumed: readonly Pausable[]): readonly string[] {
+  return gitEntries(
+    resumed.filter(isSuspendedByTool),
+    false,
+    'Git says `suspend: true`, which every sync restores. To resume for good, write this into Git:',
+  );
+}
+
+function gitEntries(objects: readonly Pausable[], suspend: boolean, title: string): readonly string[] {
+  if (objects.length === 0) return [];
+  return [
+    title,
+    ...objects.map((object) => printable(`  ${objectKey(object)}: ${gitEdit(object, suspend)}`)),
+  ];
+}
+
+function gitEdit({ metadata: { name, labels = {}, annotations = {} } }: Pausable, suspend: boolean): string {
+  const field = `spec: {suspend: ${suspend}}`;
+  if (!POLICIES_CHART.test(labels['helm.sh/chart'] ?? '')) return field;
+  const release = annotations['meta.helm.sh/release-name'];
+  // Argo CD renders the chart without a release. Its tracking ID starts with the Application's name.
+  const application = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
+  const owner = (release && `the release ${release}`) || (application && `the Application ${application}`);
+  return `policies: {${name}: {${field}}} in the values of ${owner || 'the chart'}`;
+}

@@ -1,0 +1,44 @@
+import type { ObjectMeta } from '../kubernetes/client/kubernetes-object.ts';
+import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
+
+/** Recognizes objects that a tool such as Flux, Argo CD or Helm keeps equal to a manifest. */
+
+/** What `metadata.managedFields` shows, noted when an object is read, because the client then drops it. */
+export interface ToolOwnership {
+  /** The top-level fields of the spec that deployment tools own. Absent if they own none. */
+  readonly fieldsOfTools?: readonly string[];
+}
+
+type Deployed = ToolOwnership & { readonly metadata: Pick<ObjectMeta, 'labels' | 'annotations'> };
+
+/** The field managers of tools that may write without server-side apply. */
+const TOOL_MANAGER = /^(argocd-(application-)?controller|helm|kustomize-controller|fleet|kapp)/;
+/** The labels and annotations with which tools mark their objects. */
+const TOOL_MARK =
+  /^((kustomize|helm)\.toolkit\.fluxcd\.io\/|argocd\.argoproj\.io\/|meta\.helm\.sh\/|app\.kubernetes\.io\/managed-by$)/;
+
+/** Reads the ownership from an object as the API server sent it. kubectl counts as a person, not a tool. */
+export function toolOwnership({ metadata }: Fields): ToolOwnership {
+  const fields = listOf(fieldsOf(metadata).managedFields)
+    .map(fieldsOf)
+    .filter(({ manager, operation }) =>
+      operation === 'Apply' ? !String(manager).startsWith('kubectl') : TOOL_MANAGER.test(String(manager)),
+    )
+    .flatMap(({ fieldsV1 }) => Object.keys(fieldsOf(fieldsOf(fieldsV1)['f:spec'])))
+    .flatMap((key) => (key.startsWith('f:') ? [key.slice('f:'.length)] : []));
+  return fields.length === 0 ? {} : { fieldsOfTools: [...new Set(fields)] };
+}
+
+/** Whether a tool may overwrite the object's spec at any time. */
+export function isManagedByTool({ metadata, fieldsOfTools }: Deployed): boolean {
+  const marks = Object.keys({ ...metadata.labels, ...metadata.annotations });
+  return fieldsOfTools !== undefined || marks.some((key) => TOOL_MARK.test(key));
+}
+
+/** Whether `suspend: true` comes from a tool's manifest. */
+export function isSuspendedByTool({
+  spec,
+  fieldsOfTools = [],
+}: ToolOwnership & { readonly spec: { readonly suspend: boolean } }): boolean {
+  return spec.suspend && fieldsOfTools.includes('suspend');
+}

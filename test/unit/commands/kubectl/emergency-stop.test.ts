@@ -1,0 +1,172 @@
+import { expect } from 'chai';
+import { withConditions } from '../../../../src/api/condition-updates.ts';
+import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
+import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import { demoMaintenance, demoPolicy, runningEntry } from '../../../support/policies/demo-policy.ts';
+
+const SINCE = '2026-01-08T03:00:00Z';
+const NOW = Date.parse(SINCE);
+const STOP = { 'pve-cslb.io/stopped': SINCE };
+const FLUX = { labels: { 'kustomize.toolkit.fluxcd.io/name': 'proxmox' } };
+
+const readyAt = (generation: number): BalancePolicyStatus => ({
+  conditions: withConditions(
+    [],
+    [{ type: 'Ready', status: 'True', reason: 'Balanced', message: 'Fine.' }],
+    generation,
+    NOW,
+  ),
+});
+
+function ownedBy(manager: string, operation: 'Apply' | 'Update', field = 'mode') {
+  return { managedFields: [{ manager, operation, fieldsV1: { 'f:spec': { [`f:${field}`]: {} } } }] };
+}
+
+describe('a stop with kubectl cslb', () => {
+  let server: PolicyServer;
+  let waitedMs: number;
+  beforeEach(async () => {
+    server = await startPolicyServer();
+    waitedMs = 0;
+  });
+  afterEach(() => server.close());
+
+  function put(metadata: object, status: BalancePolicyStatus = {}, suspend = false): void {
+    const policy = demoPolicy(status);
+    server.put({
+      ...policy,
+      metadata: { ...policy.metadata, ...metadata },
+      spec: { ...policy.spec, suspend },
+    });
+  }
+
+  const stored = () => server.read('proxmox/lab') ?? expect.fail('The policy is gone.');
+  const marks = () => [stored().spec.suspend, stored().metadata.annotations?.['pve-cslb.io/stopped']];
+
+  /** @param meanwhile What happens to the policy while the command waits. */
+  async function run(line: string, meanwhile = (policy: StoredPolicy) => policy) {
+    const sleep = async (milliseconds: number) => {
+      waitedMs += milliseconds;
+      server.put(meanwhile(stored()));
+    };
+    const clock = { now: () => NOW, monotonic: () => waitedMs, sleep };
+    const { code, stdout } = await runKubectlCslb(server, line.split(' '), { clock });
+    return { code, stdout, text: stdout.replaceAll('\n', ' ') };
+  }
+
+  const obeys = (policy: StoredPolicy): StoredPolicy => ({
+    ...policy,
+    status: { suspension: { cause: 'Stop', since: SINCE, message: '' }, migrations: [runningEntry(130)] },
+  });
+
+  for (const [tool, metadata] of Object.entries({
+    Flux: FLUX,
+    'Argo CD with annotation tracking': { annotations: { 'argocd.argoproj.io/tracking-id': 'site:x' } },
+    'Argo CD with label tracking': ownedBy('argocd-controller', 'Update'),
+    Helm: { annotations: { 'meta.helm.sh/release-name': 'lab' } },
+    'an unknown tool with server-side apply': ownedBy('Terraform', 'Apply'),
+  })) {
+    it(`sets the annotation and spec.suspend on a policy of ${tool}, and resume clears both`, async () => {
+      put(metadata);
+      await run('suspend');
+      expect(marks()).to.deep.equal([true, SINCE]);
+      expect(await run('resume')).to.include({ code: 0 });
+      expect(marks()).to.deep.equal([false, undefined]);
+    });
+  }
+
+  for (const line of ['suspend', 'stop --all']) {
+    it(`sets only spec.suspend on a policy that was applied with kubectl: ${line}`, async () => {
+      put(ownedBy('kubectl', 'Apply'));
+      await run(line);
+      expect(marks()).to.deep.equal([true, undefined]);
+    });
+
+    it(`reports the operator's confirmation, with what it started meanwhile: ${line}`, async () => {
+      put(FLUX, readyAt(0));
+      const { code, text } = await run(line, obeys);
+      expect(code).to.equal(0);
+      expect(text).to.match(/has confirmed .* No sync or rollback resumes proxmox\/lab.*qemu\/130/);
+      expect(text).to.not.include('Git');
+    });
+
+    it(`warns after ten seconds without an answer, and keeps exit code 0: ${line}`, async () => {
+      put(FLUX, readyAt(0));
+      const { code, text } = await run(line);
+      expect({ code, waitedMs }).to.deep.equal({ code: 0, waitedMs: 10_000 });
+      expect(text).to.include('has NOT confirmed this for proxmox/lab');
+    });
+
+    it(`exits with 1 if another client resumes the policy at once: ${line}`, async () => {
+      put({}, readyAt(0));
+      const { code, text } = await run(line, (each) => ({ ...each, spec: { ...each.spec, suspend: false } }));
+      expect(code).to.equal(1);
+      expect(text).to.include('is NOT suspended');
+    });
+  }
+
+  it('says in JSON whether the operator has confirmed', async () => {
+    put(FLUX, readyAt(0));
+    const confirmed = async (meanwhile?: typeof obeys) =>
+      JSON.parse((await run('stop --all -o json', meanwhile)).stdout).policies[0].confirmed;
+    expect([await confirmed(), await confirmed(obeys)]).to.deep.equal([false, true]);
+  });
+
+  it("takes an older operator's Ready as the confirmation for a policy that no tool manages", async () => {
+    put({}, readyAt(0));
+    const { text } = await run('suspend', (policy) => ({ ...policy, status: readyAt(1) }));
+    expect(text).to.include('has confirmed');
+  });
+
+  it('advises a commit, and its revert, if an older operator obeys only spec.suspend', async () => {
+    put(FLUX, readyAt(0));
+    const { text } = await run('suspend', (policy) => ({ ...policy, status: readyAt(1) }));
+    expect(text).to.match(/too old to confirm a stop\. Write this into Git too.*Revert it before you resume/);
+  });
+
+  it("names the Application for a chart that Argo CD has rendered without Helm's release", async () => {
+    const labels = { 'helm.sh/chart': 'pve-cslb-policies-0.1.0' };
+    const annotations = { 'argocd.argoproj.io/tracking-id': 'site:pve-cslb.io/BalancePolicy:proxmox/lab' };
+    put({ labels, annotations });
+    expect((await run('suspend')).stdout).to.include(
+      '{suspend: true}}} in the values of the Application site\n',
+    );
+  });
+
+  it('keeps the time of an earlier stop', async () => {
+    put({ ...FLUX, annotations: { 'pve-cslb.io/stopped': '2026-01-01T00:00:00Z' } });
+    await run('stop --all');
+    expect(marks()).to.deep.equal([true, '2026-01-01T00:00:00Z']);
+  });
+
+  it('is ended by resume --all after a sync has reverted spec.suspend', async () => {
+    put({ annotations: STOP });
+    const maintenance = demoMaintenance({});
+    server.put({ ...maintenance, metadata: { ...maintenance.metadata, annotations: STOP } });
+    expect(await run('resume --all')).to.include({ code: 0 });
+    expect(marks()).to.deep.equal([false, undefined]);
+    expect(server.readMaintenance('proxmox/kernel')?.metadata.annotations).to.deep.equal({});
+  });
+
+  for (const line of ['resume', 'resume --all']) {
+    it(`ends without resuming a policy that Git suspends too: ${line}`, async () => {
+      put({ annotations: STOP, ...ownedBy('kustomize-controller', 'Apply', 'suspend') }, {}, true);
+      const { code, text } = await run(line);
+      expect([code, ...marks()]).to.deep.equal([1, true, undefined]);
+      expect(text).to.match(/is NOT resumed.*write this into Git: +proxmox\/lab: spec: \{suspend: false\}/);
+    });
+  }
+
+  it('is shown by status, with its time and the way to resume, and blocks approve', async () => {
+    const message = `Stopped since ${SINCE}. To resume: kubectl cslb resume lab --namespace proxmox`;
+    const suspension = { cause: 'Stop', since: SINCE, message } as const;
+    put({ annotations: STOP }, { ...readyAt(1), lastEvaluationTime: SINCE, suspension });
+    expect((await run('status')).text)
+      .to.include('Automatic, suspended')
+      .and.include(message);
+    server.put({ ...stored(), spec: { ...stored().spec, mode: 'Approve' } });
+    expect((await runKubectlCslb(server, ['approve'])).stderr).to.include('is suspended');
+  });
+});
