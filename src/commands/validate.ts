@@ -4,9 +4,10 @@ import { scheduleWarning, timeZoneWarning } from '../api/validation/schedule-war
 import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
 import { fieldsOf } from '../lib/fields.ts';
-import { present } from '../lib/text/listing.ts';
+import { countOf, present } from '../lib/text/listing.ts';
 import { windowProblem } from '../policy/windows.ts';
 import type { Command, CommandIo } from './command.ts';
+import { findManifests, type ManifestSource } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
 import { parseOptions } from './option-table.ts';
 
@@ -17,70 +18,101 @@ export const validate: Command = {
 
 Checks YAML or JSON files as \`kubectl apply\` would, without a Kubernetes cluster: fields, bounds and rules of the CRDs.
 It also finds schedules that never match. A file may have several documents or lists; \`-\` is standard input.
+A directory stands for the files in and below it, except Helm charts and Kustomize patches: render those first.
 
 It checks these kinds and skips all others: ${KIND_NAMES.join(', ')}. It does not check what
 depends on other objects, or on an earlier version of the object.
 
-Exit code: 0 when everything is valid, 2 when something is not.
+Exit code: 0 when everything is valid, 2 when something is not or the input has no Kubernetes object.
 
-Example:
+Examples:
+  cslb validate apps
+  kubectl kustomize apps/proxmox | cslb validate -
   helm template policies ./helm/pve-cslb-policies | cslb validate -
 `,
   operand: { value: 'FILE' },
   async run(args, io) {
     const { positionals: files } = parseOptions(args, {}, { allowPositionals: true });
     if (files.length === 0) throw usageError('validate needs at least one FILE, or - for standard input.');
-    const verdicts: DocumentResult[] = [];
+    const results: Result[] = [];
     for (const file of files) {
-      for (const verdict of await validateFile(file, io)) {
-        verdicts.push(verdict);
-        if (verdict.successMessage !== undefined) io.stdout.write(`${verdict.successMessage}\n`);
-        for (const line of verdict.messages) io.stderr.write(`${line}\n`);
+      for (const result of await validatePath(file, io)) {
+        results.push(result);
+        if (result.kind === 'Valid') io.stdout.write(`${result.title} is valid.\n`);
+        for (const line of result.messages) io.stderr.write(`${line}\n`);
       }
     }
-    if (verdicts.some(({ successMessage }) => successMessage === undefined)) return 2;
-    if (verdicts.length === 0) {
+    const count = (...kinds: readonly Result['kind'][]) =>
+      results.filter(({ kind }) => kinds.includes(kind)).length;
+    // Empty input is an error, because it is what a failed `helm template` leaves in a pipe.
+    if (count('Valid', 'Invalid', 'Unreadable', 'OtherKind') === 0) {
       throw invalidInput(`${files.map(nameOf).join(', ')}: no ${KIND_NAMES.join(' or ')} found.`);
     }
-    return 0;
+    const checked = countOf(count('Valid', 'Invalid'), 'object');
+    io.stdout.write(
+      `Checked ${checked}, ${count('Invalid')} invalid. Skipped ${count('OtherKind')} of other kinds.\n`,
+    );
+    return count('Invalid', 'Unreadable') > 0 ? 2 : 0;
   },
 };
 
-/** The messages to print about one document. */
-interface DocumentResult {
-  /** The success message. If it is set, the document is valid and the other messages are warnings. */
-  readonly successMessage?: string;
-  readonly messages: readonly string[];
-}
+/** The result for one document or path, with the errors or warnings to print. */
+type Result = { readonly messages: readonly string[] } & (
+  | { readonly kind: 'Valid'; readonly title: string }
+  | { readonly kind: 'Invalid' | 'Unreadable' | 'OtherKind' | 'NotRendered' }
+);
 
-async function validateFile(file: string, io: CommandIo): Promise<readonly DocumentResult[]> {
+const RENDER_COMMANDS = { HelmChart: 'helm template', KustomizePatch: 'kubectl kustomize' } as const;
+
+async function validatePath(path: string, io: CommandIo): Promise<readonly Result[]> {
   try {
-    const documents = await readManifestFile(file, io);
-    return documents.filter(({ value }) => isOurs(value)).map((document) => validateDocument(file, document));
+    const results: Result[] = [];
+    for (const source of await findManifests(path, io))
+      results.push(...(await validateSource(source, io).catch(unreadable)));
+    return results;
   } catch (error) {
-    // Continue with the other files.
-    if (!isOperatorError(error, 'InvalidInput')) throw error;
-    return [{ messages: [error.message] }];
+    return unreadable(error);
   }
 }
 
-function validateDocument(file: string, { place, value }: ManifestDocument): DocumentResult {
+/** Turns an input error into a result, so that the other files are still checked. */
+function unreadable(error: unknown): readonly Result[] {
+  if (!isOperatorError(error, 'InvalidInput')) throw error;
+  return [{ kind: 'Unreadable', messages: [error.message] }];
+}
+
+async function validateSource({ kind, path }: ManifestSource, io: CommandIo): Promise<readonly Result[]> {
+  if (kind !== 'File') {
+    const advice = `pipe the output of \`${RENDER_COMMANDS[kind]}\` into \`cslb validate -\``;
+    return [{ kind: 'NotRendered', messages: [`${path}: WARNING: not checked: ${advice}.`] }];
+  }
+  return (await readManifestFile(path, io)).flatMap((document): readonly Result[] => {
+    if (isOurs(document.value)) return [validateDocument(path, document)];
+    const fields = fieldsOf(document.value);
+    return fields.apiVersion && fields.kind ? [{ kind: 'OtherKind', messages: [] }] : [];
+  });
+}
+
+function validateDocument(file: string, { place, value }: ManifestDocument): Result {
   const prefix = `${nameOf(file)}: ${describe(value) ?? place}`;
   const validation = validateManifest(value);
   if (validation.kind === 'Invalid') {
-    return { messages: validation.problems.map(({ path, message }) => `${prefix}: ${path} ${message}.`) };
+    return {
+      kind: 'Invalid',
+      messages: validation.problems.map(({ path, message }) => `${prefix}: ${path} ${message}.`),
+    };
   }
   const { spec } = validation.object;
   const windows = 'windows' in spec ? spec.windows : [];
   // The API server accepts any well-formed time zone name, so an unknown zone is only a warning.
   const problem = windowProblem(windows.map(({ timeZone: _, ...window }) => window));
-  if (problem !== undefined) return { messages: [`${prefix}: ${problem}`] };
+  if (problem !== undefined) return { kind: 'Invalid', messages: [`${prefix}: ${problem}`] };
   const messages = windows.flatMap(({ schedule, timeZone = 'UTC' }, index) =>
     present([timeZoneWarning(timeZone), scheduleWarning(schedule)]).map(
       (warning) => `${prefix}: WARNING: \`spec.windows[${index}]\`: ${warning}`,
     ),
   );
-  return { successMessage: `${prefix} is valid.`, messages };
+  return { kind: 'Valid', title: prefix, messages };
 }
 
 /**

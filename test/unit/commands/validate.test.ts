@@ -1,6 +1,6 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { KINDS } from '../../../src/api/validation/crd-schema.ts';
@@ -33,7 +33,7 @@ describe('cslb validate', () => {
     await writeFile(file, text);
     expect(await run([file])).to.deep.equal({
       code: 0,
-      stdout: `${file}: PveCluster 'lab' is valid.\n${file}: BalancePolicy 'lab' is valid.\n`,
+      stdout: `${file}: PveCluster 'lab' is valid.\n${file}: BalancePolicy 'lab' is valid.\nChecked 2 objects, 0 invalid. Skipped 2 of other kinds.\n`,
       stderr: '',
     });
   });
@@ -72,7 +72,8 @@ describe('cslb validate', () => {
       const { code, stdout, stderr } = await run(['-'], policyManifest({ windows }));
       expect({ code, stdout }).to.deep.equal({
         code: 0,
-        stdout: "standard input: BalancePolicy 'lab' is valid.\n",
+        stdout:
+          "standard input: BalancePolicy 'lab' is valid.\nChecked 1 object, 0 invalid. Skipped 0 of other kinds.\n",
       });
       expect(stderr).to.include(`BalancePolicy 'lab': WARNING: \`spec.windows[0]\`: ${warning}`);
     });
@@ -106,7 +107,9 @@ describe('cslb validate', () => {
     expect(code).to.equal(2);
     expect(stderr).to.match(/broken\.yaml: is not valid YAML: .* at line \d+, column \d+\.\n/);
     expect(stderr).to.include(`${missing}: does not exist.\n`);
-    expect(stdout).to.equal("standard input: BalancePolicy 'lab' is valid.\n");
+    expect(stdout).to.equal(
+      "standard input: BalancePolicy 'lab' is valid.\nChecked 1 object, 0 invalid. Skipped 0 of other kinds.\n",
+    );
   });
 
   it('rejects a key that is there twice, as kubectl does', async () => {
@@ -121,7 +124,9 @@ describe('cslb validate', () => {
     );
     const { code, stdout, stderr } = await run(['-'], stringify({ apiVersion: 'v1', kind: 'List', items }));
     expect(code).to.equal(2);
-    expect(stdout).to.equal("standard input: BalancePolicy 'lab' is valid.\n");
+    expect(stdout).to.equal(
+      "standard input: BalancePolicy 'lab' is valid.\nChecked 2 objects, 1 invalid. Skipped 0 of other kinds.\n",
+    );
     expect(stderr).to.include('standard input: document 1, item 2: spec.interval must be a duration');
   });
 
@@ -156,6 +161,39 @@ describe('cslb validate', () => {
       stdout: '',
       stderr: 'cslb: standard input: no PveCluster or BalancePolicy or NodeMaintenance found.\n',
     });
+  });
+
+  it('checks the manifests in and below a directory, and names what needs rendering', async () => {
+    const apps = join(directory, 'apps');
+    const partial = 'apiVersion: pve-cslb.io/v1alpha1\nkind: BalancePolicy\nspec: {mode: Automatic}';
+    for (const [name, text] of Object.entries({
+      'base/policy.yml': policyManifest({}),
+      'namespace.json': '{"apiVersion": "v1", "kind": "Namespace"}',
+      'site/kustomization.yaml': 'patches: [{path: mode.yaml}]',
+      'site/mode.yaml': partial,
+      'chart/Chart.yaml': 'name: site',
+      'chart/templates/policy.yaml': '{{- if [',
+      '.git/old.yaml': partial,
+      'README.md': 'a: [',
+    })) {
+      await mkdir(dirname(join(apps, name)), { recursive: true });
+      await writeFile(join(apps, name), text);
+    }
+    const { code, stdout, stderr } = await run([apps]);
+    expect(code).to.equal(0);
+    expect(stdout).to.include('Checked 1 object, 0 invalid. Skipped 1 of other kinds.');
+    expect(stderr).to.match(/^.*chart: WARNING.*helm template.*\n.*mode\.yaml: WARNING.*kustomize.*\n$/);
+
+    await writeFile(join(apps, 'base/bad.yaml'), policyManifest({ interval: '1d' }));
+    expect(await run([apps])).to.include({ code: 2 });
+  });
+
+  it('accepts rendered output with only other kinds, but not an empty pipe', async () => {
+    expect(await run(['-'], '---\n# Source: a.yaml\napiVersion: v1\nkind: Secret')).to.include({
+      code: 0,
+      stdout: 'Checked 0 objects, 0 invalid. Skipped 1 of other kinds.\n',
+    });
+    expect(await run(['-'], '')).to.include({ code: 2 });
   });
 
   it('exits with 2 without a file or with an unknown option', async () => {
