@@ -1,10 +1,10 @@
-# The operator, then the manifests in apps/proxmox.
+# The operator, and the manifests in apps/proxmox. A failed sync, as before the CRDs exist, is retried
+# with the newest commit (Argo CD 3.2 or newer).
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
   name: pve-cslb-operator
   namespace: argocd
-  annotations: {argocd.argoproj.io/sync-wave: "0"}
 spec:
   project: default
   source:
@@ -19,21 +19,21 @@ spec:
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions: [CreateNamespace=true, ServerSideApply=true]
+    retry: {limit: -1, refresh: true, backoff: {duration: 5s, factor: 2, maxDuration: 1m}}
 ---
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
   name: proxmox
   namespace: argocd
-  annotations: {argocd.argoproj.io/sync-wave: "1"}
 spec:
   project: default
   source:
     repoURL: https://git.example/platform.git
     path: apps/proxmox
     targetRevision: main
-  destination: {server: https://kubernetes.default.svc, namespace: proxmox}
+  destination: {server: https://kubernetes.default.svc, namespace: pve-cslb-system}
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions: [CreateNamespace=true, ServerSideApply=true]
-    retry: {limit: 5, backoff: {duration: 10s, factor: 2, maxDuration: 3m}}
+    retry: {limit: -1, refresh: true, backoff: {duration: 5s, factor: 2, maxDuration: 1m}}

@@ -1,9 +1,9 @@
-# Put this file into apps/proxmox with a Secret from ../secrets (wave 0).
+# Put this file into apps/proxmox with a Secret from ../secrets.
+# Add no sync waves: a suspended or unhealthy object would keep every commit from the later ones.
 apiVersion: pve-cslb.io/v1alpha1
 kind: PveCluster
 metadata:
   name: lab
-  annotations: {argocd.argoproj.io/sync-wave: "1"}
 spec:
   endpoints: [https://pve1.example:8006, https://pve2.example:8006]
   credentialsSecretRef: {name: lab-pve}
@@ -12,18 +12,16 @@ apiVersion: pve-cslb.io/v1alpha1
 kind: BalancePolicy
 metadata:
   name: lab
-  annotations: {argocd.argoproj.io/sync-wave: "2"}
 spec:
   clusterRef: {name: lab}
   strategy: Optimize
   mode: Approve
 ---
-# Optional: monthly kernel reboots. Keep this wave last, because a waiting maintenance blocks later ones.
+# Optional: monthly kernel reboots.
 apiVersion: pve-cslb.io/v1alpha1
 kind: NodeMaintenance
 metadata:
   name: kernel
-  annotations: {argocd.argoproj.io/sync-wave: "3"}
 spec:
   clusterRef: {name: lab}
   nodes: ["*"]

@@ -4,6 +4,7 @@ kind: Kustomization
 metadata: {name: pve-cslb-operator, namespace: flux-system}
 spec:
   interval: 10m
+  retryInterval: 1m
   path: ./infrastructure/pve-cslb
   prune: true
   wait: true                         # until the HelmRelease is Ready
@@ -16,7 +17,9 @@ spec:
   dependsOn:
     - name: pve-cslb-operator
   interval: 10m
+  retryInterval: 1m
   path: ./apps/proxmox
+  targetNamespace: pve-cslb-system
   prune: true
   wait: true
   timeout: 5m
@@ -26,12 +29,14 @@ spec:
   healthCheckExprs:
     - apiVersion: pve-cslb.io/v1alpha1
       kind: PveCluster
+      inProgress: has(status.conditions) && status.conditions.exists(c, c.type == 'Reconciling' && c.reason == 'Progressing')
       failed: has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
       current: >-
         has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
         && !status.conditions.exists(c, c.type == 'Reconciling')
     - apiVersion: pve-cslb.io/v1alpha1
       kind: BalancePolicy
+      inProgress: has(status.conditions) && status.conditions.exists(c, c.type == 'Reconciling' && c.reason == 'Progressing')
       failed: has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'False')
       current: >-
         has(status.conditions) && status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')

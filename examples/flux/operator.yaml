@@ -1,11 +1,10 @@
 # Installs the operator. Put this file into infrastructure/pve-cslb.
 apiVersion: v1
 kind: Namespace
-metadata: {name: pve-cslb-system}
----
-apiVersion: v1
-kind: Namespace
-metadata: {name: proxmox}
+metadata:
+  name: pve-cslb-system
+  annotations:
+    kustomize.toolkit.fluxcd.io/prune: disabled   # the policies in it outlive the operator
 ---
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: OCIRepository
@@ -26,9 +25,10 @@ spec:
   chartRef: {kind: OCIRepository, name: pve-cslb-operator}
   install:
     crds: Skip                       # the CRDs are templates, so they are still installed and upgraded
+    strategy: {name: RetryOnFailure, retryInterval: 1m}
   upgrade:
     crds: Skip
+    strategy: {name: RetryOnFailure, retryInterval: 1m}
   driftDetection: {mode: enabled}
   values:
     image: {registry: registry.example, repository: pve-cslb-operator, tag: dev}
-    watchNamespaces: [proxmox]       # must exist; omit to watch all namespaces

@@ -1,7 +1,8 @@
-# Put this file into apps/proxmox with a Secret from ../secrets, or use plain manifests instead.
+# Put this file into apps/proxmox with a Secret from ../secrets, or commit the output of
+# `kubectl cslb init --export` there instead.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: OCIRepository
-metadata: {name: pve-cslb-policies, namespace: proxmox}
+metadata: {name: pve-cslb-policies, namespace: pve-cslb-system}
 spec:
   interval: 1h
   url: oci://registry.example/charts/pve-cslb-policies
@@ -12,12 +13,17 @@ spec:
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
-metadata: {name: lab, namespace: proxmox}
+metadata: {name: lab, namespace: pve-cslb-system}
 spec:
   interval: 1h
   dependsOn:
     - {name: pve-cslb-operator, namespace: pve-cslb-system}
   chartRef: {kind: OCIRepository, name: pve-cslb-policies}
+  # Retry in place (Flux 2.7 or newer). A rollback would undo the change, even `suspend: true`.
+  install:
+    strategy: {name: RetryOnFailure, retryInterval: 1m}
+  upgrade:
+    strategy: {name: RetryOnFailure, retryInterval: 1m}
   values:
     clusters:
       lab:

@@ -1,7 +1,7 @@
 # Credentials from any store of External Secrets.
 apiVersion: external-secrets.io/v1
 kind: ExternalSecret
-metadata: {name: lab-pve, namespace: proxmox}
+metadata: {name: lab-pve, namespace: pve-cslb-system}
 spec:
   refreshInterval: 1h
   secretStoreRef: {kind: ClusterSecretStore, name: vault}

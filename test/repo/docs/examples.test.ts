@@ -40,24 +40,35 @@ describe('the examples of the documentation', () => {
     }
   });
 
-  it('have Argo CD sync waves that order the PveCluster before policies, and maintenances last', () => {
-    const order = ['PveCluster', 'BalancePolicy', 'NodeMaintenance'];
-    const waveOf = (object: unknown) =>
-      fieldsOf(fieldsOf(fieldsOf(object).metadata).annotations)['argocd.argoproj.io/sync-wave'];
-    const checked = new Set<string>();
-    for (const { place, objects: documents } of DOCUMENTED_MANIFESTS) {
-      if (!place.startsWith('examples/argocd/') && !documents.some(waveOf)) continue;
-      // An object without the annotation is in wave 0, and so is a Secret from another file.
-      let lastWave = 0;
-      for (const kind of order) {
-        const ofKind = documents.filter((each) => fieldsOf(each).kind === kind);
-        const waves = ofKind.map((each) => Number(waveOf(each) ?? 0));
-        for (const wave of waves) expect(wave, `${kind} in ${place}`).to.be.above(lastWave);
-        if (waves.length > 0) checked.add(kind);
-        lastWave = Math.max(lastWave, ...waves);
-      }
+  const ofKind = (wanted: string) => objects.filter(({ kind }) => kind === wanted);
+
+  it("have no Argo CD sync waves, with which one object's health would block another's change", () => {
+    expect(JSON.stringify(objects)).to.not.include('sync-wave');
+  });
+
+  it('retry every failed sync, install and upgrade in place', () => {
+    const retries = {
+      Application: { 'spec.syncPolicy.retry.limit': -1, 'spec.syncPolicy.retry.refresh': true },
+      Kustomization: { 'spec.retryInterval': '1m' },
+      HelmRelease: {
+        'spec.install.strategy.name': 'RetryOnFailure',
+        'spec.upgrade.strategy.name': 'RetryOnFailure',
+      },
+    };
+    for (const [kind, fields] of Object.entries(retries)) {
+      expect(ofKind(kind)).to.not.be.empty;
+      for (const object of ofKind(kind)) expect(object).to.nested.include(fields);
     }
-    expect([...checked]).to.have.members(order);
+  });
+
+  it("use the tutorial's namespace for GitOps, which Flux never deletes", () => {
+    const gitOps = DOCUMENTED_MANIFESTS.filter(({ page }) => /^examples\/(flux|argocd|secrets)/.test(page));
+    const text = JSON.stringify(gitOps.map((manifest) => manifest.objects));
+    const namespaces = new Set(text.match(/(?<=[nN]amespaces?":\[?")[^"]+/g));
+    expect([...namespaces]).to.have.members(['argocd', 'flux-system', 'pve-cslb-system']);
+    expect(ofKind('Namespace').map(({ metadata }) => fieldsOf(metadata).annotations)).to.deep.equal([
+      { 'kustomize.toolkit.fluxcd.io/prune': 'disabled' },
+    ]);
   });
 });
 

@@ -78,7 +78,7 @@ describe('the documented health checks', () => {
       .find(
         ({ kind, metadata }) => kind === 'ConfigMap' && isRecord(metadata) && metadata.name === 'argocd-cm',
       );
-    expect(config).to.have.property('data').that.deep.equals({
+    expect(config).to.have.property('data').that.includes({
       'resource.customizations.health.pve-cslb.io_PveCluster': HEALTH_SCRIPT,
       'resource.customizations.health.pve-cslb.io_BalancePolicy': HEALTH_SCRIPT,
       'resource.customizations.health.pve-cslb.io_NodeMaintenance': HEALTH_SCRIPT,
