@@ -1,5 +1,6 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { ACTIONS, isKnownAction } from '../api/maintenance-actions.ts';
+import { isSuspended } from '../api/suspension.ts';
 import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
@@ -30,8 +31,9 @@ const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining',
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
   return maintenances.flatMap((maintenance) => {
-    const { action, suspend } = maintenance.spec;
-    const isReleased = suspend && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
+    const { action } = maintenance.spec;
+    const isReleased =
+      isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
     return (maintenance.status?.nodes ?? [])
       .filter(
         ({ state }) =>

@@ -1,4 +1,5 @@
 import type { BalancePolicyStatus, MigrationEntry } from '../api/generated/balance-policy.ts';
+import { isSuspended } from '../api/suspension.ts';
 import { type ObjectMeta, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { OtherMigrations } from '../migrations/migration-context.ts';
 import type { MigrationRecord } from '../migrations/record/migration-record.ts';
@@ -59,8 +60,9 @@ const WAITING_ACTIVITIES: readonly BalancePolicyStatus['activity'][] = [
   'CooldownsFull',
 ];
 
-function couldStart({ metadata, spec, status }: StoredPolicy, now: number): boolean {
-  if (spec.mode === 'DryRun' || spec.suspend || metadata.deletionTimestamp !== undefined) return false;
+function couldStart(policy: StoredPolicy, now: number): boolean {
+  const { metadata, spec, status } = policy;
+  if (spec.mode === 'DryRun' || isSuspended(policy) || metadata.deletionTimestamp !== undefined) return false;
   if (WAITING_ACTIVITIES.includes(status?.activity)) return false;
   try {
     return windowState(spec.windows, now).kind === 'Open';

@@ -1,10 +1,11 @@
 import type { MigrationWindow } from '../api/generated/balance-policy.ts';
+import { isStopped, type Suspendable } from '../api/suspension.ts';
 import type { Run } from '../migrations/migration-memory.ts';
 import { windowState } from './windows.ts';
 
 /** The fields of a BalancePolicy or NodeMaintenance that can stop the execution of a plan (a "run"). */
 interface RunOwner {
-  readonly metadata?: { readonly deletionTimestamp?: string };
+  readonly metadata?: Suspendable['metadata'] & { readonly deletionTimestamp?: string };
   readonly spec: { readonly suspend: boolean; readonly windows: readonly MigrationWindow[] };
   readonly status?: { readonly lastEvaluationTime?: string };
 }
@@ -23,6 +24,7 @@ export function runStopReason(
 ): string | undefined {
   if (metadata?.deletionTimestamp !== undefined) return 'the object is being deleted';
   if (spec.suspend) return 'spec.suspend is set';
+  if (isStopped({ metadata })) return 'a user has stopped it';
   if (run.specDigest !== current.specDigest) return 'the spec was changed';
   if (run.identity !== current.identity) return 'the PveCluster now points to another physical cluster';
   if (windowState(spec.windows, now).kind === 'Closed') return 'the window has closed';
