@@ -48,7 +48,11 @@ export function apiServerArguments(server: {
     // The plugin ServiceAccount needs kube-controller-manager, which only runs beside kubelets.
     ...(server.servesPods
       ? [`--bind-address=${SERVICE_ADDRESS}`, `--advertise-address=${SERVICE_ADDRESS}`]
-      : ['--bind-address=127.0.0.1', '--disable-admission-plugins=ServiceAccount']),
+      : [
+          '--bind-address=127.0.0.1',
+          '--advertise-address=127.0.0.1',
+          '--disable-admission-plugins=ServiceAccount',
+        ]),
     '--service-account-issuer=https://kubernetes.default.svc',
     `--service-account-signing-key-file=${server.files.privateKey}`,
     `--service-account-key-file=${server.files.publicKey}`,
