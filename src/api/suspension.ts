@@ -22,3 +22,8 @@ export function stopTime({ metadata }: Pick<Suspendable, 'metadata'>): number | 
   const time = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/.test(value) ? Date.parse(value) : Number.NaN;
   return Number.isNaN(time) ? undefined : time;
 }
+
+/** Returns the spec for code that knows no annotations: in it, a stop counts as `suspend`. */
+export function specInForce<T extends Suspendable>(object: T): T['spec'] {
+  return isStopped(object) ? { ...object.spec, suspend: true } : object.spec;
+}

@@ -4,6 +4,7 @@ import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { restoreRemovedEntries } from '../migrations/record/migration-record.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
 import { createStatusRecord } from '../resources/status-record.ts';
+import { withSuspension } from '../resources/suspension-status.ts';
 import { checkpointOf, isStalledDeletion } from './state/checkpoint.ts';
 import type { MaintenanceRecord, MaintenanceServices } from './state/maintenance-context.ts';
 import { isRebooting, withNode } from './state/node-entries.ts';
@@ -21,6 +22,7 @@ export function createMaintenanceRecord(
     ...{ client, clock, random, logger, signal: stopSignal, graceSignal },
     kind: NODE_MAINTENANCES,
     object,
+    beforeWrite: (status, current) => withSuspension(status, current, clock.now()),
     memory: {
       restore: (status: NodeMaintenanceStatus) =>
         restoreRemovedEntries(

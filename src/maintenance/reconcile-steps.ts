@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
+import { specInForce } from '../api/suspension.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
@@ -187,7 +188,7 @@ async function awaitMigrations(
   const { migrations = [] } = record.status;
   const now = context.clock.now();
   // Only time inside the maintenance windows counts towards the drain timeout.
-  const draining = withDrainTime(node, !whyPaused(spec, now, 0), now);
+  const draining = withDrainTime(node, !whyPaused(specInForce(context.record.object), now, 0), now);
   const drainTimeoutMs = timeoutOf(spec, 'drain');
   const late = checkDrainTimeout(draining, { drainTimeoutMs }, now);
   if (late) {

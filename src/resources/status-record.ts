@@ -78,14 +78,15 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
     readonly object: T;
     readonly memory?: StatusMemory<S>;
     /** A final change that is applied to the status before every write. */
-    readonly beforeWrite?: StatusUpdate<S>;
+    readonly beforeWrite?: (status: S, object: T) => S;
     /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
     readonly onStored?: (object: T) => Promise<void>;
   },
 ): FinalizerRecord<T, S> {
   const { client, kind, clock, random, logger, signal, graceSignal } = options;
   const { memory = { restore: (status) => status, remember: () => undefined } } = options;
-  const prepareForWrite = (status: S) => trimToMaxSize(options.beforeWrite?.(status) ?? status);
+  const prepareForWrite = (status: S, current: T) =>
+    trimToMaxSize(options.beforeWrite?.(status, current) ?? status);
   // `written` is the status as the API server has it, without the fields restored from memory. The next
   // `store` therefore sees a difference and writes the restored fields back.
   let written = statusOf(options.object);
@@ -103,7 +104,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
       return object;
     },
     async store(change) {
-      const status = prepareForWrite(change(statusOf(object)));
+      const status = prepareForWrite(change(statusOf(object)), object);
       if (!statusEquals(status, written)) {
         object = remembered(
           await writeStatus({ client, kind, object, status, fieldManager: FIELD_MANAGER, signal }),
@@ -117,7 +118,7 @@ export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Stat
         kind,
         object,
         change: (current: T) => {
-          const status = prepareForWrite(change(memory.restore(statusOf(current))));
+          const status = prepareForWrite(change(memory.restore(statusOf(current))), current);
           return statusEquals(status, current.status) ? undefined : status;
         },
         fieldManager: FIELD_MANAGER,

@@ -290,7 +290,7 @@ describe('a policy that is pruned', () => {
     await lab.policyWhen(
       'both',
       'misses its cluster',
-      (policy) => stateOf(policy, 'Stalled') === 'True ClusterNotFound',
+      (policy) => stateOf(policy, 'Ready') === 'False ClusterNotFound',
     );
     const { name, namespace } = cluster.metadata;
     const { apiVersion, kind, spec } = cluster;

@@ -8,6 +8,7 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
 } from '../../src/resources/kinds.ts';
+import { openPluginShell } from '../support/commands/kubectl-plugin.ts';
 import { AUDITOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import type { LabCluster } from '../support/lab/lab-cluster.ts';
@@ -22,6 +23,7 @@ import {
 import { rebootCluster } from '../support/maintenance/reboot-cluster.ts';
 import { type ArgoCdHealth, argoCdVerdict } from '../support/third-party/argo-cd-health.ts';
 import { documentedExpressions, fluxVerdict } from '../support/third-party/flux-health.ts';
+import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
 import { type KStatus, kstatus } from '../support/third-party/kstatus.ts';
 
 /** An object's health in kstatus, Argo CD, and Flux with the documented expressions. */
@@ -101,7 +103,7 @@ describe('a GitOps health check', () => {
     });
   }
 
-  it('sees that a policy is healthy while it migrates, and not while a change waits for that', async () => {
+  it('sees that a policy is healthy while it migrates, also after a change', async () => {
     await addPolicy('moving', { interval: '1h' });
     const migrating = await lab.policyWhen(
       'moving',
@@ -115,13 +117,9 @@ describe('a GitOps health check', () => {
     expect(await judge(await policyThat('second', 'True ClusterHeld'))).to.deep.equal(IN_ORDER);
 
     await lab.patch(BALANCE_POLICIES, 'moving', { spec: { maxMigrations: 1 } });
-    expect(await judge(await lab.policy('moving'))).to.deep.equal(UNSEEN);
-    const waiting = await lab.policyWhen(
-      'moving',
-      'says that the change waits',
-      (policy) => stateOf(policy, 'Reconciling') === 'True Progressing',
-    );
-    expect(await judge(waiting)).to.deep.equal(UNSEEN);
+    const accepted = await lab.policyWhen('moving', 'has accepted the change', isObserved);
+    expect(accepted.status?.migrations).to.have.lengthOf(1);
+    expect(await judge(accepted)).to.deep.equal(IN_ORDER);
   });
 
   it('sees that a policy is healthy when the migration is over', async () => {
@@ -174,9 +172,22 @@ describe('a GitOps health check', () => {
     });
   }
 
-  it('sees that a user must act on a policy', async () => {
+  it('sees that a new policy is in progress without its cluster', async () => {
     await addPolicy('astray', { cluster: 'nowhere' });
-    expect(await judge(await policyThat('astray', 'False ClusterNotFound'))).to.deep.equal(STALLED);
+    expect(await judge(await policyThat('astray', 'False ClusterNotFound'))).to.deep.equal(UNSEEN);
+  });
+
+  it("sees a stop outlast Flux's syncs, also one that removes the manifest's last annotation", async () => {
+    const flux = createGitOpsManager(lab, FLUX);
+    const manifest = balancePolicy(lab.named('synced'), { cluster: 'calm', mode: 'DryRun', suspend: false });
+    await flux.apply({ ...manifest, metadata: { ...manifest.metadata, annotations: { note: 'first' } } });
+    await policyThat('synced', 'True DryRun');
+    const shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
+    await shell.run(`kubectl cslb suspend synced --namespace ${lab.namespace}`).finally(shell.close);
+    await flux.apply(manifest);
+    const stopped = await policyThat('synced', 'True Suspended');
+    expect([stopped.spec.suspend, stopped.status?.suspension?.cause]).to.deep.equal([false, 'Stop']);
+    expect(await judge(stopped)).to.deep.equal(['Current', 'Suspended', 'Current']);
   });
 
   it('sees that a user must act on a cluster', async () => {
@@ -195,12 +206,12 @@ describe('a GitOps health check', () => {
     await add('untrusted', { credentialsSecretRef: { name: 'calm-pve' }, tls: {} });
     for (const [name, reason] of [
       ['lacking', 'Forbidden'],
-      ['secretless', 'CredentialsNotFound'],
       ['duplicate', 'DuplicateCluster'],
       ['untrusted', 'CertificateUntrusted'],
     ] as const) {
       expect(await judge(await clusterThat(name, `False ${reason}`)), name).to.deep.equal(STALLED);
     }
+    expect(await judge(await clusterThat('secretless', 'False CredentialsNotFound'))).to.deep.equal(UNSEEN);
   });
 
   it('sees that objects are being deleted while a foreign finalizer keeps them', async () => {

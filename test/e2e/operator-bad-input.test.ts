@@ -53,7 +53,10 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
           (current) => stateOf(current, 'Ready') === `False ${reason}`,
         );
         expect(conditionOf(cluster, 'Ready')?.message).to.match(message);
-        expect(stateOf(cluster, 'Stalled')).to.equal(stalled ? `True ${reason}` : '');
+        // A missing Secret or ConfigMap counts as progress for a minute.
+        const isLate =
+          reason === 'CredentialsNotFound' && stateOf(cluster, 'Reconciling') === 'True Progressing';
+        expect(stateOf(cluster, 'Stalled')).to.equal(stalled && !isLate ? `True ${reason}` : '');
         const policy = await lab.policyWhen(
           name,
           'says so',
@@ -103,7 +106,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       (current) => stateOf(current, 'Ready') === 'False ClusterNotFound',
     );
     expect(conditionOf(policy, 'Ready')?.message).to.match(/There is no PveCluster 'early' .*: create it/);
-    expect(stateOf(policy, 'Stalled')).to.equal('True ClusterNotFound');
+    expect(stateOf(policy, 'Reconciling')).to.equal('True Progressing');
     await lab.addCluster('early', skewedCluster('early'));
     await lab.policyWhen('early', 'has migrated', ({ status }) => status?.totals?.succeeded === 1);
   });

@@ -1,7 +1,7 @@
 title: A policy says that its PveCluster is not there
 policies: {lab: {cluster: nowhere}}
 steps:
-  - wait: {within: 1m, conditions: {Ready: False ClusterNotFound, Stalled: True ClusterNotFound}}
+  - wait: {within: 2m, conditions: {Ready: False ClusterNotFound, Stalled: True ClusterNotFound}}
 expect:
   tasks: []
   history: []

@@ -24,8 +24,9 @@ import {
 } from '../../policy/status/policy-conditions.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { withObserver } from '../shared/migration-observer.ts';
-import { runReconcile, storeFailure } from '../shared/run-reconcile.ts';
+import { confirmSuspension, runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
+import { acceptSpec } from './accept-spec.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 
@@ -64,6 +65,7 @@ export async function reconcilePolicy(
   return await runReconcile(context, record, {
     initialConditions: withUnknownNodeLoss(withDrained(initial, record.policy), policy),
     async reconcile(ended) {
+      await confirmSuspension(record);
       const cluster = findCluster(record.object, options.clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       return await runSteps(createPolicyContext({ ...shared, ended }, cluster), cluster.notReady);
@@ -117,6 +119,7 @@ async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileR
     (await adoptUntrackedMigrations(policyContext, await policyContext.readInventory(signal)))
   )
     return await reportMigrating(policyContext);
+  if (record.status.activity === 'Settling') await acceptSpec(record, clock.now());
   return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
 }
 
@@ -132,8 +135,9 @@ async function evaluateAndStart(policyContext: PolicyContext): Promise<Reconcile
   return { kind: 'RequeueAfter', milliseconds };
 }
 
-async function reportMigrating({ record, memory }: PolicyContext): Promise<ReconcileResult> {
-  const { migrations = [], observedGeneration } = record.status;
+async function reportMigrating({ record, memory, clock }: PolicyContext): Promise<ReconcileResult> {
+  await acceptSpec(record, clock.now());
+  const { migrations = [] } = record.status;
   const work = {
     inFlight: migrations.length,
     pending: memory.run?.remaining.length ?? 0,
@@ -143,7 +147,6 @@ async function reportMigrating({ record, memory }: PolicyContext): Promise<Recon
     warnings: migrations
       .filter(({ notConverging }) => notConverging)
       .map((entry) => `${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`),
-    specChanged: observedGeneration !== record.object.metadata.generation,
     waitReason: memory.run?.waitReason,
     conflict: ruleConflictOf(record),
   };

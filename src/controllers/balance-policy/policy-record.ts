@@ -9,6 +9,7 @@ import {
   type StatusRecord,
 } from '../../resources/status-record.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
+import { withSuspension } from '../../resources/suspension-status.ts';
 
 export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
 
@@ -36,7 +37,13 @@ export function createPolicyRecord({
         memory.inFlight = migrations;
       },
     },
-    beforeWrite: withInFlightCount,
+    beforeWrite(before, current) {
+      const status = withSuspension(withInFlightCount(before), current, dependencies.clock.now());
+      if (status.suspension?.cause === before.suspension?.cause) return status;
+      // A stop does not change the generation, so make an evaluation due when one starts or ends.
+      const { nextEvaluationTime: _, ...due } = status;
+      return due;
+    },
   });
   return {
     ...record,

@@ -1,4 +1,5 @@
 import { failedConditions } from '../../api/condition-updates.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -29,7 +30,7 @@ export async function storeFailedReconcile(
   dropRun({ memory: runMemory, announce }, messageOf(error));
   if (!rebooting) context.clusterLocks.release(own);
   memory.failingSince ??= clock.monotonic();
-  const shouldRelease = spec.suspend || isOperatorError(error, 'ClusterNotFound');
+  const shouldRelease = isSuspended(record.object) || isOperatorError(error, 'ClusterNotFound');
   // Release the reboot lock and cordons with `graceSignal`, because the reconcile's own signal is already
   // aborted if the reconcile timed out.
   const releaseFailure =

@@ -25,7 +25,7 @@ import {
 import { peerKeyOf } from '../../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
-import { runReconcile } from '../shared/run-reconcile.ts';
+import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 
 /** How long an unreadable maintenance keeps its lock and cordons, for example while its Role is replaced. */
@@ -68,6 +68,7 @@ export async function reconcileMaintenance(
   return await runReconcile(context, record, {
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {
+      await confirmSuspension(record);
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
       const cluster =

@@ -30,6 +30,7 @@ import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { requestAnnotation } from '../../resources/request-annotation.ts';
 import { createStatusRecord, type StatusRecord } from '../../resources/status-record.ts';
 import type { Connections } from '../shared/connections.ts';
+import { asProgress, mayDependencyArrive } from '../shared/late-dependency.ts';
 import { runReconcile } from '../shared/run-reconcile.ts';
 import {
   CLUSTER_CONDITION_TYPES,
@@ -112,7 +113,8 @@ export async function reconcileCluster(
       await options.onProbed({ namespace, name, uid: object.metadata.uid, ...reachable }, signal);
       return await publishResult(key, record, result, options, logger);
     },
-    fail: (error) => publishResult(key, record, failedProbeResult(error, record.object), options, logger),
+    fail: (error) =>
+      publishResult(key, record, failedProbeResult(error, record.object, clock.now()), options, logger),
   });
 }
 
@@ -189,15 +191,17 @@ async function probe(
   return { ...reachable, result };
 }
 
-function failedProbeResult(error: unknown, cluster: StoredCluster): ProbeResult {
+function failedProbeResult(error: unknown, cluster: StoredCluster, now: number): ProbeResult {
   const { reason, message, stalled } = outcomeOfError(error);
   const { uid, generation = 0 } = cluster.metadata;
   const { activeEndpoint } = cluster.status ?? {};
   // An endpoint that rejects the credentials is still reachable.
   const hasResponded = isOperatorError(error, 'Unauthorized', 'Forbidden');
+  const failed = failedProbeConditions(error, skipsVerification(cluster));
+  const isLate = reason === 'CredentialsNotFound' && mayDependencyArrive(cluster, now);
   return {
     state: { kind: 'NotReady', uid, generation, reason, message },
-    conditions: failedProbeConditions(error, skipsVerification(cluster)),
+    conditions: isLate ? asProgress(failed, message) : failed,
     statusFields: {
       ...(hasResponded && activeEndpoint !== undefined && { activeEndpoint }),
       ...(error instanceof MissingPrivilegesError && { missingPrivileges: error.missing }),

@@ -3,12 +3,15 @@ import { type ErrorOutcome, outcomeOfError } from '../../api/error-outcomes.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { WORK_ENDED } from '../../lib/abort.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { Status, StatusRecord } from '../../resources/status-record.ts';
+import { suspensionCause } from '../../resources/suspension-status.ts';
+import { asProgress, LATE_DEPENDENCY_POLL_MS, mayDependencyArrive } from './late-dependency.ts';
 
 /** The kind-specific parts of a reconcile. */
 export interface ReconcileHandlers {
@@ -54,7 +57,20 @@ export async function runReconcile(
   }
 }
 
+/**
+ * Stores `status.suspension` if a stop or `spec.suspend` was set or cleared. Commands wait for that, so it
+ * comes before any request to Proxmox.
+ */
+export async function confirmSuspension<S>(
+  record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'store'>,
+): Promise<void> {
+  const { object } = record;
+  // The record adds the field to every status that it writes.
+  if (object.status?.suspension?.cause !== suspensionCause(object)) await record.store((status) => status);
+}
+
 interface FailureContext<S> {
+  readonly clock: Pick<Clock, 'now'>;
   readonly record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'storeConditions'>;
   readonly memory: { announcedFailure: string | undefined };
   readonly announce: { failed(failure: ErrorOutcome): void };
@@ -76,7 +92,7 @@ interface FailureReport<S> {
  * unless the failure is a repeat. Requests a probe after a connection error.
  */
 export async function storeFailure<S>(
-  { record, memory, announce, clusters, logger }: FailureContext<S>,
+  { record, memory, announce, clusters, clock, logger }: FailureContext<S>,
   error: unknown,
   { logMessage, conditions, change, withinMs }: FailureReport<S>,
 ): Promise<ReconcileResult> {
@@ -84,7 +100,15 @@ export async function storeFailure<S>(
   const { reason, message, level, stalled } = failure;
   if (isOperatorError(error, 'Unreachable', 'CertificateUntrusted', 'Unauthorized'))
     clusters.directory.requestProbe(clusterKeyOf(record.object));
-  await record.storeConditions(conditions(failure), change(failure));
+  const cluster = clusters.directory.get(clusterKeyOf(record.object));
+  const lacksSecret = cluster?.kind === 'NotReady' && cluster.reason === 'CredentialsNotFound';
+  const isMissing = reason === 'ClusterNotFound' || (reason === 'ClusterNotReady' && lacksSecret);
+  const failed = conditions(failure);
+  // A maintenance that has listed its nodes has had its cluster, and may have guests to start by hand.
+  const { object } = record;
+  const hasBegun = object.kind === 'NodeMaintenance' && object.status?.nodes !== undefined;
+  const isLate = isMissing && !hasBegun && mayDependencyArrive(object, clock.now());
+  await record.storeConditions(isLate ? asProgress(failed, message) : failed, change(failure));
   const announced = `${reason}: ${message}`;
   if (memory.announcedFailure !== announced) {
     memory.announcedFailure = announced;
@@ -92,6 +116,7 @@ export async function storeFailure<S>(
     logger[level]({ reason, detail: message }, logMessage);
     if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
   }
+  if (isLate) return { kind: 'Retry', failure: 'Failed', withinMs: LATE_DEPENDENCY_POLL_MS };
   return {
     kind: 'Retry',
     failure: stalled ? 'Stalled' : 'Failed',

@@ -1,4 +1,4 @@
-import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
+import { APPROVE, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
@@ -8,7 +8,7 @@ import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resou
 import type { ObjectCache } from './object-cache.ts';
 
 /** The annotations that the operator reacts to. */
-export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES];
+export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED];
 
 /** Whether a watch event triggers a reconcile. Status updates are ignored, unless the status was removed. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {

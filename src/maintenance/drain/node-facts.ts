@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isLocalError } from '../../lib/local-error.ts';
@@ -91,7 +92,7 @@ export async function readPreRebootFacts(
     pause:
       node.state === ACTIONS[spec.action].finalState
         ? undefined
-        : whyPaused(spec, now, requiredWindowMs(context.record.object, node)),
+        : whyPaused(specInForce(context.record.object), now, requiredWindowMs(context.record.object, node)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],

@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import { specInForce } from '../../api/suspension.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { windowState } from '../../policy/windows.ts';
@@ -69,7 +70,7 @@ const DAY_MS = 86_400_000;
 function isRetryDue({ record, clock }: MaintenanceContext, { since }: MaintainedNode): boolean {
   const { spec } = record.object;
   const now = clock.now();
-  if (whyPaused(spec, now, timeoutOf(spec, 'reboot'))) return false;
+  if (whyPaused(specInForce(record.object), now, timeoutOf(spec, 'reboot'))) return false;
   const then = Date.parse(since);
   const window = windowState(spec.windows, then);
   return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? then + DAY_MS));

@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { compareNames } from '../../balancing/model/order.ts';
@@ -69,7 +70,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     why:
       whyNoNode(spec.nodes, names) ??
       whyTooMany(selected) ??
-      (waiting.length > 0 || spec.suspend ? undefined : whyUnknown(unknown)),
+      (waiting.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unknown)),
   };
 }
 

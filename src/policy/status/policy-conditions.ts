@@ -158,7 +158,6 @@ export function migratingConditions(work: {
   readonly overdue: readonly string[];
   /** Warnings about migrations that do not converge. */
   readonly warnings?: readonly string[];
-  readonly specChanged: boolean;
   /** A phrase that says which migration is waiting, and why. */
   readonly waitReason?: string | undefined;
   /** The rule conflict from the last evaluation, as shown in `Stalled`. */
@@ -172,18 +171,9 @@ export function migratingConditions(work: {
     work.overdue.length === 0
       ? undefined
       : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
-  // Do not report the rule conflict after a spec change, because the change may have resolved it.
-  const conflict = work.specChanged ? undefined : work.conflict;
   return [
-    ...workingConditions('Migrating', message, conflict, overdueMessage),
-    work.specChanged
-      ? {
-          type: 'Reconciling',
-          status: 'True',
-          reason: 'Progressing',
-          message: 'The changed spec takes effect once the migrations in flight have ended.',
-        }
-      : { type: 'Reconciling', status: 'Absent' },
+    ...workingConditions('Migrating', message, work.conflict, overdueMessage),
+    { type: 'Reconciling', status: 'Absent' },
   ];
 }
 

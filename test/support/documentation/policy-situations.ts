@@ -59,7 +59,7 @@ const unnamed = { subject: "rule 'web'", kind: 'NoGuests', reason: 'names no gue
 export const contradictory: Plan = { ...imbalanced, problems: [CONFLICT] };
 const STALLED = describeConflicts(contradictory);
 
-export const WORK = { inFlight: 2, pending: 1, overdue: [], specChanged: false };
+export const WORK = { inFlight: 2, pending: 1, overdue: [] };
 
 /**
  * The expected Ready, Balanced and DataComplete conditions in each situation, and the health in kstatus and
@@ -261,11 +261,6 @@ export const POLICY_SITUATIONS: readonly (readonly [
     'migrating',
     migratingConditions(WORK),
     { Ready: 'True Migrating', Balanced: 'False Migrating', kstatus: 'Current', argoCd: 'Healthy' },
-  ],
-  [
-    'migrating for a spec that was changed',
-    migratingConditions({ ...WORK, specChanged: true }),
-    { Ready: 'True Migrating', Balanced: 'False Migrating', kstatus: 'InProgress', argoCd: 'Progressing' },
   ],
   [
     'overdue',

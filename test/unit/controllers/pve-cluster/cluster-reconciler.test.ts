@@ -221,6 +221,9 @@ describe('reconcileCluster', () => {
     world.client.remove('Secret', 'default/lab-pve');
     await world.reconcile();
     expect(world.condition('Ready')).to.equal('False CredentialsNotFound');
+    expect(kstatus(world.stored())).to.equal('InProgress');
+    await world.clock.advance(60_000);
+    await world.reconcile();
     expect(kstatus(world.stored())).to.equal('Failed');
     expect(world.proxmox.calls).to.deep.equal([]);
     world.client.put(credentialsSecret('lab-pve', TOKEN));

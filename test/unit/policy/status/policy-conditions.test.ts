@@ -132,8 +132,6 @@ describe('the conditions of a policy', () => {
     ]);
     expect(shown(settlingConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
     expect(shown(nothingStartedConditions(stalled))).to.deep.equal(['RuleConflict', 'RuleConflict']);
-    const changed = migratingConditions({ ...WORK, conflict: stalled, specChanged: true });
-    expect(shown(changed)).to.deep.equal(['Migrating', undefined]);
   });
 
   // The result must not depend on earlier conditions.

@@ -147,9 +147,9 @@ describe('a policy', () => {
     await world.run(HOUR_MS, () => inFlight(world).length === 2);
     world.apply('lab', { spec: { interval: '1m', tolerance: '90%' } });
     await world.run(4_000);
-    expect(conditionOf(world, 'Reconciling')).to.equal('True Progressing');
-    await world.run(2 * MINUTE_MS);
     expect(world.policy().status?.observedGeneration).to.equal(2);
+    expect(conditionOf(world, 'Balanced')).to.equal('False Migrating');
+    await world.run(2 * MINUTE_MS);
     expect(isBalanced(world)).to.equal(true);
     expect(outcomes(world)).to.deep.equal(['100 Succeeded', '200 Succeeded']);
     expectConsistentRecord(world);

@@ -1,0 +1,104 @@
+import { expect } from 'chai';
+import { STOPPED } from '../../../src/api/resource.ts';
+import { stateOf as conditionOf, isObserved } from '../../support/lab/lab-objects.ts';
+import { HOUR, MINUTE, outdatedWorld, runUntil } from '../../support/maintenance/recovery-world.ts';
+import { expectNoHarm, rebooted } from '../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { kstatus } from '../../support/third-party/kstatus.ts';
+
+const SINCE = '2026-01-01T00:00:00Z';
+const STOP = { [STOPPED]: SINCE };
+const AUTOMATIC = { mode: 'Automatic', stabilization: { window: '0s' } };
+
+async function migratingWorld(): Promise<PolicyWorld> {
+  const world = createPolicyWorld();
+  for (let vmid = 100; vmid < 120; vmid += 1) world.proxmox.course(vmid, { milliseconds: 20 * MINUTE });
+  world.apply('lab', { spec: AUTOMATIC });
+  expect(await world.run(HOUR, () => world.policy().status?.migrations?.[0]?.upid !== undefined)).to.equal(
+    true,
+  );
+  return world;
+}
+
+describe('the stop annotation', () => {
+  it('ends a run through syncs and restarts, and the policy continues once it is removed', async () => {
+    const world = await migratingWorld();
+    const started = world.proxmox.requests.length;
+    world.apply('lab', { annotations: STOP });
+    await world.run(5_000);
+    expect(world.policy().status?.suspension).to.include({ cause: 'Stop', since: SINCE });
+    world.apply('lab', { spec: { ...AUTOMATIC, suspend: false } });
+    world.restart();
+    await world.run(HOUR);
+    expect(conditionOf(world.policy(), 'Ready')).to.equal('True Suspended');
+    expect(world.proxmox.requests).to.have.lengthOf(started);
+
+    const policy = world.policy();
+    world.api.put({ ...policy, metadata: { ...policy.metadata, annotations: {} } });
+    world.enqueue();
+    await world.run(5_000);
+    expect(world.policy().status).to.not.have.property('suspension');
+    expect(conditionOf(world.policy(), 'Ready')).to.not.equal('True Suspended');
+  });
+
+  it('stops with a value that is no time, and is confirmed without a cluster', async () => {
+    const world = createPolicyWorld();
+    world.removeCluster();
+    world.apply('lab', { annotations: { [STOPPED]: '' } });
+    await world.run(HOUR);
+    expect(world.policy().status?.suspension).to.include({ cause: 'Stop', since: SINCE });
+  });
+
+  for (const [state, reboots] of [
+    ['Draining', 0],
+    ['Rebooting', 1],
+    ['Returning', 1],
+  ] as const) {
+    it(`lets a maintenance start nothing more, and leaves no node down, if it is ${state}`, async () => {
+      const world = outdatedWorld(4);
+      const spec = { afterwards: 'Return' };
+      world.maintain(spec);
+      await runUntil(world, state);
+      const started = world.proxmox.requests.length;
+      world.maintain(spec, 'kernel', STOP);
+      await world.run(6 * HOUR);
+      expect(rebooted(world)).to.have.lengthOf(reboots);
+      expect(world.proxmox.requests).to.have.lengthOf(started);
+      expect(conditionOf(world.maintenance(), 'Ready')).to.equal('True Suspended');
+      expect(world.maintenance().status).to.not.have.any.keys('hold', 'reboot');
+      expectNoHarm(world);
+    });
+  }
+});
+
+describe("a policy's health", () => {
+  it('is Current after a change during a migration, while Balanced waits for an evaluation', async () => {
+    const world = await migratingWorld();
+    const evaluated = world.policy().status?.lastEvaluationTime;
+    world.apply('lab', { spec: { ...AUTOMATIC, tolerance: '100%' } });
+    await world.run(5_000);
+    expect([kstatus(world.policy()), isObserved(world.policy())]).to.deep.equal(['Current', true]);
+    expect(world.policy().status?.migrations).to.not.be.empty;
+    expect(
+      await world.run(HOUR, () => conditionOf(world.policy(), 'Balanced')?.startsWith('True') === true),
+    ).to.equal(true);
+    expect(world.policy().status?.lastEvaluationTime).to.not.equal(evaluated);
+  });
+
+  it('is Failed after a change to an invalid window during a migration', async () => {
+    const world = await migratingWorld();
+    world.apply('lab', { spec: { ...AUTOMATIC, windows: [{ schedule: '0 0 30 2 *', duration: '1h' }] } });
+    await world.run(5_000);
+    expect(kstatus(world.policy())).to.equal('Failed');
+  });
+
+  it('is InProgress for a minute without its PveCluster, and then Failed', async () => {
+    const world = createPolicyWorld();
+    world.removeCluster();
+    world.apply();
+    await world.run(50_000);
+    expect(kstatus(world.policy())).to.equal('InProgress');
+    await world.run(20_000);
+    expect(kstatus(world.policy())).to.equal('Failed');
+  });
+});
