@@ -128,6 +128,10 @@ describe('approval as a separate permission, on a real API server,', () => {
     };
     expect((await retry('editor', 'now')).stderr).to.match(/needs the verb `approve`/);
     expectDone(await retry('admin', 'now'));
+    const mark = (name: Person, annotation: string) => as(name, 'annotate', 'nmaint/kernel', annotation);
+    expectDone(await mark('editor', 'pve-cslb.io/stopped=now'));
+    expect((await mark('editor', 'pve-cslb.io/stopped-')).stderr).to.match(/needs the verb `approve`/);
+    expectDone(await mark('admin', 'pve-cslb.io/stopped-'));
     expectDone(await apply('editor', manifest('kernel', {})));
     expectDone(await apply('editor', manifest('kernel', { suspend: true })));
   });

@@ -17,6 +17,21 @@ const POLICY = { kind: 'BalancePolicy', namespace: NAMESPACE, name: 'lab' };
 
 const example = (name: string) => readFileSync(`examples/argocd/${name}`, 'utf8');
 
+/** A cluster whose migrations and reboots last until the test lets the time leap. */
+function slowCluster() {
+  const { nodes, users = [], ...scenario } = skewedCluster('lab', { migrationBandwidth: '2Mi' });
+  const acl = (users[0]?.acl ?? []).map((entry) => ({
+    ...entry,
+    privileges: [...entry.privileges, 'VM.PowerMgmt'],
+  }));
+  const tokens = [{ id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl }];
+  return {
+    ...scenario,
+    users: [{ name: 'balancer@pve', acl, tokens }],
+    nodes: nodes.map((node) => ({ ...node, bootTime: '2h' })),
+  };
+}
+
 interface ApplicationStatus {
   readonly sync?: { readonly status: string; readonly revision: string };
   readonly health?: { readonly status: string };
@@ -35,7 +50,7 @@ describe('examples/argocd under Argo CD', () => {
   before(async () => {
     lab = await openChartLab();
     shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
-    cluster = await lab.simulate(skewedCluster('lab', { migrationBandwidth: '2Mi' }));
+    cluster = await lab.simulate(slowCluster());
     git = createGitRepository(lab);
     argo = await startArgoCd(lab, resolve('examples/argocd/argocd-cm.yaml'));
     manifests = example('proxmox.yaml').replace(/https:\/\/pve1\.example.*:8006/, cluster.proxy.url);
@@ -161,6 +176,13 @@ describe('examples/argocd under Argo CD', () => {
     );
     await commit({ BalancePolicy: { suspend: true }, NodeMaintenance: { suspend: true } });
     await synced('Suspended');
+    const suspended = await maintenanceWhen(
+      'kernel',
+      'obeys',
+      ({ status }) => status?.suspension !== undefined,
+    );
+    expect(suspended.status?.reboot).to.not.equal(undefined);
+    cluster.clock.leap(3 * 3_600_000);
     const { status } = await maintenanceWhen(
       'kernel',
       'has finished its node',
