@@ -168,7 +168,9 @@ describe('examples/argocd under Argo CD', () => {
   it('delivers a suspend to every object during a reboot, which still finishes', async () => {
     const { maintenanceWhen } = lab.objects(NAMESPACE);
     const shutdown = { guestsThatCannotMove: 'Shutdown', onlyIf: 'Always', windows: undefined };
-    await commit({ BalancePolicy: { exclusions: { types: ['qemu', 'lxc'] } }, NodeMaintenance: shutdown });
+    await commit({ BalancePolicy: { exclusions: { types: ['qemu', 'lxc'] } } });
+    await synced('Healthy');
+    await commit({ NodeMaintenance: shutdown });
     const rebooting = await maintenanceWhen(
       'kernel',
       'reboots',

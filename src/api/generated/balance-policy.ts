@@ -418,7 +418,7 @@ export interface BalancePolicyStatus {
    */
   readonly suspension?: {
     /**
-     * `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise `Spec`.
+     * It is `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes, and otherwise `Spec`.
      */
     readonly cause: 'Stop' | 'Spec';
     /**

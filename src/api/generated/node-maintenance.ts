@@ -125,7 +125,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly suspension?: {
     /**
-     * `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise `Spec`.
+     * It is `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes, and otherwise `Spec`.
      */
     readonly cause: 'Stop' | 'Spec';
     /**

@@ -327,8 +327,8 @@ spec:
                   properties:
                     cause:
                       description: >-
-                        `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes. Otherwise
-                        `Spec`.
+                        It is `Stop` for the annotation `pve-cslb.io/stopped`, which no sync undoes, and
+                        otherwise `Spec`.
                       type: string
                       enum: [Stop, Spec]
                       maxLength: 4
