@@ -19,17 +19,8 @@ const example = (name: string) => readFileSync(`examples/argocd/${name}`, 'utf8'
 
 /** A cluster whose migrations and reboots last until the test lets the time leap. */
 function slowCluster() {
-  const { nodes, users = [], ...scenario } = skewedCluster('lab', { migrationBandwidth: '2Mi' });
-  const acl = (users[0]?.acl ?? []).map((entry) => ({
-    ...entry,
-    privileges: [...entry.privileges, 'VM.PowerMgmt'],
-  }));
-  const tokens = [{ id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl }];
-  return {
-    ...scenario,
-    users: [{ name: 'balancer@pve', acl, tokens }],
-    nodes: nodes.map((node) => ({ ...node, bootTime: '2h' })),
-  };
+  const scenario = skewedCluster('lab', { migrationBandwidth: '2Mi' });
+  return { ...scenario, nodes: scenario.nodes.map((node) => ({ ...node, bootTime: '2h' })) };
 }
 
 interface ApplicationStatus {
@@ -167,10 +158,10 @@ describe('examples/argocd under Argo CD', () => {
 
   it('delivers a suspend to every object during a reboot, which still finishes', async () => {
     const { maintenanceWhen } = lab.objects(NAMESPACE);
-    const shutdown = { guestsThatCannotMove: 'Shutdown', onlyIf: 'Always', windows: undefined };
-    await commit({ BalancePolicy: { exclusions: { types: ['qemu', 'lxc'] } } });
+    await commit({ NodeMaintenance: { onlyIf: 'Always', windows: undefined } });
+    await maintenanceWhen('kernel', 'drains', ({ status }) => status?.migrations?.[0]?.upid !== undefined);
     await synced('Healthy');
-    await commit({ NodeMaintenance: shutdown });
+    cluster.clock.leap(3 * 3_600_000);
     const rebooting = await maintenanceWhen(
       'kernel',
       'reboots',
