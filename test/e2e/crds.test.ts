@@ -141,12 +141,12 @@ describe('the CRDs on an API server', () => {
     expect(rowsOf(table)).to.deep.equal([
       [
         ...['NAME', 'CLUSTER', 'MODE', 'READY', 'BALANCED', 'IMBALANCE', 'MIGRATIONS', 'AGE'],
-        ...['REASON', 'EVALUATED'],
+        ...['REASON', 'EVALUATED', 'SUSPENSION'],
       ],
       ['columns', 'lab', 'DryRun', 'True', 'False', '23.4%', '2', '…', 'DryRun', '…'],
     ]);
     expect(wide)
-      .to.match(/AGE +MESSAGE +REASON +EVALUATED\n/)
+      .to.match(/AGE +MESSAGE +REASON +EVALUATED +SUSPENSION\n/)
       .and.to.include('Planned 3 migrations.');
   });
 

@@ -180,8 +180,9 @@ describe('the operator balances a cluster and', () => {
       'AGE',
       'REASON',
       'EVALUATED',
+      'SUSPENSION',
     ]);
-    expect(row).to.match(/^lab +lab +Automatic +True +True +\d+\.\d% +0 +\d+m?\d*s? +\w+ +\d+m?\d*s?$/);
+    expect(row).to.match(/^lab +lab +Automatic +True +True +\d+\.\d% +0 +\d+m?\d*s? +\w+ +\d+m?\d*s? *$/);
   });
 
   it('can be waited for with kubectl wait', async () => {
