@@ -1,4 +1,5 @@
 import { planCslb } from '../src/balancing/cslb/cslb.ts';
+import { ALL_GOALS } from '../src/balancing/model/goals.ts';
 import { NO_PLACEMENT } from '../src/balancing/model/placement.ts';
 import type { BalanceSettings } from '../src/balancing/model/plan.ts';
 import { formatTable } from '../src/commands/terminal/table.ts';
@@ -13,6 +14,7 @@ const REPETITIONS = 25;
 
 const SETTINGS: BalanceSettings = {
   strategy: 'Cslb',
+  goals: ALL_GOALS,
   tolerance: 0.05,
   weights: { cpu: 40, memory: 60 },
   exclusions: { nodes: ['spare*'], vmids: [101, 102], types: [], tags: ['pin*'], pools: ['test/*'] },

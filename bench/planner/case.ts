@@ -1,4 +1,5 @@
 import type { Cluster } from '../../src/balancing/model/cluster.ts';
+import { ALL_GOALS } from '../../src/balancing/model/goals.ts';
 import type { Placement } from '../../src/balancing/model/placement.ts';
 import type { BalanceSettings } from '../../src/balancing/model/plan.ts';
 
@@ -26,6 +27,7 @@ export const TOLERANCE = 0.1;
 export function benchmarkSettings(placement: Placement, excludedVmids: readonly number[]): BalanceSettings {
   return {
     strategy: 'Optimize',
+    goals: ALL_GOALS,
     tolerance: TOLERANCE,
     weights: { cpu: 50, memory: 50 },
     exclusions: { nodes: [], vmids: excludedVmids, types: [], tags: ['no-balance'], pools: [] },

@@ -26,11 +26,3 @@ export function continuesAfter(
       return before && (isInCooldown || balanced === undefined);
   }
 }
-
-/**
- * Whether the plan relieves a full node, drains a node or repairs a rule. Such a plan does not wait for the
- * imbalance to persist.
- */
-export function isUrgentPlan({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
-  return fullNodes.length > 0 || unmet.after < unmet.before;
-}

@@ -1,4 +1,5 @@
 import type { Cluster } from './model/cluster.ts';
+import { withoutGoal } from './model/goals.ts';
 import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from './model/plan.ts';
 
 /**
@@ -19,7 +20,7 @@ export function planWithinDailyLimit(
   const exempt =
     settings.strategy === 'Cslb'
       ? reliefOf(plan, firstOf)
-      : planFor({ ...cluster, unsettledLoad: 'The load is evened out by a later plan' }, settings);
+      : planFor(cluster, withoutGoal(settings, 'Balance'));
   if (exempt !== undefined && exempt.migrations.length > 0) {
     const urgent = { ...exempt, balanced: plan.balanced && exempt.balanced };
     return remaining === 0 ? withPostponed(urgent, plan) : urgent;

@@ -1,22 +1,18 @@
-import type { Cluster } from './model/cluster.ts';
-import { type Plan, targetsOf } from './model/plan.ts';
+import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
 
 /**
  * Plans without moving the guests that are marked as hard to migrate. Plans again with those guests if the
  * first plan leaves a rule broken or a drain unfinished, or does nothing about a full node.
  */
-export function planWithLastResort(cluster: Cluster, planFor: (cluster: Cluster) => Plan): Plan {
-  const plan = planFor(cluster);
+export function planWithLastResort(
+  settings: BalanceSettings,
+  planFor: (settings: BalanceSettings) => Plan,
+): Plan {
+  const plan = planFor(settings);
   const spared = plan.skipped.filter(({ block }) => block === 'HardToMigrate');
   const lacksRelief = plan.fullNodes.length > 0 && plan.migrations.length === 0;
   if (spared.length === 0 || (plan.unmet.after === 0 && !lacksRelief)) return plan;
-  // Pretend that these guests have recently left every node. Optimize then moves them only to satisfy a rule,
-  // drain a node or relieve a full node.
-  const leftNodes = cluster.nodes.map(({ name }) => name);
-  const guests = cluster.guests.map(({ hardToMigrateUntil, ...guest }) =>
-    hardToMigrateUntil === undefined ? guest : { ...guest, leftNodes },
-  );
-  const forced = planFor({ ...cluster, guests });
+  const forced = planFor({ ...settings, usesLastResort: true });
   const helps = forced.unmet.after < plan.unmet.after || (lacksRelief && forced.migrations.length > 0);
   if (!helps) return plan;
   const moved = targetsOf(forced.migrations);

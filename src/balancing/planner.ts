@@ -45,7 +45,6 @@ export function makePlan(
 function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
   const known = withoutZfsCache(sortCluster(cluster), settings);
   if (settings.strategy === 'Cslb') return planCslb(known, settings);
-  return planWithLastResort(withUrgentMemory(withSwappedMemory(known), settings), (each) =>
-    planOptimize(each, settings, shouldStop),
-  );
+  const loaded = withUrgentMemory(withSwappedMemory(known), settings);
+  return planWithLastResort(settings, (each) => planOptimize(loaded, each, shouldStop));
 }

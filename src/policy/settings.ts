@@ -1,10 +1,11 @@
 import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
+import { ALL_GOALS } from '../balancing/model/goals.ts';
 import type { Placement } from '../balancing/model/placement.ts';
-import type { BalanceSettings } from '../balancing/model/plan.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { OperatorError } from '../lib/errors.ts';
 import type { MigrationLimits } from '../migrations/migration-context.ts';
+import type { PlanSettings } from '../migrations/plan/planning-input.ts';
 
 /**
  * The imbalance that a plan aims for, as a fraction of `spec.tolerance`. With a tolerance of 20%, a plan
@@ -27,7 +28,7 @@ const CONTENTION_THRESHOLD = 0.85;
  * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
  * validation.
  */
-export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mode'>): BalanceSettings {
+export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mode'>): PlanSettings {
   const { exclusions, load, migration } = spec;
   const { cpu, memory } = spec.weights ?? DEFAULT_WEIGHTS;
   if (!(cpu >= 0 && memory >= 0 && cpu + memory > 0)) {
@@ -37,6 +38,8 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     );
   }
   const tolerance = fractionOf(spec.tolerance, 'tolerance');
+  // A tolerance of 100% means "enforce rules, but do not balance". It also disables the default thresholds.
+  const isBalancingOff = tolerance === 1;
   const relieveAbove = { ...DEFAULT_RELIEVE_ABOVE, ...spec.relieveAbove };
   const { memoryPressure, cpuPressure } = relieveAbove;
   const pressureAbove = {
@@ -45,12 +48,16 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
   };
   return {
     strategy: spec.strategy,
+    goals: isBalancingOff ? ALL_GOALS.filter((goal) => goal !== 'Balance') : ALL_GOALS,
     tolerance,
     targetSpread: tolerance * TARGET_SPREAD_FRACTION,
     continues: false,
     weights: { cpu, memory },
     exclusions,
     maxMigrations: spec.maxMigrations,
+    maxMigrationsPerDay: spec.maxMigrationsPerDay,
+    loadWindowMs: loadWindowOf(spec),
+    usesCpuHistory: usesCpuHistory(spec),
     containers: migration.containers,
     localDisks: migration.localDisks,
     ...(migration.replicatedDisks && { replicatedDisks: true }),
@@ -61,13 +68,13 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
-    // A tolerance of 100% means "enforce rules, but do not balance", so it also disables the default
-    // `relieveAbove` thresholds.
-    ...(tolerance === 1 && {
-      relievesNone: (['memory', 'cpu'] as const).filter((name) => spec.relieveAbove?.[name] === undefined),
+    ...(isBalancingOff && {
+      targetOnlyThresholds: (['memory', 'cpu'] as const).filter(
+        (name) => spec.relieveAbove?.[name] === undefined,
+      ),
     }),
     ...(usesCpuHistory(spec) &&
-      tolerance < 1 &&
+      !isBalancingOff &&
       spec.relieveAbove?.cpu === undefined && { contentionThreshold: CONTENTION_THRESHOLD }),
     ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
     ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
@@ -106,7 +113,7 @@ export function migrationLimits({
  * Returns the window over which loads are averaged, in milliseconds. Returns 0 for the Cslb strategy, which
  * uses the current loads.
  */
-export function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
+function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
   return strategy === 'Optimize' ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0;
 }
 
@@ -114,7 +121,7 @@ export function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strate
  * Whether the policy reads the CPU history in order to ignore short CPU bursts. If `load.window` is set, the
  * policy uses the average loads over that window instead.
  */
-export function usesCpuHistory({
+function usesCpuHistory({
   strategy,
   load,
   weights,

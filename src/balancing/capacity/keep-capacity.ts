@@ -1,6 +1,8 @@
 import type { Cluster } from '../model/cluster.ts';
+import { onlyUrgent } from '../model/goals.ts';
 import {
   type BalanceSettings,
+  hasUrgentNeed,
   type Plan,
   type PlannedMigration,
   targetsOf,
@@ -14,8 +16,8 @@ const CAPACITY_REASON =
   'Migrations that even out the load would leave running guests without a place if nodes fail (placement.failures)';
 
 /**
- * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for rules,
- * drains and overloaded nodes may use up that capacity.
+ * Shortens a plan, if necessary, so that the cluster keeps its failover capacity. Only migrations for
+ * `URGENT_GOALS` may use up that capacity.
  */
 export function keepFailoverCapacity(
   plan: Plan,
@@ -31,10 +33,9 @@ export function keepFailoverCapacity(
   const survives = (made: readonly PlannedMigration[]) =>
     findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
-  // If a rule, a drain or a full node needs migrations, plan again without load balancing. Do not require the
-  // plan to lower `unmet`, because it might just free capacity for a later plan that does.
-  if (plan.unmet.before > 0 || plan.fullNodes.length > 0) {
-    const needed = replan({ ...cluster, unsettledLoad: CAPACITY_REASON }, settings);
+  // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
+  if (hasUrgentNeed(plan)) {
+    const needed = replan(cluster, onlyUrgent(settings));
     return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
   }
   // Use a binary search to find how many of the plan's first migrations can run without losing failover

@@ -1,6 +1,7 @@
 import { describeGuestBlock, type GuestBlock } from '../model/block.ts';
 import type { Cluster, Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
+import { pursues } from '../model/goals.ts';
 import type { BalanceSettings, SkippedGuest } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
@@ -23,19 +24,32 @@ export function partitionGuests(
   settings: BalanceSettings,
   whyNotDrained?: string,
 ): PartitionedGuests {
-  const { strategy, placement } = settings;
   const movable: Guest[] = [];
   const skipped: SkippedGuest[] = [];
   for (const guest of cluster.guests) {
     const isStopped = guest.status === 'stopped' && !guest.template;
-    if (isStopped && !(strategy === 'Optimize' && isDrained(guest.node, placement))) continue;
+    if (isStopped && !leavesForDrain(guest, index, settings)) continue;
     const block = guestBlock(guest, index, settings) ?? lastResortBlock(guest, index, settings);
     if (block !== undefined) skipped.push(skippedGuest(guest, block.kind, describeGuestBlock(block)));
-    else if (whyNotDrained !== undefined && isDrained(guest.node, placement))
+    else if (whyNotDrained !== undefined && isDrained(guest.node, settings.placement))
       skipped.push(skippedGuest(guest, 'NoRoom', whyNotDrained));
     else movable.push(guest);
   }
   return { movable: Map.groupBy(movable, ({ node }) => node), skipped };
+}
+
+/** Whether the plan should move the guest because its node is drained. The guest may be unreadable. */
+export function leavesForDrain(
+  { vmid, node }: Pick<Guest, 'vmid' | 'node'>,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): boolean {
+  const { strategy, placement } = settings;
+  if (strategy !== 'Optimize' || !pursues(settings, 'Drain') || !isDrained(node, placement)) return false;
+  const guest = index.guest(vmid);
+  if (!placement.leavesStoppedGuests || guest === undefined) return true;
+  // HA moves a stopped guest along with its running companions.
+  return [guest, ...companionsOf(guest, index)].some(({ status }) => status !== 'stopped');
 }
 
 /**
@@ -45,12 +59,12 @@ export function partitionGuests(
 function lastResortBlock(
   guest: Guest,
   index: ClusterIndex,
-  { placement }: BalanceSettings,
+  { placement, usesLastResort }: BalanceSettings,
 ): GuestBlock | undefined {
   const until =
     guest.hardToMigrateUntil ??
     companionsOf(guest, index).find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
-  return until === undefined || isDrained(guest.node, placement)
+  return until === undefined || usesLastResort || isDrained(guest.node, placement)
     ? undefined
     : { kind: 'HardToMigrate', until };
 }

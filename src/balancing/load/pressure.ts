@@ -1,6 +1,7 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Cluster, type OnlineNode, onlineNodes, type Pressure } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
+import { pursues } from '../model/goals.ts';
 import type { BalanceSettings, PlacementProblem, Resource } from '../model/plan.ts';
 
 /**
@@ -49,7 +50,7 @@ export interface ExcessPressure {
 export function excessPressure(
   node: OnlineNode,
   resource: Resource,
-  settings: WindowSettings & Pick<BalanceSettings, 'pressureAbove' | 'relievesNoPressure'>,
+  settings: WindowSettings & Pick<BalanceSettings, 'pressureAbove' | 'goals'>,
 ): ExcessPressure | undefined {
   const limit = settings.pressureAbove?.[resource] ?? 1;
   const share = limit < 1 ? averagePressure(node, settings)?.[resource] : undefined;
@@ -57,10 +58,10 @@ export function excessPressure(
   if (share <= limit) {
     return wasAbove(limit, node, resource, settings) ? { share, limit, needsRelief: false } : undefined;
   }
-  const { pressureWindowMs = DEFAULT_WINDOW_MS, relievesNoPressure = false } = settings;
+  const { pressureWindowMs = DEFAULT_WINDOW_MS } = settings;
   const windowStart = (node.pressures?.at(-1)?.time ?? 0) - pressureWindowMs;
   const isSettled = node.lastLeftTime === undefined || node.lastLeftTime < windowStart;
-  return { share, limit, needsRelief: isSettled && !relievesNoPressure };
+  return { share, limit, needsRelief: isSettled && pursues(settings, 'Relief') };
 }
 
 /**

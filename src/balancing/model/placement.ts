@@ -18,6 +18,8 @@ export interface Placement {
   readonly movesProxlbGroups?: boolean;
   /** Globs of the nodes that all guests should leave. */
   readonly drainNodes: readonly string[];
+  /** Whether stopped guests may stay on a drained node, as they do if the node only reboots. */
+  readonly leavesStoppedGuests?: boolean;
   /** Whether a drain waits if it would push other nodes above `relieveAbove`. */
   readonly waitsForCapacity?: boolean;
   /** The fraction of a target's memory that must stay free, 0.1 for `10%`. */

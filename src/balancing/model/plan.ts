@@ -1,6 +1,7 @@
 import type { BlockKind } from './block.ts';
 import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
 import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
+import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { SettingTerms } from './setting-terms.ts';
@@ -10,6 +11,7 @@ export type StrategyName = 'Cslb' | 'Optimize';
 /** The settings of a policy, in the units that planning uses. */
 export interface BalanceSettings {
   readonly strategy: StrategyName;
+  readonly goals: readonly Goal[];
   /** The highest acceptable imbalance, 0.2 for `20%`. */
   readonly tolerance: number;
   /** The relative weights of the resources. At least one is above zero. */
@@ -49,20 +51,20 @@ export interface BalanceSettings {
   /**
    * The resources for which `relieveAbove` only limits how full a target may get, and never evicts guests.
    */
-  readonly relievesNone?: readonly Resource[];
+  readonly targetOnlyThresholds?: readonly Resource[];
   /**
    * The threshold for a node's CPU load over the last five minutes. Above it, guests are moved off the node
    * if the benefit outweighs the cost of migrating.
    */
   readonly contentionThreshold?: number;
+  /** Whether the guests that are hard to migrate may move for `URGENT_GOALS` (see `last-resort.ts`). */
+  readonly usesLastResort?: boolean;
   /** How many more load-balancing migrations are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
   /**
    * The pressure (Linux PSI) threshold of each resource. Optimize moves guests off a node that exceeds it.
    */
   readonly pressureAbove?: Partial<Pressure>;
-  /** Whether `pressureAbove` only rules out migration targets, and never evicts guests. */
-  readonly relievesNoPressure?: boolean;
   /** The averaging window for pressure; 15 minutes by default. */
   readonly pressureWindowMs?: number;
   /** Optimize does not balance while every node's utilisation of every resource is below this fraction. */
@@ -306,6 +308,16 @@ export interface Plan {
   readonly advice?: string | undefined;
   /** The result of the failover check before any migration. It is set only with `Placement.failures`. */
   readonly nodeLoss?: NodeLoss;
+}
+
+/** Whether the cluster needs migrations for `URGENT_GOALS`, whether or not the plan has found any. */
+export function hasUrgentNeed({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
+  return fullNodes.length > 0 || unmet.before > 0;
+}
+
+/** Whether the plan's migrations, if it has any, serve one of the `URGENT_GOALS`. */
+export function isUrgentPlan({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
+  return fullNodes.length > 0 || unmet.after < unmet.before;
 }
 
 /** Returns the plan's findings without its migrations. */

@@ -1,4 +1,3 @@
-import { withoutRepairs } from '../capacity/recovery/search-placement.ts';
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { nodeWithGuest } from '../load/load.ts';
 import { withoutZfsCache } from '../load/zfs-cache.ts';
@@ -46,8 +45,8 @@ export function findCapacityForGuest(
 ): CapacityForGuest | undefined {
   const settings: BalanceSettings = {
     ...given,
-    ...{ strategy: 'Optimize', tolerance: 1, targetSpread: 1, minimumGain: 0, continues: false },
-    relievesNone: ['cpu', 'memory'],
+    strategy: 'Optimize',
+    goals: ['Drain'],
     placement: { ...given.placement, drainNodes: [...given.placement.drainNodes, PLACEHOLDER_NODE] },
   };
   const { memoryOvercommitRatio, cpuOvercommitRatio, ...placement } = settings.placement;
@@ -98,7 +97,7 @@ function buildPlacementProblem(
   const units = [...formUnits(movable, index), { guest, companions: [] }];
   const problem = buildProblem({ ...all, nodes: [...cluster.nodes, place] }, units, index, settings);
   const misplaced = Int16Array.from(problem.units, (unit) => Number(unit.guest === guest));
-  return withoutRepairs(withoutAffinities({ ...problem, misplaced }));
+  return withoutAffinities({ ...problem, misplaced });
 }
 
 /**

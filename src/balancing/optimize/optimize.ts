@@ -6,6 +6,7 @@ import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { memoryDemandBytes } from '../load/load.ts';
 import { findUnreportedPressure } from '../load/pressure.ts';
 import type { Cluster, OnlineNode } from '../model/cluster.ts';
+import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type {
   BalanceSettings,
@@ -26,13 +27,14 @@ import type { Migration } from './order/migration-order.ts';
 import { countStuckGuests, countUndrainedGuests } from './problem/must-leave.ts';
 import { buildProblem, type Problem } from './problem/problem.ts';
 import { formUnits } from './problem/unit.ts';
+import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
 import { fullNodes } from './state/full-nodes.ts';
 import { type Score, scoreOf } from './state/objective.ts';
 import type { TimeCheck } from './state/search-context.ts';
 import {
-  isIdle,
+  ignoresSpreads,
   isWithinTolerance,
   searchedImbalance,
   spreadImbalance,
@@ -87,12 +89,20 @@ function planOnce(
   const units = formUnits([...partitioned.movable.values()].flat(), index);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
-  const searched = { ...settings, ignoresCpuSpread: cpu?.isSteady === false };
-  const strict = buildProblem(cluster, units, index, searched, true);
+  const unsettledLoad = pursues(settings, 'Balance') ? cluster.unsettledLoad : undefined;
+  const searched = {
+    ...(unsettledLoad === undefined ? settings : withoutGoal(settings, 'Balance')),
+    ignoresCpuSpread: cpu?.isSteady === false,
+  };
+  const problemIn = (isStrictMode: boolean) => {
+    const built = buildProblem(cluster, units, index, searched, isStrictMode);
+    return pursues(settings, 'Preferences') ? built : withoutBrokenPreferences(built);
+  };
+  const strict = problemIn(true);
   let relaxed: Problem | undefined;
   const createProblem = (isStrictMode: boolean) => {
     if (isStrictMode || !strict.isStrict) return strict;
-    relaxed ??= buildProblem(cluster, units, index, searched);
+    relaxed ??= problemIn(false);
     return relaxed;
   };
   const solution: Solution =
@@ -109,7 +119,8 @@ function planOnce(
   // may execute them.
   const end = found === undefined ? now : assessed(found.whole);
   const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven(now, settings);
-  const isCpuIgnored = !now.idle && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
+  const isCpuIgnored =
+    !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
   const contended = (cpu ? contendedNodes(cpu.timeline, settings) : []).flatMap(
     ({ node }) => problem.nodes[node]?.name ?? [],
   );
@@ -138,24 +149,28 @@ function planOnce(
     ...(isCpuIgnored && ({ cpuSpread: cpu?.timeline.isComplete ? 'Burst' : 'Unknown' } as const)),
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
     fullNodes: withContended(fullNodes(now.assignment), relieved),
-    idleBelow: now.idle && cluster.unsettledLoad === undefined ? settings.ignoreBelow : undefined,
+    idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
     unmet: { before: now.score.unmet, after: after.score.unmet },
-    ...(settings.placement.drainNodes.length > 0 && { undrained: countUndrainedGuests(cluster, settings) }),
+    ...(settings.placement.drainNodes.length > 0 && {
+      undrained: countUndrainedGuests(cluster, index, settings),
+    }),
   } as const;
   if (undecided !== undefined) return { ...plan, balanced: undefined, exhausted: undefined };
   if (migrations.length > 0) {
     return { ...plan, balanced: isAcceptable(now) && relieved.length === 0, exhausted: undefined };
   }
   if (isAcceptable(now)) {
-    if (cluster.unsettledLoad !== undefined && now.imbalance.value !== undefined) {
-      return { ...plan, undecided: cluster.unsettledLoad, balanced: undefined, exhausted: undefined };
+    if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
+      return { ...plan, undecided: unsettledLoad, balanced: undefined, exhausted: undefined };
     }
     // Do not report the cluster as balanced if a drain is impossible. A user may take `balanced` as the
     // signal to power off the node.
     const exhausted = whyDrainImpossible(plan.problems);
     return { ...plan, balanced: exhausted === undefined, exhausted };
   }
-  const exhausted = slightGain ?? describeExhaustion({ ...plan, imbalance: now.lasting }, skipped);
+  const exhausted =
+    slightGain ??
+    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, skipped);
   return { ...plan, balanced: false, exhausted };
 }
 
@@ -172,8 +187,7 @@ interface AssessedAssignment {
   readonly lasting: Imbalance;
   /** The score, including the guests that should leave their node but cannot move. */
   readonly score: Score;
-  /** Whether all nodes are below `ignoreBelow`. */
-  readonly idle: boolean;
+  readonly ignoresSpreads: boolean;
 }
 
 /** Evaluates an assignment. `stuck` is the number of guests that should leave their node but cannot move. */
@@ -184,18 +198,18 @@ function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | unde
     imbalance: spreadImbalance(assignment),
     lasting: cpu?.isLasting ? spreadImbalance(assignment) : searchedImbalance(assignment),
     score: { ...score, unmet: score.unmet + stuck },
-    idle: isIdle(assignment),
+    ignoresSpreads: ignoresSpreads(assignment),
   };
 }
 
-function isAcceptable({ lasting, score, idle }: AssessedAssignment): boolean {
-  return (idle || isWithinTolerance(lasting)) && score.unmet === 0 && score.overfull === 0;
+function isAcceptable({ lasting, score, ignoresSpreads }: AssessedAssignment): boolean {
+  return (ignoresSpreads || isWithinTolerance(lasting)) && score.unmet === 0 && score.overfull === 0;
 }
 
 /** Whether the load imbalance alone justifies a plan, regardless of rules, drains and full nodes. */
-function isTooUneven({ lasting, idle }: AssessedAssignment, settings: BalanceSettings): boolean {
+function isTooUneven({ lasting, ignoresSpreads }: AssessedAssignment, settings: BalanceSettings): boolean {
   const tolerance = settings.continues ? settings.targetSpread : settings.tolerance;
-  return !idle && !isWithinTolerance({ ...lasting, tolerance });
+  return !ignoresSpreads && !isWithinTolerance({ ...lasting, tolerance });
 }
 
 function plannedMigrations(problem: Problem, migrations: readonly Migration[]): readonly PlannedMigration[] {

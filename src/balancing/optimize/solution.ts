@@ -10,7 +10,7 @@ import { type Assignment, currentAssignment } from './state/assignment.ts';
 import { fullNodes } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
 import { createSearch, type TimeCheck } from './state/search-context.ts';
-import { isIdle, searchedImbalance } from './state/spread.ts';
+import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {
@@ -54,12 +54,12 @@ export function solve(options: SolveOptions): Solution {
     return found && { problem, found, relieved: found.relieved };
   };
   const narrow = (): Solution | undefined => {
-    if (isSteady || !isLasting || isIdle(present)) return undefined;
+    if (isSteady || !isLasting || ignoresSpreads(present)) return undefined;
     const problem = createProblem(false);
     const found = narrowLastingGaps({ problem, timeline, settings, isTimeUp });
     return found && { problem, found };
   };
-  if (isSteady || isUrgent(present, settings)) {
+  if (isSteady || outranksContention(present, settings)) {
     const searched = search(options);
     return searched.found ? searched : (relieve() ?? narrow() ?? searched);
   }
@@ -75,7 +75,7 @@ export function solve(options: SolveOptions): Solution {
  * Whether migrations are needed because of a rule violation, a drain, a memory shortage, or a node that
  * exceeds a threshold set explicitly in the policy.
  */
-function isUrgent(present: Assignment, { contentionThreshold }: BalanceSettings): boolean {
+function outranksContention(present: Assignment, { contentionThreshold }: BalanceSettings): boolean {
   const isContention = ({ resource, pressure }: FullNode) =>
     resource === 'cpu' && pressure === undefined && contentionThreshold !== undefined;
   return present.unmet > 0 || !fullNodes(present).every(isContention);

@@ -70,7 +70,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       if (!isBusy(context) && !hasEvaluated(record)) {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else {
-          const inventory = await evaluatePolicy(context, { presentLoads: true, terms: BALANCE_TERMS });
+          const inventory = await evaluatePolicy(context, { isCommand: true, terms: BALANCE_TERMS });
           await continueRun(context, inventory);
         }
       }

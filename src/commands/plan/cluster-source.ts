@@ -40,7 +40,7 @@ import { printable } from '../terminal/table.ts';
  * The phrases with which messages refer to settings: by flag if the setting has one, and otherwise by policy
  * field.
  */
-const PLAN_TERMS: SettingTerms = {
+export const PLAN_TERMS: SettingTerms = {
   ...SPEC_TERMS,
   chooseOptimize: 'try --strategy Optimize',
   honourProxlbTags: 'use --proxlb-tags',

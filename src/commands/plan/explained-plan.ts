@@ -1,19 +1,20 @@
-import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
 import { explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
-import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
-import { describeOptimizePlan, isCslbStuck } from '../../balancing/optimize-advice.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { makeExaminedPlan } from '../../migrations/plan/examined-plan.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { systemClock } from '../../lib/clock.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
+import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
 import { blockingPlanner } from '../../plan-worker/planner.ts';
+import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
-import { readPolicyFile } from '../files/policy-file.ts';
+import { readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
 import type { OptionValues } from '../option-table.ts';
-import { type LoadedCluster, type PLANNED_CLUSTER_OPTIONS, settingsFor } from './cluster-source.ts';
+import { type LoadedCluster, PLAN_TERMS, type PLANNED_CLUSTER_OPTIONS } from './cluster-source.ts';
 
 const MAX_NOTES_PER_KIND = 5;
 
@@ -38,8 +39,7 @@ export async function readPlanOptions(
 }
 
 /**
- * Returns the plan that the operator would make, with notes about everything that limits the plan. If the
- * cluster has no quorum, the plan has no migrations, because Proxmox would reject them.
+ * Returns the plan of a policy that has no status yet, with notes about everything that limits the plan.
  *
  * @param earlier Guest configurations and migration preconditions that were already read, by VMID. Planning
  *   reads only some guests, so this data is used to explain why the other guests stay on their nodes.
@@ -51,30 +51,36 @@ export async function explainPlan(
   earlier: ReadonlyMap<number, GuestExamination> = new Map(),
 ) {
   const { inventory } = cluster;
-  const ownSettings = settingsFor(cluster, policy, proxlbTags);
-  const settings = { ...ownSettings, strategy: strategy ?? ownSettings.strategy };
+  if (policy !== cluster.policy) rejectMisspelledExclusions(inventory.cluster, policy.spec.exclusions);
+  const spec = {
+    ...policy.spec,
+    ...(strategy && { strategy }),
+    placement: { ...policy.spec.placement, ...(proxlbTags && { proxlbTags }) },
+  };
   const examinations = new Map(earlier);
-  const planWith = (wanted: BalanceSettings) =>
-    makeExaminedPlan({
-      cluster: inventory.cluster,
-      async examine(guest) {
-        const examination = await cluster.examine(guest);
-        if (cluster.hasExamination(guest)) examinations.set(guest.vmid, examination);
-        return examination;
-      },
-      makePlan: (known) => blockingPlanner.makePlan(known, wanted, { tenant: '', signal }),
-      settings: wanted,
-    });
-  const allowed = await planWith(settings);
-  const advice =
-    inventory.quorate && isCslbStuck(allowed)
-      ? describeOptimizePlan(await planWith({ ...settings, strategy: 'Optimize' }), settings.terms)
-      : undefined;
-  const { imbalance: predicted, unmet } = allowed;
-  const known = withExaminations(inventory.cluster, examinations);
-  const made: Plan = inventory.quorate
-    ? { ...withTieWarnings(allowed, known, settings), advice }
-    : { ...allowed, migrations: [], predicted, unmet: { ...unmet, after: unmet.before } };
+  const proxmox: Planning['proxmox'] = {
+    async examineGuest(guest) {
+      const examination = await cluster.examine(guest);
+      if (cluster.hasExamination(guest)) examinations.set(guest.vmid, examination);
+      return examination;
+    },
+    cachedExaminations: () => new Map(),
+    refreshExaminations: () => undefined,
+    readFailoverFacts: async () => (await cluster.failoverFacts()).facts,
+  };
+  // A snapshot is planned as of the time when it was recorded.
+  const clock = { ...systemClock, now: () => inventory.proxmoxTime };
+  const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, clock.now());
+  const {
+    plan: made,
+    settings,
+    clusterWithCooldowns,
+  } = await planPolicy(
+    commandPlanning({ proxmox, clock, signal }, blockingPlanner),
+    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false, terms: PLAN_TERMS },
+    {},
+  );
+  const known = withExaminations(clusterWithCooldowns, examinations);
   return {
     /** The cluster's name. */
     name: cluster.name,
@@ -117,6 +123,8 @@ function notesOn(
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
     describeUnmet(plan),
+    plan.postponed &&
+      `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
     ...describePlanningTimeout(plan),
     plan.exhausted !== undefined && `${plan.exhausted}.`,
     plan.advice,

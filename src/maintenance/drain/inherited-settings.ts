@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
-import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import type { Goal } from '../../balancing/model/goals.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { compareAge } from '../../physical-cluster/cluster-locks.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
@@ -75,12 +77,19 @@ export function withoutDrainedTargets(spec: PolicySpec, nodes: readonly string[]
   return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drained] } };
 }
 
-export function drainSettings(spec: PolicySpec, node: string): BalanceSettings {
-  return withoutBalancing(spec, { ...spec.placement, drainNodes: [node] });
+/** Returns the settings that empty a node. */
+export function drainSettings(spec: PolicySpec, node: string, action: MaintenanceAction): PlanSettings {
+  const settings = maintenanceSettings(spec, { ...spec.placement, drainNodes: [node] }, [
+    'Rules',
+    'Drain',
+    'Preferences',
+  ]);
+  const leavesStoppedGuests = !ACTIONS[action].movesStoppedGuests;
+  return { ...settings, placement: { ...settings.placement, leavesStoppedGuests } };
 }
 
 /** Returns the settings that migrate guests back to their node. The policy's own rules take precedence. */
-export function returnSettings(spec: PolicySpec, node: string, vmids: readonly number[]): BalanceSettings {
+export function returnSettings(spec: PolicySpec, node: string, vmids: readonly number[]): PlanSettings {
   const pin = {
     name: 'return-after-reboot',
     type: 'Pin',
@@ -89,20 +98,25 @@ export function returnSettings(spec: PolicySpec, node: string, vmids: readonly n
     enforcement: 'Preferred',
   } as const;
   const rules = [...spec.placement.rules, pin];
-  const settings = withoutBalancing(spec, { ...spec.placement, rules, drainNodes: [] });
+  const settings = maintenanceSettings(spec, { ...spec.placement, rules, drainNodes: [] }, [
+    'Rules',
+    'Preferences',
+  ]);
   return { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } };
 }
 
-/** Returns planner settings with load balancing disabled. Fields that are not overridden come from `spec`. */
-function withoutBalancing(spec: PolicySpec, placement: PolicySpec['placement']): BalanceSettings {
+/** Returns the settings for a maintenance's own goals. The policy's limits on balancing do not apply. */
+function maintenanceSettings(
+  spec: PolicySpec,
+  placement: PolicySpec['placement'],
+  goals: readonly Goal[],
+): PlanSettings {
   const settings = balanceSettings({
     ...spec,
     strategy: 'Optimize',
-    tolerance: '100%',
     // Use the default weights. A policy may ignore CPU or memory, but a drain has to consider both.
     weights: DEFAULT_WEIGHTS,
     maxMigrations: MAX_MIGRATIONS,
-    stabilization: { ...spec.stabilization, minimumGain: '0%' },
     placement: {
       overfill: 'Never',
       ...placement,
@@ -112,5 +126,5 @@ function withoutBalancing(spec: PolicySpec, placement: PolicySpec['placement']):
       ),
     },
   });
-  return { ...settings, relievesNoPressure: true };
+  return { ...settings, goals, maxMigrationsPerDay: undefined };
 }

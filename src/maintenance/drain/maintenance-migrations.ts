@@ -1,13 +1,12 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { ACTIONS } from '../../api/maintenance-actions.ts';
-import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
-import { type LivePlan, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -16,7 +15,7 @@ import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { maintenancePeer, migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
-import { loadWindowOf, migrationLimits } from '../../policy/settings.ts';
+import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -87,12 +86,12 @@ function settingsFor(
   { peers, record }: WithoutMigrations,
   { name, state }: MaintainedNode,
   nodes: readonly string[],
-): BalanceSettings {
+): PlanSettings {
   const spec = inheritedSpec(peers.policies);
   if (state === 'Returning')
     return returnSettings(withoutDrainedTargets(spec, nodes), name, record.status.away ?? []);
   const targets = nodes.filter((each) => each !== name);
-  return drainSettings(withoutDrainedTargets(spec, targets), name);
+  return drainSettings(withoutDrainedTargets(spec, targets), name, record.object.spec.action);
 }
 
 /** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
@@ -114,31 +113,24 @@ export async function planFor(
   inventory: Inventory,
 ): Promise<LivePlan> {
   const { migrations, planner, record } = context;
-  const { cluster } = inventory;
-  // Leave the node's stopped guests out of the plan if the drain is only for a reboot.
-  const leavesStoppedGuests =
-    !ACTIONS[record.object.spec.action].movesStoppedGuests && node.state !== 'Returning';
-  const guests = cluster.guests.filter(
-    (guest) => !leavesStoppedGuests || guest.node !== node.name || guest.status !== 'stopped',
-  );
-  const settings = settingsFor(
-    context,
-    node,
-    cluster.nodes.map(({ name }) => name),
-  );
-  const { cooldowns = [], failingTargets = [] } = migrations.record.status;
+  const { cooldowns = [], failingTargets = [], hardToMigrate = [] } = migrations.record.status;
   const others = migrations.others();
-  return await planMigrations(migrations, {
-    inventory: { ...inventory, cluster: { ...cluster, guests } },
-    settings,
-    loadWindowMs: loadWindowOf({ ...inheritedSpec(context.peers.policies), strategy: settings.strategy }),
-    restrictions: {
+  return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
+    inventory,
+    settings: settingsFor(
+      context,
+      node,
+      inventory.cluster.nodes.map(({ name }) => name),
+    ),
+    history: {
+      inFlight: others.entries,
       cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),
       departures: [],
       failingTargets: [...failingTargets, ...others.failingTargets],
+      hardToMigrate: [...hardToMigrate, ...(others.hardToMigrate ?? [])],
+      dailyMigrations: [],
     },
-    planner,
-    tenant: record.object.metadata.namespace,
+    isRequested: false,
   });
 }
 

@@ -1,4 +1,7 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import type { SkippedGuest } from '../../balancing/model/plan.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
@@ -38,37 +41,51 @@ export async function returnGuests(
   inventory: Inventory,
 ): Promise<number> {
   const { name, message } = node;
-  const requeueMs = await continueReturn(context, node, inventory);
-  if (requeueMs !== undefined) return await report(context, { node: name, requeueMs });
+  const progress = await continueReturn(context, node, inventory);
+  if (progress.kind === 'Waits') return await report(context, { node: name, requeueMs: progress.requeueMs });
   return await report(context, {
     node: name,
-    entry: inState(node, 'Done', context.clock.now(), { notes: message === undefined ? [] : [message] }),
+    entry: inState(node, 'Done', context.clock.now(), {
+      notes: present([message, describeStaying(progress.staying)]),
+    }),
     change: ({ away: _, awayFrom: __, ...status }) => status,
     event: `All guests that can return to ${name} have returned.`,
     requeueMs: IMMEDIATE_REQUEUE_MS,
   });
 }
 
-/** Starts the return migrations. Returns the requeue delay, or undefined if the return is finished. */
+type ReturnProgress =
+  | { readonly kind: 'Waits'; readonly requeueMs: number }
+  | { readonly kind: 'Finished'; readonly staying: readonly SkippedGuest[] };
+
+function describeStaying(staying: readonly SkippedGuest[]): string | undefined {
+  const listed = staying.map(
+    ({ name, vmid, node, reason }) => `${name} (${vmid}) stays on ${node}: ${reason}`,
+  );
+  return listed.length === 0 ? undefined : `${abbreviateList(listed, 2, '; ')}.`;
+}
+
+/** Starts the return migrations, if any are left. */
 async function continueReturn(
   context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,
-): Promise<number | undefined> {
+): Promise<ReturnProgress> {
   const { spec, status } = context.record.object;
   const now = context.clock.now();
   const isLate = now - Date.parse(node.since) > timeoutOf(spec, 'drain');
-  if (isLate || whyPaused(spec, now, 0)) return undefined;
+  if (isLate || whyPaused(spec, now, 0)) return { kind: 'Finished', staying: [] };
   const returnPlan = await planFor(context, node, inventory);
   const isCurrent = await startMigrations(context, inventory, returnPlan);
-  if (!isCurrent || returnPlan.plan.migrations.length > 0) return RETURN_POLL_MS;
+  if (!isCurrent || returnPlan.plan.migrations.length > 0)
+    return { kind: 'Waits', requeueMs: RETURN_POLL_MS };
+  const isAway = (guest: Pick<Guest, 'vmid' | 'node'>) =>
+    guest.node !== node.name && status?.away?.includes(guest.vmid);
   // Wait for guests that are temporarily busy, for example with a nightly backup. A permanently locked guest
   // cannot be among them, because it could not have left the node in the first place.
   const isBusy = inventory.cluster.guests.some(
-    (guest) =>
-      status?.away?.includes(guest.vmid) &&
-      guest.node !== node.name &&
-      (guest.lock !== undefined || guest.activeTask !== undefined),
+    (guest) => isAway(guest) && (guest.lock !== undefined || guest.activeTask !== undefined),
   );
-  return isBusy ? BUSY_POLL_MS : undefined;
+  if (isBusy) return { kind: 'Waits', requeueMs: BUSY_POLL_MS };
+  return { kind: 'Finished', staying: returnPlan.plan.skipped.filter(isAway) };
 }

@@ -7,6 +7,7 @@ import type { GuestExamination } from '../../balancing/model/guest-examination.t
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { orAborted, withTimeout } from '../../lib/abort.ts';
+import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
 
@@ -30,7 +31,10 @@ const FIRST_READ_TIMEOUT_MS = 15_000;
 const MAX_REREADS = 100;
 const MAX_REPLANS = 3;
 
-type Context = Pick<MigrationContext, 'proxmox' | 'clock' | 'signal'>;
+/** Where the examinations of guests come from. */
+export interface ExaminationSource extends Pick<MigrationContext, 'clock' | 'signal'> {
+  readonly proxmox: Pick<ProxmoxCluster, 'examineGuest' | 'cachedExaminations' | 'refreshExaminations'>;
+}
 
 interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
   readonly proxmoxTime: number;
@@ -46,7 +50,7 @@ interface CachedPlanOptions extends Omit<ExaminedPlanOptions, 'examine'> {
  * Guests that affect the plan are read again, so that stale data neither causes nor prevents a migration.
  */
 export async function makeCachedPlan(
-  context: Context,
+  context: ExaminationSource,
   { proxmoxTime, isRequested, ...options }: CachedPlanOptions,
 ): Promise<{ readonly plan: Plan; readonly examinations: ReadonlyMap<number, GuestExamination> }> {
   const { proxmox, signal } = context;
@@ -84,7 +88,11 @@ export async function makeCachedPlan(
 
   // Never use cached data for guests on a node that is being drained. If such a guest were wrongly considered
   // unmovable, a node reboot could shut it down.
-  const leaving = cluster.guests.filter(({ node }) => isDrained(node, settings.placement));
+  const { placement } = settings;
+  const leaving = cluster.guests.filter(
+    ({ node, status }) =>
+      isDrained(node, placement) && !(status === 'stopped' && placement.leavesStoppedGuests),
+  );
   await reread(leaving, 0);
   for (const { vmid } of leaving) if (earlier.delete(vmid)) examinations.delete(vmid);
 
@@ -99,7 +107,7 @@ export async function makeCachedPlan(
   }
 }
 
-async function awaitBackground({ proxmox, clock, signal }: Context): Promise<void> {
+async function awaitBackground({ proxmox, clock, signal }: ExaminationSource): Promise<void> {
   const batch = proxmox.refreshExaminations();
   if (batch === undefined) return;
   const isEmpty = proxmox.cachedExaminations().size === 0;

@@ -1,33 +1,63 @@
-import { withAverageLoads } from '../../balancing/load/average-load.ts';
 import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
-import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
-import { formatTime } from '../../lib/timestamp.ts';
+import { pursues } from '../../balancing/model/goals.ts';
+import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
-import { liveDepartures } from '../record/departures.ts';
-import { withFailingTargets } from '../record/failing-targets.ts';
-import { withIncomingMemory } from '../record/in-flight.ts';
-import type { MigrationRestrictions } from '../record/migration-record.ts';
-import { makeCachedPlan } from './cached-plan.ts';
+import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
+import type { ExaminationBudget } from './examined-plan.ts';
+import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 
-/** The inputs of `planMigrations`. */
-export interface PlanRequest {
-  readonly inventory: Inventory;
-  readonly settings: BalanceSettings;
-  /** The window over which loads are averaged. With 0, the current loads are used. */
-  readonly loadWindowMs: number;
-  readonly restrictions: MigrationRestrictions;
-  readonly planner: Planner;
-  /** The namespace of the BalancePolicy or NodeMaintenance. The planner uses it for fair queuing. */
-  readonly tenant: string;
-  /** Whether a user has asked for this plan. */
-  readonly isRequested?: boolean;
+/** What a plan is made with, besides its request. */
+export interface Planning extends ExaminationSource {
+  readonly proxmox: ExaminationSource['proxmox'] & Pick<ProxmoxCluster, 'readFailoverFacts'>;
+  /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
+  readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
+  readonly budget: ExaminationBudget | 'Unlimited';
+  makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
-/** A plan for a live cluster. */
+/** The maximum number of guests whose configuration and migration preconditions one reconcile reads. */
+const MAX_EXAMINATIONS = 100;
+
+/**
+ * Returns how the operator plans for a BalancePolicy or a NodeMaintenance.
+ *
+ * @param tenant The object's namespace. The planner uses it for fair queuing.
+ */
+export function operatorPlanning(
+  { proxmox, memory, clock, signal }: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'signal'>,
+  planner: Planner,
+  tenant: string,
+): Planning {
+  return {
+    proxmox,
+    clock,
+    signal,
+    loads: proxmox,
+    budget: { maxGuests: MAX_EXAMINATIONS, carriedOver: memory.examinations },
+    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant, signal }),
+  };
+}
+
+/** Returns how a command plans. It runs once, so it must read all that it needs. */
+export function commandPlanning(
+  { proxmox, clock, signal }: Pick<Planning, 'proxmox' | 'clock' | 'signal'>,
+  planner: Planner,
+): Planning {
+  return {
+    proxmox,
+    clock,
+    signal,
+    loads: 'Current',
+    budget: 'Unlimited',
+    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant: '', signal }),
+  };
+}
+
+/** A plan with its input. */
 export interface LivePlan {
   readonly plan: Plan;
   readonly settings: BalanceSettings;
@@ -41,86 +71,58 @@ export interface LivePlan {
   readonly coolingUntil: number | undefined;
 }
 
-/** The maximum number of guests whose configuration and migration preconditions are read for one plan. */
-const MAX_EXAMINATIONS = 100;
-
 /**
- * Makes a plan from the inventory, the load history, in-flight migrations and the results of earlier
- * migrations.
+ * Makes a plan. Every plan that is shown or executed comes from here. Without quorum, the plan has no
+ * migrations, because Proxmox would reject them.
  */
-export async function planMigrations(
-  context: MigrationContext,
-  { inventory, settings, loadWindowMs, restrictions, planner, tenant, isRequested = false }: PlanRequest,
-): Promise<LivePlan> {
-  const { proxmox, memory, clock, signal } = context;
-  const { proxmoxTime } = inventory;
+export async function planMigrations(planning: Planning, request: PlanRequest): Promise<LivePlan> {
+  const { loads, budget, clock } = planning;
+  const { inventory, history, isRequested } = request;
+  const facts = await readFacts(planning, request);
   const now = clock.now();
-  const window = { now: proxmoxTime, milliseconds: loadWindowMs };
-  const expected = withIncomingMemory(inventory.cluster, context.others().entries);
-  const cluster = withFailingTargets(
-    withAverageLoads(expected, proxmox.loadHistory(), window),
-    restrictions.failingTargets,
-    proxmoxTime,
-    settings.terms,
-  );
-  const present = markDepartures(cluster, restrictions, now, proxmoxTime);
-  const cooldownEnds = cooldownEndTimes(restrictions.cooldowns, now);
-  const clusterWithCooldowns = markCooldowns(present, cooldownEnds);
-  const makePlan = (wanted: Cluster) => planner.makePlan(wanted, settings, { tenant, signal });
-  const { plan, examinations } = await makeCachedPlan(context, {
+  const input = planningInput(request, loads === 'Current' ? undefined : loads.loadHistory(), now);
+  const { settings } = input;
+  const cluster = { ...input.cluster, ...facts };
+  const cooldownEnds = cooldownEndTimes(history.cooldowns, now);
+  const clusterWithCooldowns = markCooldowns(cluster, cooldownEnds);
+  const makePlan = (wanted: Cluster) => planning.makePlan(wanted, settings);
+  const { plan, examinations } = await makeCachedPlan(planning, {
     cluster: clusterWithCooldowns,
-    proxmoxTime,
+    proxmoxTime: inventory.proxmoxTime,
     isRequested,
     makePlan,
     settings,
-    budget: { maxGuests: MAX_EXAMINATIONS, carriedOver: memory.examinations },
+    ...(budget !== 'Unlimited' && { budget }),
   });
+  const examined = withExaminations(cluster, examinations);
   const hasCooldowns = clusterWithCooldowns.guests.some(({ cooldownUntil }) => cooldownUntil !== undefined);
   const coolingUntil =
     plan.exhausted !== undefined && hasCooldowns
-      ? earliestCooldownEnd(await makePlan(withExaminations(present, examinations)), cooldownEnds)
+      ? earliestCooldownEnd(await makePlan(examined), cooldownEnds)
       : undefined;
   return {
-    plan,
+    plan: inventory.quorate ? plan : withoutMigrations(plan),
     settings,
-    cluster: withExaminations(cluster, examinations),
+    cluster: examined,
     clusterWithCooldowns,
     coolingUntil,
   };
 }
 
-/** Annotates each guest with the nodes it has recently left, and each node with when a guest last left it. */
-function markDepartures(
-  cluster: Cluster,
-  restrictions: MigrationRestrictions,
-  now: number,
-  proxmoxTime: number,
-): Cluster {
-  const live = liveDepartures(restrictions, now);
-  if (live.length === 0) return cluster;
-  const byGuest = Map.groupBy(live, ({ vmid }) => vmid);
-  const byNode = Map.groupBy(live, ({ node }) => node);
-  const guests = cluster.guests.map((guest) => {
-    const left = byGuest.get(guest.vmid);
-    return left ? { ...guest, leftNodes: left.map(({ node }) => node) } : guest;
-  });
-  const nodes = cluster.nodes.map((node) => {
-    const left = byNode.get(node.name);
-    if (!left || node.availability !== 'Online') return node;
-    const last = Math.max(...left.map(({ time }) => Date.parse(time)));
-    return { ...node, lastLeftTime: last - now + proxmoxTime };
-  });
-  return { ...cluster, guests, nodes };
-}
-
-/** Returns a copy of the cluster with `cooldownUntil` set on each guest that is in cooldown. */
-function markCooldowns(cluster: Cluster, cooldownEnds: ReadonlyMap<number, number>): Cluster {
-  if (cooldownEnds.size === 0) return cluster;
-  const guests = cluster.guests.map((guest) => {
-    const end = cooldownEnds.get(guest.vmid);
-    return end === undefined ? guest : { ...guest, cooldownUntil: formatTime(end) };
-  });
-  return { ...cluster, guests };
+/** Reads the facts that only some settings need. */
+async function readFacts(
+  { proxmox, loads, signal }: Planning,
+  { inventory, settings, isRequested }: PlanRequest,
+): Promise<Pick<Cluster, 'failoverFacts' | 'cpuHistory'>> {
+  const needsCpuHistory =
+    settings.usesCpuHistory && (pursues(settings, 'Balance') || pursues(settings, 'Relief'));
+  return {
+    ...(settings.placement.failures !== undefined && {
+      failoverFacts: await proxmox.readFailoverFacts(inventory, isRequested, signal),
+    }),
+    ...(needsCpuHistory &&
+      loads !== 'Current' && { cpuHistory: await loads.readCpuHistory(inventory, signal) }),
+  };
 }
 
 /**

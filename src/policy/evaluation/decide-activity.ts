@@ -1,5 +1,5 @@
-import { isUrgentPlan } from '../../balancing/continuation.ts';
 import { LASTING_FRACTION } from '../../balancing/load/average-load.ts';
+import { isUrgentPlan } from '../../balancing/model/plan.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { nextDailyMigration } from '../../migrations/record/daily-migrations.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
@@ -7,7 +7,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import type { Policy } from '../policy.ts';
 import { mismatchedApproval } from '../requests.ts';
-import { loadWindowOf, specDuration } from '../settings.ts';
+import { balanceSettings, specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { windowState } from '../windows.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
@@ -81,7 +81,9 @@ function stabilizing(
   const { window } = policy.spec.stabilization;
   const until = Math.max(
     imbalancedSince + specDuration(window, 'spec.stabilization.window'),
-    proposal.latestPlan.imbalanceIsNew ? now + LASTING_FRACTION * loadWindowOf(policy.spec) : now,
+    proposal.latestPlan.imbalanceIsNew
+      ? now + LASTING_FRACTION * balanceSettings(policy.spec).loadWindowMs
+      : now,
   );
   return until > now ? { kind: 'Stabilizing', until } : undefined;
 }

@@ -6,35 +6,34 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime, formatTimeAfter } from '../../lib/timestamp.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
-import { type LivePlan, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { commandPlanning, type LivePlan, operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { normalizeCooldowns, withForeignMoves } from '../../migrations/record/cooldowns.ts';
-import { liveDailyMigrations, remainingDailyMigrations } from '../../migrations/record/daily-migrations.ts';
-import { liveDepartures, withDepartures } from '../../migrations/record/departures.ts';
+import { normalizeCooldowns } from '../../migrations/record/cooldowns.ts';
+import { liveDailyMigrations } from '../../migrations/record/daily-migrations.ts';
+import { liveDepartures } from '../../migrations/record/departures.ts';
 import { describeFailingTargets, stillFailing } from '../../migrations/record/failing-targets.ts';
-import { markHardToMigrate, mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
+import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Policy } from '../policy.ts';
 import { handledRequests, isEvaluationRequested, isRetryRequested } from '../requests.ts';
-import { balanceSettings, loadWindowOf, specDuration, usesCpuHistory } from '../settings.ts';
+import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import { ruleConflictIn } from '../status/placement-messages.ts';
-import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
 import {
   awaitsCpuHistory,
   dataProblem,
   evaluatedConditions,
   summarize,
 } from '../status/policy-conditions.ts';
-import { withStrategyAdvice } from './advise-strategy.ts';
 import { decideActivity, isBalancing } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
+import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 import { type Proposal, propose } from './propose.ts';
 import { nextEvaluation } from './schedule.ts';
 
@@ -46,10 +45,9 @@ type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
 /** Options for an evaluation outside Kubernetes. */
 export interface EvaluationOptions {
   /**
-   * Whether to use current loads and ignore `spec.load.window`. A process that evaluates once has no load
-   * history.
+   * Whether the process evaluates once, and so has no load history and no cache of guests (see `commandPlanning`).
    */
-  readonly presentLoads?: boolean;
+  readonly isCommand?: boolean;
   /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
   readonly terms?: SettingTerms;
 }
@@ -63,9 +61,9 @@ export interface EvaluationOptions {
  */
 export async function evaluatePolicy(
   context: EvaluationContext,
-  { presentLoads = false, terms }: EvaluationOptions = {},
+  { isCommand = false, terms }: EvaluationOptions = {},
 ): Promise<Inventory> {
-  const { record, memory, proxmox, host } = context;
+  const { record, memory, proxmox, planner, host } = context;
   const inventory = await readQuorateInventory(context);
   const { cluster, proxmoxTime } = inventory;
   const now = context.clock.now();
@@ -81,33 +79,28 @@ export async function evaluatePolicy(
   );
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
-  const failoverFacts =
-    spec.placement.failures === undefined
-      ? undefined
-      : await proxmox.readFailoverFacts(inventory, isEvaluationRequested(policy), context.signal);
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
-  const before = mergeHardToMigrate(recordForeignMoves(context, inventory, now), others, now);
-  const marked = { ...inventory, cluster: markHardToMigrate({ ...cluster, failoverFacts }, before) };
-  const planFor = async (wanted: Policy, planContext: EvaluationContext) =>
-    planMigrations(planContext, {
-      inventory:
-        !presentLoads && usesCpuHistory(wanted.spec) ? await withCpuHistory(context, marked) : marked,
-      settings: { ...settingsOf(wanted, now), terms },
-      loadWindowMs: presentLoads ? 0 : loadWindowOf(wanted.spec),
-      // Cooldowns from other policies and maintenances apply too.
-      restrictions: {
-        cooldowns: [...(before.cooldowns ?? []), ...others.cooldowns],
-        departures: [...(before.departures ?? []), ...others.departures],
-        failingTargets: [...failingTargets, ...others.failingTargets],
-      },
-      planner: context.planner,
+  // If `cslb balance` runs as root@pam, its migrations cannot be told apart from those of admins, so treat
+  // all of them as another user's. This is harmless for the command's own migrations, which are already
+  // recorded.
+  const recordedUser = isCommand && proxmox.user === 'root@pam' ? undefined : proxmox.user;
+  const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
+  const before = mergeHardToMigrate(updated, others, now);
+  const live = await planPolicy(
+    isCommand ? commandPlanning(context, planner) : operatorPlanning(context, planner, host?.tenant ?? ''),
+    {
+      inventory,
+      spec,
+      status: { ...before, failingTargets },
+      others,
+      terms,
       isRequested: isEvaluationRequested(policy),
-      tenant: host?.tenant ?? '',
-    });
-  const live = await withStrategyAdvice(context, await planFor(policy, context), planFor);
+    },
+    memory,
+  );
   const proposal = propose(policy, live, now);
   const { id: planId, migrations } = proposal;
   const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
@@ -130,28 +123,6 @@ export async function evaluatePolicy(
   if (acts) startRun(context, { ...run, countsTowardsDailyLimit });
   else host?.releaseCluster();
   return inventory;
-}
-
-async function withCpuHistory(
-  { proxmox, signal }: EvaluationContext,
-  inventory: Inventory,
-): Promise<Inventory> {
-  const cpuHistory = await proxmox.readCpuHistory(inventory, signal);
-  return { ...inventory, cluster: { ...inventory.cluster, cpuHistory } };
-}
-
-function settingsOf(policy: Policy, now: number): LivePlan['settings'] {
-  const limit = policy.spec.maxMigrationsPerDay;
-  const settings = {
-    ...balanceSettings(policy.spec),
-    continues: isBalancing(policy),
-    ...(limit !== undefined && {
-      remainingDailyMigrations: remainingDailyMigrations(policy.status, limit, now),
-    }),
-  };
-  if (policy.spec.mode !== 'Approve') return settings;
-  // An approved plan is read back from `status.plan`, so limit it to the migrations that fit in that field.
-  return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
 }
 
 /**
@@ -246,22 +217,6 @@ async function storeEvaluation(
     ...(status.failingTargets && { failingTargets }),
     totals: status.totals ?? { succeeded: 0, failed: 0 },
   }));
-}
-
-/** Adds the guests that other Proxmox users have migrated to `status.cooldowns` and `status.departures`. */
-function recordForeignMoves(
-  { record, proxmox, limits, host }: EvaluationContext,
-  { endedMigrations, proxmoxTime }: Inventory,
-  now: number,
-): BalancePolicyStatus {
-  // If `cslb balance` runs as root@pam, its migrations cannot be told apart from those of admins, so treat
-  // all of them as another user's. This is harmless for the command's own migrations, which are already
-  // recorded.
-  const sharesUser = host === undefined && proxmox.user === 'root@pam';
-  const moves = endedMigrations
-    .filter(({ user }) => sharesUser || user !== proxmox.user)
-    .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: proxmoxTime - endTime }));
-  return withDepartures(withForeignMoves(record.status, moves, limits().cooldownMs, now), moves, now);
 }
 
 /** Reports what is new since the last evaluation. */

@@ -5,6 +5,7 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
+import type { AdviceCache } from './advise-strategy.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
 export interface EvaluationContext extends MigrationContext {
@@ -41,22 +42,7 @@ export interface PolicyHost {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyMemory extends MigrationMemory {
+export interface PolicyMemory extends MigrationMemory, AdviceCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
-  strategyAdvice?: CachedAdvice;
-}
-
-/**
- * The cached description of what the Optimize strategy would do. It is shown as advice when the Cslb strategy
- * finds no useful migration.
- */
-interface CachedAdvice {
-  readonly message: string;
-  readonly specDigest: string;
-  readonly placementDigest: string;
-  /** When the advice was computed, formatted for use in messages. */
-  readonly time: string;
-  readonly monotonicTime: number;
-  readonly maxAgeMs: number;
 }

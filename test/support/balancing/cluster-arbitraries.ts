@@ -6,6 +6,7 @@ import type {
   Guest,
   NodeStats,
 } from '../../../src/balancing/model/cluster.ts';
+import { ALL_GOALS } from '../../../src/balancing/model/goals.ts';
 import type { GuestExamination } from '../../../src/balancing/model/guest-examination.ts';
 import type { ClusterHa, HaRule, HaService } from '../../../src/balancing/model/high-availability.ts';
 import { NO_PLACEMENT, type Placement } from '../../../src/balancing/model/placement.ts';
@@ -295,6 +296,7 @@ export const anySettings: fc.Arbitrary<BalanceSettings> = fc.record({
   containers: fc.constantFrom('Never' as const, 'Restart' as const),
   localDisks: fc.boolean(),
   placement: fc.constant(NO_PLACEMENT),
+  goals: fc.constant(ALL_GOALS),
   minimumGain: fc.constant(0),
   targetSpread: fc.constantFrom(0, 0.01),
   continues: fc.boolean(),

@@ -5,6 +5,7 @@ import type {
   OnlineNode,
   UnavailableNode,
 } from '../../../src/balancing/model/cluster.ts';
+import { ALL_GOALS } from '../../../src/balancing/model/goals.ts';
 import type {
   ExaminedGuest,
   GuestVolume,
@@ -151,6 +152,7 @@ export interface SettingsTraits extends Partial<Omit<BalanceSettings, 'exclusion
 export function settings({ exclusions, ...traits }: SettingsTraits = {}): BalanceSettings {
   return {
     strategy: 'Cslb',
+    goals: ALL_GOALS,
     tolerance: 0.05,
     weights: { cpu: 40, memory: 60 },
     exclusions: { nodes: [], vmids: [], types: [], tags: [], pools: [], ...exclusions },

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { continuesAfter, isUrgentPlan } from '../../../src/balancing/continuation.ts';
+import { continuesAfter } from '../../../src/balancing/continuation.ts';
+import { isUrgentPlan } from '../../../src/balancing/model/plan.ts';
 
 const ACTS = { acts: true, isInCooldown: false };
 const WAITS = { acts: false, isInCooldown: false };

@@ -19,6 +19,10 @@ describe('balanceSettings', () => {
   it('are those of pve-cslb by default, with containers left alone', () => {
     expect(balanceSettings(specOf({}))).to.deep.equal({
       strategy: 'Cslb',
+      goals: ['Rules', 'Drain', 'Relief', 'Preferences', 'Balance'],
+      maxMigrationsPerDay: undefined,
+      loadWindowMs: 0,
+      usesCpuHistory: false,
       tolerance: 0.2,
       weights: { cpu: 40, memory: 60 },
       exclusions: { nodes: [], vmids: [], types: [], tags: [], pools: [] },
@@ -38,12 +42,13 @@ describe('balanceSettings', () => {
     const settingsOf = (spec: object) =>
       balanceSettings(specOf({ strategy: 'Optimize', tolerance: '100%', ...spec }));
     expect(settingsOf({})).to.deep.include({
+      goals: ['Rules', 'Drain', 'Relief', 'Preferences'],
       relieveAbove: { memory: 0.92, cpu: 0.95 },
-      relievesNone: ['memory', 'cpu'],
+      targetOnlyThresholds: ['memory', 'cpu'],
     });
     expect(settingsOf({ relieveAbove: { memory: '85%' } })).to.deep.include({
       relieveAbove: { memory: 0.85, cpu: 0.95 },
-      relievesNone: ['cpu'],
+      targetOnlyThresholds: ['cpu'],
     });
   });
 

@@ -24,7 +24,6 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
   // affect capacity.
   const unblocked: Cluster = {
     ...sized,
-    unsettledLoad: 'loads do not matter',
     nodes: sized.nodes.map(({ closedReason: _, ...node }) => ({
       ...node,
       uptimeSeconds: Math.max(node.uptimeSeconds, TARGET_UPTIME_SECONDS),

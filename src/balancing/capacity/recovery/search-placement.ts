@@ -54,7 +54,7 @@ export function searchPlacement(
   if (onlineNodes(cluster).every(({ name }) => lost.has(name))) return { ...found, unplaced };
   const units = joinUnits(unplaced, index);
   const search = createSearch(shouldStop);
-  const problemFor = (all: readonly Unit[]) => withoutRepairs(buildProblem(cluster, all, index, settings));
+  const problemFor = (all: readonly Unit[]) => buildProblem(cluster, all, index, settings);
 
   const lostGuestsProblem = problemFor(units);
   const greedy = currentAssignment(lostGuestsProblem);
@@ -91,6 +91,7 @@ function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): Ba
   return {
     ...settings,
     strategy: 'Optimize',
+    goals: ['Drain'],
     exclusions: { ...settings.exclusions, nodes: [] },
     relieveAbove: { cpu: 1, memory: 1 },
     placement: {
@@ -100,13 +101,6 @@ function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): Ba
       drainNodes: [...lost],
     },
   };
-}
-
-/** Returns the problem without the goal of repairing rules that were already broken. */
-export function withoutRepairs(problem: Problem): Problem {
-  const { separations } = problem.rules;
-  const rules = separations.rules.map((rule) => ({ ...rule, restore: false }));
-  return { ...problem, rules: { ...problem.rules, separations: { ...separations, rules } } };
 }
 
 /** Converts an assignment into restarts, unplaced guests and the migrations that must come first. */

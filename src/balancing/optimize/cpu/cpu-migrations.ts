@@ -1,4 +1,5 @@
 import { formatPercent } from '../../../lib/percent.ts';
+import { pursues } from '../../model/goals.ts';
 import type { BalanceSettings, FullNode } from '../../model/plan.ts';
 import type { Migration } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
@@ -47,10 +48,9 @@ interface Move extends Candidate {
  * Returns the contended nodes, busiest first. A node is contended if its CPU utilisation exceeded
  * `contentionThreshold` in the last five-minute interval.
  */
-export function contendedNodes(
-  { nodes }: Timeline,
-  { contentionThreshold = Number.POSITIVE_INFINITY }: BalanceSettings,
-): readonly NodeTimeline[] {
+export function contendedNodes({ nodes }: Timeline, settings: BalanceSettings): readonly NodeTimeline[] {
+  const { contentionThreshold } = settings;
+  if (contentionThreshold === undefined || !pursues(settings, 'Relief')) return [];
   return nodes
     .filter((node) => latestLoad(node) > contentionThreshold)
     .sort((left, right) => latestLoad(right) - latestLoad(left));

@@ -3,15 +3,17 @@ import { abbreviateList } from '../../../lib/text/listing.ts';
 import { describeFullNodes } from '../../load/load-messages.ts';
 import type { Plan, SkippedGuest } from '../../model/plan.ts';
 
-type Situation = Pick<Plan, 'imbalance' | 'unmet' | 'fullNodes' | 'idleBelow' | 'cutShort'>;
+type Situation = Pick<Plan, 'imbalance' | 'unmet' | 'fullNodes' | 'cutShort'> & {
+  readonly ignoresSpreads: boolean;
+};
 
 /** Explains why the plan is empty although the cluster needs changes. The message has no final period. */
 export function describeExhaustion(
-  { imbalance, unmet: { before: unmet }, fullNodes, idleBelow, cutShort }: Situation,
+  { imbalance, unmet: { before: unmet }, fullNodes, ignoresSpreads, cutShort }: Situation,
   skipped: readonly SkippedGuest[],
 ): string {
   const excessSpreads = imbalance.resources
-    .filter(({ spread }) => idleBelow === undefined && spread > imbalance.tolerance)
+    .filter(({ spread }) => !ignoresSpreads && spread > imbalance.tolerance)
     .map(({ name, spread }) => `${name === 'cpu' ? 'CPU' : 'memory'} is ${formatPercent(spread)} apart`);
   const unmetPhrase = unmet === 1 ? '1 guest breaks a rule or is' : `${unmet} guests break a rule or are`;
   const problems = [

@@ -1,6 +1,8 @@
+import { leavesForDrain } from '../../constraints/movable-guests.ts';
 import { ruleForbidding } from '../../constraints/placement-block.ts';
 import type { Cluster, Guest } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
+import { pursues } from '../../model/goals.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { haNodeBlock } from '../../rules/ha-placement.ts';
@@ -10,9 +12,10 @@ import { type Unit, unitGuests } from './unit.ts';
  * Counts the guests of a unit (a group of guests that migrate together) that must leave their node because of
  * a drain or a rule.
  */
-export function countMisplaced(unit: Unit, index: ClusterIndex, { placement }: BalanceSettings): number {
+export function countMisplaced(unit: Unit, index: ClusterIndex, settings: BalanceSettings): number {
   const guests = unitGuests(unit);
-  if (isDrained(unit.guest.node, placement)) return guests.length;
+  if (leavesForDrain(unit.guest, index, settings)) return guests.length;
+  if (!pursues(settings, 'Rules')) return 0;
   return guests.filter((guest) => ruleAgainstGuest(guest, index) !== undefined).length;
 }
 
@@ -46,26 +49,31 @@ function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined
  * @param units The movable units.
  */
 export function countStuckGuests(
-  { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,
+  cluster: Cluster,
   units: readonly Unit[],
   index: ClusterIndex,
-  { exclusions, placement }: BalanceSettings,
+  settings: BalanceSettings,
 ): number {
   const movable = new Set(units.flatMap(unitGuests).map(({ vmid }) => vmid));
-  return [...guests.filter(({ template }) => !template), ...unreadable].filter(
-    ({ vmid, node }) =>
-      !movable.has(vmid) &&
-      !isExcludedNode(node, exclusions) &&
-      (isDrained(node, placement) || ruleForbidding(vmid, node, index) !== undefined),
+  return countedGuests(cluster, settings).filter(
+    (guest) =>
+      !movable.has(guest.vmid) &&
+      (isDrained(guest.node, settings.placement)
+        ? leavesForDrain(guest, index, settings)
+        : ruleForbidding(guest.vmid, guest.node, index) !== undefined),
   ).length;
 }
 
 /** Counts the guests that have to leave a drained node, whether or not they can move. */
 export function countUndrainedGuests(
-  { guests, unreadable }: Pick<Cluster, 'guests' | 'unreadable'>,
-  { exclusions, placement }: BalanceSettings,
+  cluster: Cluster,
+  index: ClusterIndex,
+  settings: BalanceSettings,
 ): number {
-  return [...guests.filter(({ template }) => !template), ...unreadable].filter(
-    ({ node }) => isDrained(node, placement) && !isExcludedNode(node, exclusions),
-  ).length;
+  return countedGuests(cluster, settings).filter((guest) => leavesForDrain(guest, index, settings)).length;
+}
+
+function countedGuests({ guests, unreadable }: Cluster, { exclusions }: BalanceSettings) {
+  const all = [...guests.filter(({ template }) => !template), ...unreadable];
+  return all.filter(({ node }) => !isExcludedNode(node, exclusions));
 }

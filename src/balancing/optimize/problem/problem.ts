@@ -4,6 +4,7 @@ import { memoryDemandBytes, requiredFreeBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
 import type { Cluster, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
+import { pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
@@ -11,7 +12,7 @@ import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
-import { findRules, type Rules } from './rules.ts';
+import { findRules, type Rules, withoutRepairs } from './rules.ts';
 import { smallestSpread } from './smallest-spread.ts';
 import { at, interleaved } from './typed-arrays.ts';
 import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
@@ -62,6 +63,8 @@ export interface Problem {
    * accepts guests only if a rule or a drain requires the migration.
    */
   readonly pressure: readonly (ExcessPressure | undefined)[];
+  /** Whether the plan has the goal `Balance`. If not, spreads are ignored. */
+  readonly evensOutLoad: boolean;
   /**
    * Spreads are ignored if every node's utilisation is below this value. If a node currently exceeds the
    * policy's `ignoreBelow`, this value is 0. Otherwise the search could settle for bringing that node just
@@ -84,6 +87,8 @@ export interface Problem {
   readonly withStopped: Pick<Problem, 'used' | 'demand'>;
   /** The nodes that each unit's guests left recently. */
   readonly left: readonly (readonly number[])[];
+  /** Whether each unit is hard to migrate, and moves only for `URGENT_GOALS`. */
+  readonly isLastResort: readonly boolean[];
   /** Whether the target has CPU capacity for the unit's bursts. This is absent if bursts do not matter. */
   readonly absorbsPeaks?: (unit: number, target: number) => boolean;
 }
@@ -145,6 +150,7 @@ export function buildProblem(
   const ignored = loads.map(({ name }) => name === 'cpu' && settings.ignoresCpuSpread === true);
   const wanted = wantedSpreads(fractions, ignored, settings);
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
+  const rules = findRules(units, names, index);
   const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
     measureOvercommitment(cluster, index, settings, isStrictMode);
   return {
@@ -189,28 +195,25 @@ export function buildProblem(
       loads.map((load, resource) => reliefThresholds(load, isCounted, settings, pressures[resource] ?? [])),
     ),
     pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
-    ignoreBelow: ignoredLoad(cluster, fractions, settings),
+    evensOutLoad: pursues(settings, 'Balance'),
+    ignoreBelow: fractions.flat().every((share) => share < settings.ignoreBelow) ? settings.ignoreBelow : 0,
     ceiling: Number.POSITIVE_INFINITY,
     tolerance: settings.tolerance,
     minimumGain: settings.minimumGain,
     mayReceive,
     allowedTargets: findAllowedTargets(units, nodes, mayReceive, index),
-    rules: findRules(units, names, index),
+    rules: pursues(settings, 'Rules') ? rules : withoutRepairs(rules),
+    isLastResort: units.map(
+      (unit) =>
+        settings.usesLastResort === true &&
+        unitGuests(unit).some(({ hardToMigrateUntil }) => hardToMigrateUntil !== undefined),
+    ),
     withStopped: loadsWithStopped(cluster, nodes, units, loads),
     left: units.map((unit) => {
       const names = unitGuests(unit).flatMap((guest) => guest.leftNodes ?? []);
       return names.flatMap((name) => nodeOf.get(name) ?? []);
     }),
   };
-}
-
-function ignoredLoad(
-  { unsettledLoad }: Cluster,
-  fractions: readonly (readonly number[])[],
-  { ignoreBelow }: BalanceSettings,
-): number {
-  if (unsettledLoad !== undefined) return Number.POSITIVE_INFINITY;
-  return fractions.flat().every((share) => share < ignoreBelow) ? ignoreBelow : 0;
 }
 
 /** Returns the nodes that take part in the search, which become `Problem.nodes`. */

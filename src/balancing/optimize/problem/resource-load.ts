@@ -2,6 +2,7 @@ import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { comparedLoad, comparedNodeLoad } from '../../load/load.ts';
 import type { ExcessPressure } from '../../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
+import { pursues } from '../../model/goals.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import { at, interleaved } from './typed-arrays.ts';
 import { sumsOf, type Unit } from './unit.ts';
@@ -68,18 +69,17 @@ const PRESSURE_RELIEF = 0.05;
 export function reliefThresholds(
   { name, capacity, used }: ResourceLoad,
   counts: readonly boolean[],
-  { relieveAbove, relievesNone }: BalanceSettings,
+  settings: BalanceSettings,
   pressures: readonly (ExcessPressure | undefined)[],
 ): Float64Array {
-  const threshold = relieveAbove[name];
+  const threshold = settings.relieveAbove[name];
+  const isTargetOnly = !pursues(settings, 'Relief') || settings.targetOnlyThresholds?.includes(name);
   // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
   return capacity.map((amount, node) => {
     if (counts[node] !== true) return Number.POSITIVE_INFINITY;
     const now = at(used, node);
     const full =
-      threshold >= 1
-        ? Number.POSITIVE_INFINITY
-        : Math.max(threshold * amount, relievesNone?.includes(name) ? now : 0);
+      threshold >= 1 ? Number.POSITIVE_INFINITY : Math.max(threshold * amount, isTargetOnly ? now : 0);
     const pressure = pressures[node];
     if (pressure === undefined) return full;
     return Math.min(full, pressure.needsRelief ? Math.max(0, now - PRESSURE_RELIEF * amount) : now);

@@ -89,6 +89,15 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
 }
 
 /**
+ * Returns the rules with their broken separations accepted as they are. Affinity rules keep their weight,
+ * because they decide where a guest that has to move goes.
+ */
+export function withoutRepairs({ separations, ...others }: Rules): Rules {
+  const rules = separations.rules.map((rule) => ({ ...rule, restore: false }));
+  return { ...others, separations: { ...separations, rules } };
+}
+
+/**
  * Whether HA may be managing the guest, in which case HA rules apply. A guest that could not be read is
  * assumed to be managed by HA.
  */

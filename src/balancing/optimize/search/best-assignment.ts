@@ -8,6 +8,7 @@ import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective
 import { createSearch, type Search, type TimeCheck } from '../state/search-context.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { searchRound } from './search-round.ts';
+import { spreadDrain } from './spread-drain.ts';
 import { redistributeStoppedGuests } from './stopped-guests.ts';
 
 /** The maximum number of search rounds. Each round starts from the result of the previous one. */
@@ -39,7 +40,9 @@ export function findBestAssignment(
   const search = createSearch(isTimeUp);
   const first = searchInRounds(problem, isTimeUp);
   if (first === undefined) return undefined;
-  const { migrations: needed, reached, isPartial } = withLiveMigrations(problem, first, isTimeUp);
+  const { isPartial, ...searched } = withLiveMigrations(problem, first, isTimeUp);
+  const needed = spreadDrain(problem, searched.migrations, search);
+  const reached = reachedBy(searched.reached.problem, needed);
   const found = redistributeStoppedGuests(problem, needed);
   const isWhole = found.length <= maxMigrations && !isPartial && !search.isOver();
   const migrations = isWhole

@@ -40,7 +40,7 @@ function isInterrupted({ assignment, search }: GreedyState): boolean {
 /** Moves guests that break preferred rules, one by one. */
 function followPreferences(state: GreedyState): void {
   const { assignment, held, search } = state;
-  for (const counted of assignment.rules.preferred.rules) {
+  for (const counted of assignment.rules.preferred.rules.filter(({ rule }) => rule.restore)) {
     for (const unit of counted.rule.units) {
       if (search.isStopped() || countBroken(counted) === 0) break;
       if (held[unit] === 1) continue;

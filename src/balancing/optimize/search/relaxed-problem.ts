@@ -1,6 +1,7 @@
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
+import { countBroken } from '../state/counted-rules.ts';
 import { overfullOf } from '../state/full-nodes.ts';
 import { scoreOf } from '../state/objective.ts';
 import { EPSILON, spreadOf } from '../state/spread.ts';
@@ -30,6 +31,15 @@ export function withRelaxedTargets(problem: Problem, reached: Assignment): Probl
     return { ...resource, targetSpread: Math.min(tolerance, spread + RELAXATION_FRACTION * tolerance) };
   });
   return isMissed ? { ...problem, resources } : undefined;
+}
+
+/** Accepts the preferred rules that are broken now. The search still keeps the others. */
+export function withoutBrokenPreferences(problem: Problem): Problem {
+  const rules = currentAssignment(problem).rules.preferred.rules.map((counted) => ({
+    ...counted.rule,
+    restore: countBroken(counted) === 0,
+  }));
+  return { ...problem, rules: { ...problem.rules, preferred: { ...problem.rules.preferred, rules } } };
 }
 
 /**

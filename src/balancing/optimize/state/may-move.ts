@@ -29,7 +29,7 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
   if (!fits(assignment, unit, target)) return false;
   if (isSuitable(assignment, unit, target)) return true;
   // An urgent move may violate the soft constraints, but only if no node satisfies them.
-  return isUrgent(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
+  return isUrgentMove(assignment, unit, target) && !hasSuitableTarget(assignment, unit);
 }
 
 /** Whether the unit may be on the target, ignoring free memory. */
@@ -56,7 +56,8 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
 
 /** Whether the unit meets the soft constraints on the target. Only urgent migrations may ignore them. */
 function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
-  const { left, absorbsPeaks } = assignment.problem;
+  const { left, absorbsPeaks, isLastResort } = assignment.problem;
+  if (isLastResort[unit] === true) return false;
   const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
   return (
     (!isAvoided || unpreferredChange(assignment, unit, target) < 0) &&
@@ -83,8 +84,8 @@ function isNecessary(assignment: Assignment, unit: number, target: number): bool
   return mustLeave(assignment.problem, unit) || unmetChange(assignment, unit, target) < 0;
 }
 
-/** Whether the unit moves for a rule or a drain, or to relieve a full node. */
-function isUrgent(assignment: Assignment, unit: number, target: number): boolean {
+/** Whether the unit moves for one of the `URGENT_GOALS`. */
+function isUrgentMove(assignment: Assignment, unit: number, target: number): boolean {
   return isFromFullNode(assignment, unit) || isNecessary(assignment, unit, target);
 }
 
@@ -104,7 +105,7 @@ function hasSuitableTarget(assignment: Assignment, unit: number): boolean {
 export function mayMigrate(reached: Assignment, unit: number, target: number): boolean {
   return (
     fits(reached, unit, target) &&
-    (isSuitable(reached, unit, target) || isUrgent(reached, unit, target)) &&
+    (isSuitable(reached, unit, target) || isUrgentMove(reached, unit, target)) &&
     reached.problem.allowedTargets.allowsFrom(unit, at(reached.place, unit), target) &&
     keepsAffinities(reached, unit, target)
   );

@@ -4,7 +4,7 @@ import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 import { countBroken } from './counted-rules.ts';
 import { HALF_POINTS, overfullOf } from './full-nodes.ts';
-import { EPSILON, isIdle, spreadOf } from './spread.ts';
+import { EPSILON, ignoresSpreads, spreadOf } from './spread.ts';
 
 /**
  * The score of an assignment of guests to nodes. Scores are compared field by field in the order below, and
@@ -45,7 +45,10 @@ export function scoreOf(assignment: Assignment): Score {
     overfull: overfullOf(assignment),
     overcommitted: overcommittedOf(assignment),
     intolerable: excess === 0 ? 0 : intolerableOf(assignment),
-    unpreferred: assignment.rules.preferred.rules.reduce((sum, counted) => sum + countBroken(counted), 0),
+    unpreferred: assignment.rules.preferred.rules.reduce(
+      (sum, counted) => sum + (counted.rule.restore ? countBroken(counted) : 0),
+      0,
+    ),
     excess,
     cost: assignment.cost,
   };
@@ -117,7 +120,7 @@ function intolerableOf(assignment: Assignment): number {
 
 function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) => number): number {
   const { resources, ceiling } = assignment.problem;
-  if (isIdle(assignment)) return 0;
+  if (ignoresSpreads(assignment)) return 0;
   return resources.reduce((sum, counted, resource) => {
     const spread = spreadOf(assignment, resource);
     const beyond = spread - limitOf(counted);

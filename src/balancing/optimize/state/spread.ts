@@ -25,6 +25,11 @@ export function spreadOf({ problem, used }: Assignment, resource: number): numbe
   return highest > lowest ? highest - lowest : 0;
 }
 
+/** Whether the spreads do not matter, because balance is not a goal or the cluster is idle. */
+export function ignoresSpreads(assignment: Assignment): boolean {
+  return !assignment.problem.evensOutLoad || isIdle(assignment);
+}
+
 /** Whether all nodes except drained ones are below `ignoreBelow` for every resource. */
 export function isIdle({ problem, used }: Assignment): boolean {
   const { capacity, isCounted, resources, ignoreBelow } = problem;

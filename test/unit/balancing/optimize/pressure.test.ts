@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Cluster, OnlineNode, Pressure } from '../../../../src/balancing/model/cluster.ts';
+import { withoutGoal } from '../../../../src/balancing/model/goals.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
@@ -85,7 +86,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
   it('keeps its guests while another plan only asks for capacity, as a maintenance does', () => {
     const small = EVEN.map((each) => ({ ...each, memoryBytes: each.memoryBytes / 2 }));
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]) }, small);
-    const drain = { ...SETTINGS, relievesNoPressure: true };
+    const drain = withoutGoal(SETTINGS, 'Relief');
 
     expect(planOptimize(model, drain).migrations).to.deep.equal([]);
     const placement = { ...drain.placement, drainNodes: ['pve2'] };

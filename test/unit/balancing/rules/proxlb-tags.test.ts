@@ -38,8 +38,8 @@ function plan(lines: readonly string[], traits: OptimizeTraits, ofFirst: Partial
 describe('the tags of ProxLB', () => {
   it('let an affinity group return to its node after a reboot', () => {
     const spec = { ...POLICY_DEFAULTS, placement: { ...POLICY_DEFAULTS.placement, proxlbTags: true } };
-    const { placement, tolerance } = returnSettings(spec, 'a', [1, 2]);
-    expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, tolerance }).places).to.deep.equal([
+    const { placement, goals } = returnSettings(spec, 'a', [1, 2]);
+    expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, goals }).places).to.deep.equal([
       'a',
       'a',
     ]);

@@ -4,7 +4,7 @@ import { describeExhaustion } from '../../../../../src/balancing/optimize/explai
 describe('why there is no plan', () => {
   const resources = [{ name: 'memory' as const, spread: 0.3 }];
   const imbalance = { value: 0.3, tolerance: 0.1, mean: undefined, deviation: undefined, resources };
-  const found = { imbalance, unmet: { before: 0, after: 0 }, fullNodes: [], idleBelow: undefined };
+  const found = { imbalance, unmet: { before: 0, after: 0 }, fullNodes: [], ignoresSpreads: false };
 
   it('is that no migration helps, or that there was no time to find one', () => {
     const sentences = [false, true].map((cutShort) => describeExhaustion({ ...found, cutShort }, []));

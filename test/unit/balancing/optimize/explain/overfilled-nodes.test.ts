@@ -48,7 +48,11 @@ describe('a drain that fills other nodes', () => {
 
   it('relieves no node that was too full before, if the policy only keeps rules', () => {
     const guests = [vm(101, 'pve1', 1), vm(102, 'pve2', 48), vm(103, 'pve2', 48), vm(104, 'pve3', 10)];
-    const settings = optimize({ ...MARKS, relievesNone: ['memory'], placement: { drainNodes: ['pve1'] } });
+    const settings = optimize({
+      ...MARKS,
+      targetOnlyThresholds: ['memory'],
+      placement: { drainNodes: ['pve1'] },
+    });
     const plan = makePlan(loaded([...NODES, 'pve3'], guests), settings);
 
     expect(plan.migrations.map(({ vmid, target }) => [vmid, target])).to.deep.equal([[101, 'pve3']]);

@@ -1,0 +1,104 @@
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { withAverageLoads } from '../../balancing/load/average-load.ts';
+import type { LoadSample } from '../../balancing/load/load-history.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { remainingDailyMigrations } from '../record/daily-migrations.ts';
+import { liveDepartures } from '../record/departures.ts';
+import { withFailingTargets } from '../record/failing-targets.ts';
+import { markHardToMigrate, mergeHardToMigrate } from '../record/hard-to-migrate.ts';
+import { withIncomingMemory } from '../record/in-flight.ts';
+import type { MigrationRecord } from '../record/migration-record.ts';
+
+/** The planner's settings, and those that decide how its input is prepared. */
+export interface PlanSettings extends BalanceSettings {
+  /** The window over which loads are averaged. With 0, the current loads are used. */
+  readonly loadWindowMs: number;
+  /** Whether the last day's CPU use separates bursts from lasting load. */
+  readonly usesCpuHistory: boolean;
+  readonly maxMigrationsPerDay: number | undefined;
+}
+
+/**
+ * What earlier and running migrations mean for a plan. Every member is required, so that no caller can forget
+ * one. Times use the operator's clock, except those of `failingTargets`.
+ */
+export interface MigrationHistory
+  extends Required<
+    Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets' | 'hardToMigrate' | 'dailyMigrations'>
+  > {
+  /** The migrations that other owners have in flight. */
+  readonly inFlight: readonly MigrationEntry[];
+}
+
+export interface PlanRequest {
+  readonly inventory: Inventory;
+  readonly settings: PlanSettings;
+  readonly history: MigrationHistory;
+  /** Whether a user has asked for this plan, perhaps after a change. Cached data is then read again. */
+  readonly isRequested: boolean;
+}
+
+/**
+ * Returns what the planner gets for a request, except for the guests' cooldowns and examinations.
+ *
+ * @param samples The recorded loads, oldest first. Without them, the current loads are used.
+ */
+export function planningInput(
+  { inventory: { cluster, proxmoxTime }, settings, history }: PlanRequest,
+  samples: readonly LoadSample[] | undefined,
+  now: number,
+): { readonly cluster: Cluster; readonly settings: BalanceSettings } {
+  const { loadWindowMs, maxMigrationsPerDay: limit, terms } = settings;
+  const window = { now: proxmoxTime, milliseconds: loadWindowMs };
+  const steps: readonly ((known: Cluster) => Cluster)[] = [
+    (known) => withIncomingMemory(known, history.inFlight),
+    (known) => (samples ? withAverageLoads(known, samples, window) : known),
+    (known) => withFailingTargets(known, history.failingTargets, proxmoxTime, terms),
+    (known) => markHardToMigrate(known, mergeHardToMigrate({}, history, now)),
+    (known) => markDepartures(known, history, now, proxmoxTime),
+  ];
+  return {
+    cluster: steps.reduce((known, step) => step(known), cluster),
+    settings: {
+      ...settings,
+      ...(limit !== undefined && { remainingDailyMigrations: remainingDailyMigrations(history, limit, now) }),
+    },
+  };
+}
+
+/** Annotates each guest with the nodes it has recently left, and each node with when a guest last left it. */
+function markDepartures(
+  cluster: Cluster,
+  history: MigrationHistory,
+  now: number,
+  proxmoxTime: number,
+): Cluster {
+  const live = liveDepartures(history, now);
+  if (live.length === 0) return cluster;
+  const byGuest = Map.groupBy(live, ({ vmid }) => vmid);
+  const byNode = Map.groupBy(live, ({ node }) => node);
+  const guests = cluster.guests.map((guest) => {
+    const left = byGuest.get(guest.vmid);
+    return left ? { ...guest, leftNodes: left.map(({ node }) => node) } : guest;
+  });
+  const nodes = cluster.nodes.map((node) => {
+    const left = byNode.get(node.name);
+    if (!left || node.availability !== 'Online') return node;
+    const last = Math.max(...left.map(({ time }) => Date.parse(time)));
+    return { ...node, lastLeftTime: last - now + proxmoxTime };
+  });
+  return { ...cluster, guests, nodes };
+}
+
+/** Returns a copy of the cluster with `cooldownUntil` set on each guest that is in cooldown. */
+export function markCooldowns(cluster: Cluster, cooldownEnds: ReadonlyMap<number, number>): Cluster {
+  if (cooldownEnds.size === 0) return cluster;
+  const guests = cluster.guests.map((guest) => {
+    const end = cooldownEnds.get(guest.vmid);
+    return end === undefined ? guest : { ...guest, cooldownUntil: formatTime(end) };
+  });
+  return { ...cluster, guests };
+}

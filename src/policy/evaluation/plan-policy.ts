@@ -1,0 +1,66 @@
+import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import type { OtherMigrations } from '../../migrations/migration-context.ts';
+import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
+import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
+import { withDepartures } from '../../migrations/record/departures.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { balanceSettings, migrationLimits } from '../settings.ts';
+import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
+import { type AdviceCache, withStrategyAdvice } from './advise-strategy.ts';
+import { isBalancing } from './decide-activity.ts';
+
+export interface PolicyRequest {
+  readonly inventory: Inventory;
+  readonly spec: BalancePolicySpec;
+  /** The policy's record of earlier migrations, which `withEndedMigrations` has brought up to date. */
+  readonly status: BalancePolicyStatus;
+  readonly others: OtherMigrations;
+  readonly isRequested: boolean;
+  readonly terms: SettingTerms | undefined;
+}
+
+/** Makes the plan for a policy, for the operator, `cslb balance`, `cslb plan` and `cslb ui` alike. */
+export async function planPolicy(
+  planning: Planning,
+  request: PolicyRequest,
+  cache: AdviceCache,
+): Promise<LivePlan> {
+  const { inventory, status, others, isRequested } = request;
+  const history = {
+    inFlight: others.entries,
+    cooldowns: [...(status.cooldowns ?? []), ...others.cooldowns],
+    departures: [...(status.departures ?? []), ...others.departures],
+    failingTargets: [...(status.failingTargets ?? []), ...others.failingTargets],
+    hardToMigrate: [...(status.hardToMigrate ?? []), ...(others.hardToMigrate ?? [])],
+    dailyMigrations: status.dailyMigrations ?? [],
+  };
+  const planFor = (spec: BalancePolicySpec, using: Planning) =>
+    planMigrations(using, { inventory, history, isRequested, settings: settingsOf({ ...request, spec }) });
+  const live = await planFor(request.spec, planning);
+  return inventory.quorate ? withStrategyAdvice(live, { planning, request, cache, planFor }) : live;
+}
+
+function settingsOf({ spec, status, terms }: PolicyRequest): PlanSettings {
+  const settings = { ...balanceSettings(spec), continues: isBalancing({ spec, status }), terms };
+  if (spec.mode !== 'Approve') return settings;
+  // An approved plan is read back from `status.plan`, so limit it to the migrations that fit in that field.
+  return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
+}
+
+/**
+ * Adds the migrations in Proxmox's task list to `status.cooldowns` and `status.departures`.
+ *
+ * @param recordedUser The Proxmox user whose migrations the status has already, if there is one.
+ */
+export function withEndedMigrations(
+  { spec, status, inventory }: Pick<PolicyRequest, 'spec' | 'status' | 'inventory'>,
+  recordedUser: string | undefined,
+  now: number,
+): BalancePolicyStatus {
+  const moves = inventory.endedMigrations
+    .filter(({ user }) => user !== recordedUser)
+    .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: inventory.proxmoxTime - endTime }));
+  return withDepartures(withForeignMoves(status, moves, migrationLimits(spec).cooldownMs, now), moves, now);
+}
