@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { specInForce } from '../../api/suspension.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -74,7 +75,8 @@ async function continueReturn(
   const { spec, status } = context.record.object;
   const now = context.clock.now();
   const isLate = now - Date.parse(node.since) > timeoutOf(spec, 'drain');
-  if (isLate || whyPaused(spec, now, 0)) return { kind: 'Finished', staying: [] };
+  if (isLate || whyPaused(specInForce(context.record.object), now, 0))
+    return { kind: 'Finished', staying: [] };
   const returnPlan = await planFor(context, node, inventory);
   const isCurrent = await startMigrations(context, inventory, returnPlan);
   if (!isCurrent || returnPlan.plan.migrations.length > 0)
