@@ -24,6 +24,7 @@ const io: ProcessIo = {
   stderr: process.stderr,
   env: process.env,
   isTerminal: process.stdout.isTTY === true,
+  isStderrTerminal: process.stderr.isTTY === true,
   screenSize: () => ({ columns: process.stdout.columns, rows: process.stdout.rows }),
   readStdin: (limit) => readLimitedStream(process.stdin, limit),
   prompt,

@@ -28,6 +28,7 @@ export async function startWebUi(
     stderr: sink,
     env: process.env,
     isTerminal: false,
+    isStderrTerminal: false,
     screenSize: () => ({ columns: 80, rows: 24 }),
     readStdin: async () => '',
     prompt: async () => undefined,

@@ -27,6 +27,7 @@ export async function balanceWithoutKubernetes(stage: StandaloneDemoIo): Promise
       ...stage,
       stdout: output,
       stderr: output,
+      isStderrTerminal: false,
       env: {
         // The user's own cslb settings must not affect the demo.
         ...Object.fromEntries(Object.entries(stage.env).filter(([name]) => !name.startsWith('CSLB_'))),

@@ -90,7 +90,10 @@ Examples:
         await state.lock.release();
       }
     };
-    return await withLiveCluster(options.connection, io, balanceNow, isDryRun ? 'Look' : 'Migrate');
+    return await withLiveCluster(options.connection, io, balanceNow, {
+      purpose: isDryRun ? 'Look' : 'Migrate',
+      isQuiet: options.run.quiet === true,
+    });
   },
 };
 
@@ -146,6 +149,8 @@ async function balanceOnce(
         misspelledEntries = entries;
       },
       onStep(waiting) {
+        // From here on the run reports its own steps, and other lines would corrupt its live table.
+        cluster.endProgress();
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
       },

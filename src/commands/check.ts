@@ -1,5 +1,4 @@
 import { usageError } from '../lib/errors.ts';
-import { createCheckProgress } from './check/check-progress.ts';
 import { checkReport, formatCheck } from './check/check-table.ts';
 import { explainCheck } from './check/explained-check.ts';
 import type { Command } from './command.ts';
@@ -9,6 +8,7 @@ import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-
 import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { FAILOVER_RESULTS } from './terminal/failover-result.ts';
+import { createCheckProgress } from './terminal/progress.ts';
 import { styleFor } from './terminal/style.ts';
 
 const OUTPUT_FORMATS = ['table', 'json', 'yaml'] as const;

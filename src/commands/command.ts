@@ -16,6 +16,8 @@ export interface ProcessIo {
   readonly env: Environment;
   /** Whether stdout is a terminal. Colours and live output are used only on a terminal. */
   readonly isTerminal: boolean;
+  /** Whether stderr is a terminal. It shows progress then, even if stdout goes to a file or a pipe. */
+  readonly isStderrTerminal: boolean;
   /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
   /** Rejects as soon as the input exceeds the limit. */

@@ -66,6 +66,7 @@ async function showLive(
   const explain = (loaded: LoadedCluster) =>
     explainForUi(loaded, planOptions, lifetime.signal, examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
+  cluster.endProgress();
   const follow = async () => {
     while (!lifetime.signal.aborted) {
       await io.clock.sleep(REFRESH_MS, lifetime.signal);

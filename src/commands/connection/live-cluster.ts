@@ -15,6 +15,7 @@ import { createLocalShell } from '../../proxmox/pvesh/node-shell.ts';
 import { createPveshClient } from '../../proxmox/pvesh/pvesh-client.ts';
 import { createSshShell } from '../../proxmox/pvesh/ssh-shell.ts';
 import type { CommandIo } from '../command.ts';
+import { startReadProgress } from '../terminal/progress.ts';
 import { createTerminalLogger } from '../terminal/terminal-logger.ts';
 import { type Connection, readConnection, sshDestinations } from './connection.ts';
 import { backendOf, type ConnectionSettings } from './connection-options.ts';
@@ -24,25 +25,46 @@ export interface LiveCluster {
   readonly client: ProxmoxClient;
   /** The cluster's state at the time of connecting. */
   readonly probe: ClusterProbe;
+  /** Stops showing the progress of reading, for a command that goes on after its first result. */
+  readonly endProgress: () => void;
+}
+
+export interface LiveOptions {
+  /** `Look` means read-only access, which does not require the VM.Migrate privilege. */
+  readonly purpose?: 'Look' | 'Migrate';
+  /** Whether to show no progress, even on a terminal. */
+  readonly isQuiet?: boolean;
 }
 
 /** The request timeout, which matches a PveCluster's default `requestTimeout`. */
 const REQUEST_TIMEOUT_MS = 35_000;
 
 /**
- * Connects to a cluster, calls `use`, and closes the connection. Prompts for a missing secret. Error messages
- * tell the user which option to change.
+ * Connects to a cluster, calls `use`, and closes the connection. Prompts for a missing secret, and shows the
+ * progress of slow reading. Error messages tell the user which option to change.
  *
- * @param purpose `Look` means read-only access, which does not require the VM.Migrate privilege.
  * @throws OperatorError
  */
 export async function withLiveCluster<T>(
   settings: ConnectionSettings,
   io: CommandIo,
   use: (cluster: LiveCluster, signal: AbortSignal) => Promise<T>,
-  purpose: 'Look' | 'Migrate' = 'Look',
+  { purpose = 'Look', isQuiet = false }: LiveOptions = {},
 ): Promise<T> {
-  const { client, connection } = await connect(settings, io);
+  const { client: connected, connection } = await connect(settings, io);
+  const progress = startReadProgress(connected, io);
+  if (isQuiet) progress.end();
+  const client: ProxmoxClient = {
+    ...connected,
+    get: progress.get,
+    // These change with a login or a failover, and spreading would freeze them.
+    get user() {
+      return connected.user;
+    },
+    get activeEndpoint() {
+      return connected.activeEndpoint;
+    },
+  };
   const { signal } = new AbortController();
   try {
     const probed = await probe(client, signal);
@@ -50,11 +72,12 @@ export async function withLiveCluster<T>(
       (name) => purpose === 'Migrate' || !name.startsWith('VM.Migrate '),
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
-    return await use({ client, probe: probed }, signal);
+    return await use({ client, probe: probed, endProgress: progress.end }, signal);
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;
   } finally {
+    progress.end();
     await client.close();
   }
 }

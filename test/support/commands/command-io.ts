@@ -15,6 +15,7 @@ export interface RecordedIoOptions {
   readonly typed?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly isTerminal?: boolean;
+  readonly isStderrTerminal?: boolean;
   /** The terminal that receives stdout and stderr. */
   readonly terminal?: TestTerminal;
   readonly signal?: AbortSignal;
@@ -43,6 +44,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
     clock: options.clock ?? systemClock,
     env: options.env ?? {},
     isTerminal: options.isTerminal ?? options.terminal !== undefined,
+    isStderrTerminal: options.isStderrTerminal ?? false,
     screenSize: () => options.terminal?.size() ?? { columns: 80, rows: 24 },
     isVerbose: false,
     readStdin: async () => options.stdin ?? '',

@@ -81,9 +81,9 @@ c          6  no          0        4     2`,
 
   it('prints the progress of a slow check, but only for a terminal', async () => {
     let reads = 0;
-    const clock = { ...systemClock, monotonic: () => 2_000 * reads++ };
-    const stderrOf = async (isTerminal: boolean) =>
-      (await runCslb(['check', '--snapshot', roomy], { clock, isTerminal })).stderr;
+    const clock = { ...systemClock, monotonic: () => 1_500 * reads++ };
+    const stderrOf = async (isStderrTerminal: boolean) =>
+      (await runCslb(['check', '--snapshot', roomy], { clock, isStderrTerminal })).stderr;
 
     expect(await stderrOf(true)).to.equal('Checked 2 of 3 possible losses...\n');
     expect(await stderrOf(false)).to.equal('');
