@@ -71,6 +71,9 @@ spec:
                     description: The node's name.
                     type: string
                     maxLength: 63
+                  offline:
+                    description: True if the node was offline. Absent otherwise.
+                    type: boolean
                   closed:
                     description: >-
                       Why the node accepts no guests, such as `is being drained`. Absent if it does.

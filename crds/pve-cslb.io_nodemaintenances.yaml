@@ -642,6 +642,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.
@@ -761,6 +765,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.

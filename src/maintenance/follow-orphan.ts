@@ -5,6 +5,7 @@ import type { EventRecorder } from '../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { messageOf } from '../lib/errors.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
+import { asSentence } from '../lib/text/sentence.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
@@ -27,7 +28,7 @@ import {
 } from './state/maintenance-context.ts';
 import { MAX_FAILED_NODE_WAIT_MS, rebootingNode, unfinishedReboot } from './state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
-import { asSentence, howToStart } from './status/maintenance-conditions.ts';
+import { howToStart } from './status/maintenance-conditions.ts';
 
 /**
  * Cleans up after an orphan: a NodeMaintenance that was deleted, or that the operator may no longer read. The

@@ -3,6 +3,7 @@ import { isSuspended } from '../api/suspension.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
+import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
 import { readyMessage, readyOf, withSuspensionNote } from './readiness.ts';
@@ -27,9 +28,7 @@ export function summarizeCluster(facts: ClusterFacts, now: number): Headline & P
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
   if (!worst) return { ...activity, problems };
-  const why = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind))
-    ? ''
-    : withoutRepeats(activity.why, problems);
+  const why = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind)) ? '' : activity.why;
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
     headline: `${facts.name}: ${worst.title}.`,
@@ -38,19 +37,13 @@ export function summarizeCluster(facts: ClusterFacts, now: number): Headline & P
   };
 }
 
-/** Removes the sentences that a problem's message already contains. */
-export function withoutRepeats(text: string, problems: readonly Problem[]): string {
-  return text
-    .split(/(?<=\.) /)
-    .filter((sentence) => !problems.some(({ message }) => message.includes(sentence)))
-    .join(' ');
-}
-
 function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {
   const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
   if (maintenance && !policy?.status?.migrations?.length) {
     const headline = `${maintenance.status?.node} of ${name} is in maintenance.`;
-    return { indicator: 'Working', headline, why: readyOf(maintenance).message };
+    // A maintenance's problem has the message of its Ready condition.
+    const isProblem = maintenanceProblems(maintenance).length > 0;
+    return { indicator: 'Working', headline, why: isProblem ? '' : readyOf(maintenance).message };
   }
   if (policy) return describePolicy(name, policy);
   return {

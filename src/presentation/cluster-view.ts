@@ -92,6 +92,8 @@ export interface Problem {
 
 /** Whether the cluster survives the loss of a node. */
 export interface FailoverView {
+  /** Whether the answer is unknown because the evaluation failed. The message is then that of the failure. */
+  readonly isFailure?: boolean;
   readonly answer: 'Yes' | 'No' | 'Unknown';
   readonly message: string;
 }
@@ -152,6 +154,8 @@ export interface MaintenanceView {
 }
 
 export interface MaintainedNodeView {
+  /** Whether the maintenance's own message contains the node's. */
+  readonly isMessageQuoted?: boolean;
   readonly name: string;
   readonly since?: string | undefined;
   readonly message: string | undefined;

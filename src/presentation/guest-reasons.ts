@@ -1,5 +1,6 @@
 import { meaningOf } from '../api/block-reasons.ts';
 import type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
+import { compareNames } from '../balancing/model/order.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { readReports } from '../resources/report-contents.ts';
 import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
@@ -42,9 +43,14 @@ export function explainGuest(
   maxNamed = nodes.length,
 ): GuestExplanation {
   const { rules, haRules } = guest;
-  const isStranded = nodes.some(({ name, closed }) => name === guest.node && closed === 'is offline');
+  const isStranded = nodes.some(({ name, offline }) => name === guest.node && offline);
   const others = isStranded ? [] : nodes.filter(({ name }) => name !== guest.node);
-  const found = [...Map.groupBy(others, (node) => obstacleAt(guest, node))].map(
+  const closed = others.flatMap(({ name, closed }) =>
+    closed === undefined ? [] : { nodes: [name], why: `${name} ${closed}` },
+  );
+  const obstacleAt = (name: string) => guest.obstacles.find((each) => each.nodes.includes(name))?.detail;
+  const accepting = others.filter((node) => node.closed === undefined);
+  const found = [...Map.groupBy(accepting, ({ name }) => obstacleAt(name))].map(
     ([detail, alike]) => [detail, alike.map(({ name }) => name)] as const,
   );
   const open = found.flatMap(([detail, names]) => (detail === undefined ? names : []));
@@ -57,9 +63,12 @@ export function explainGuest(
       uncertainty: `Its configuration has not been read yet, so it is unknown whether ${abbreviateList(open)} can take it.`,
     }),
     ...(isStranded && { uncertainty: `It cannot migrate until ${guest.node} is back online.` }),
-    obstacles: found.flatMap(([detail, names]) =>
-      detail === undefined ? [] : { nodes: names, why: describeObstacle(detail, names, maxNamed) },
-    ),
+    obstacles: [
+      ...found.flatMap(([detail, names]) =>
+        detail === undefined ? [] : { nodes: names, why: `${detail} (${abbreviateList(names, maxNamed)})` },
+      ),
+      ...closed,
+    ].sort((left, right) => compareNames(left.nodes[0] ?? '', right.nodes[0] ?? '')),
   };
 }
 
@@ -79,17 +88,4 @@ function describeReason(explained: ExplainedGuest): string {
   return detail === undefined
     ? `${guest} stays on ${node}. ${meaningOf(reason)}`
     : `${guest} stays on ${node}: ${detail}.`;
-}
-
-/** Returns why a node cannot take the guest. Equal obstacles have equal text, so callers can group by it. */
-function obstacleAt({ obstacles }: ExplainedGuest, { name, closed }: ExplainedGuests['nodes'][number]) {
-  if (closed !== undefined) return `${name} ${closed}`;
-  return obstacles.find(({ nodes }) => nodes.includes(name))?.detail;
-}
-
-function describeObstacle(detail: string, nodes: readonly string[], maxNamed: number): string {
-  const [node = '', ...others] = nodes;
-  return others.length === 0
-    ? detail.replaceAll('this node', node)
-    : `${detail} (${abbreviateList(nodes, maxNamed)})`;
 }

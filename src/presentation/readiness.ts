@@ -1,7 +1,6 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { APPROVE_ADVICE } from '../policy/status/activity.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 
@@ -23,11 +22,14 @@ export function notReconciledMessage(subject: string): string {
 }
 
 /**
- * Returns the Ready message without the trailing kubectl command that approves a plan. The web UI and the
- * kubectl plugin offer their own ways to approve.
+ * Returns the Ready message without the findings that are listed as problems, and without the kubectl command
+ * that approves a plan. The message is returned whole if it is not from an evaluation, or if an older operator
+ * wrote it.
  */
 export function readyMessage(policy: PolicyFacts): string {
-  return readyOf(policy).message.split(` ${APPROVE_ADVICE} `)[0] ?? '';
+  const { activity, evaluation } = policy.status ?? {};
+  const isFromEvaluation = activity !== undefined && !['Migrating', 'Settling', 'Stalled'].includes(activity);
+  return (isFromEvaluation ? evaluation?.summary : undefined) ?? readyOf(policy).message;
 }
 
 /** Appends since when the object is suspended and how to resume it, once the operator has reported that. */

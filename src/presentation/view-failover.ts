@@ -1,5 +1,6 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
+import { uncapitalize } from '../lib/text/sentence.ts';
 import type { NodeFailoverView } from './charts/node-view.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
@@ -32,12 +33,18 @@ export function viewFailover(sources: FailoverSources, now: number): FailoverVie
   if (unreliableReason !== undefined) return { answer: 'Unknown', message: unreliableReason };
   const message =
     condition.status === 'True' ? withLeaseCaveat(condition.message, sources) : condition.message;
-  return { answer: ANSWERS[condition.status], message };
+  const ready = findCondition(policy.status?.conditions, 'Ready');
+  const isFailure =
+    condition.status === 'Unknown' &&
+    policy.status?.evaluation === undefined &&
+    ready?.status === 'False' &&
+    ready.reason === condition.reason;
+  return { answer: ANSWERS[condition.status], message, ...(isFailure && { isFailure }) };
 }
 
 /** Returns the verdict as one line, such as `No: if pve1 is lost, ...`. */
 export function failoverHeadline({ answer, message }: FailoverView): string {
-  return `${answer}: ${message.replace(/^(?:If|The|Only|An?|You)\b/, (word) => word.toLowerCase())}`;
+  return `${answer}: ${uncapitalize(message)}`;
 }
 
 /** A policy and its related objects, which may have newer information than the policy's last evaluation. */

@@ -21,8 +21,22 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     suspended: isSuspended(maintenance),
     indicator: indicatorOf(maintenance),
     message: withSuspensionNote(readyOf(maintenance, 'this maintenance').message, maintenance),
-    nodes: (status.nodes ?? []).map((node) => viewNode(node, spec)),
+    nodes: (status.nodes ?? []).map((node) => ({
+      ...viewNode(node, spec),
+      ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
+    })),
   };
+}
+
+/** Whether the message of the Ready condition contains the node's message. */
+function isQuotedByReady(node: MaintainedNode, maintenance: StoredMaintenance): boolean {
+  const { reason } = readyOf(maintenance);
+  const { nodes = [], node: active } = maintenance.status ?? {};
+  if (reason === 'NodeFailed') return node === nodes.find(({ state }) => state === 'Failed');
+  if (node.name !== active) return false;
+  return reason === 'Maintaining'
+    ? node.state === 'Draining' || node.state === 'Settling'
+    : reason === node.reason;
 }
 
 /** Returns the nodes whose maintenance has started and has not finished, including failed ones. */

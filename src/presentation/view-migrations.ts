@@ -48,7 +48,13 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
       const finished = ended.find(({ vmid }) => vmid === entry.vmid);
       const started =
         migrations.find(({ vmid }) => vmid === entry.vmid) ?? (finished && finishedStep(finished));
-      return { ...entry, state: 'Waiting', ...started, reason: entry.reason };
+      return {
+        ...entry,
+        state: 'Waiting',
+        ...started,
+        reason: entry.reason,
+        ...(entry.purpose && { purpose: entry.purpose }),
+      };
     }),
   ];
   const count = Math.max(steps.length, (plan?.migrationCount ?? 0) + unplanned.length);

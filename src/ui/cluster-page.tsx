@@ -24,7 +24,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
   const { indicator, headline, problems, why, next, failover, notes, policy, plan, history, maintenances } =
     cluster;
   const showsFailover = !problems.some(
-    ({ kind, message }) => kind === 'NoFailover' || message === failover?.message,
+    ({ kind }) => kind === 'NoFailover' || (kind === 'PolicyNotReady' && failover?.isFailure),
   );
   return (
     <>

@@ -467,6 +467,14 @@ export interface BalancePolicyStatus {
      */
     readonly ruleConflict?: string;
     /**
+     * The required rules and drains that are not met. Only Cslb lists them.
+     */
+    readonly violations?: string;
+    /**
+     * The message of `Ready` without its command and without what the other fields here report. Absent if nothing had to be left out.
+     */
+    readonly summary?: string;
+    /**
      * Why `drainNodes` are not empty yet, if known.
      */
     readonly notDrained?: string;
@@ -766,6 +774,10 @@ export interface PlanEntry {
     readonly name: string;
   }[];
   /**
+   * What the migration is for, without the numbers of `reason`.
+   */
+  readonly purpose?: string;
+  /**
    * Why the migration was planned.
    */
   readonly reason: string;
@@ -826,6 +838,10 @@ export interface MigrationEntry {
    * The target node.
    */
   readonly target: string;
+  /**
+   * What the migration is for, without the numbers of `reason`.
+   */
+  readonly purpose?: string;
   /**
    * Why the migration was planned, cut to 160 characters. Absent if the record was lost.
    */
@@ -919,6 +935,10 @@ export interface HistoryEntry {
    * The target node.
    */
   readonly target: string;
+  /**
+   * What the migration is for, without the numbers of `reason`.
+   */
+  readonly purpose?: string;
   /**
    * Why the migration was planned, cut to 160 characters. Absent if the record was lost.
    */

@@ -42,6 +42,10 @@ export interface ReportedNode {
    */
   readonly name: string;
   /**
+   * True if the node was offline. Absent otherwise.
+   */
+  readonly offline?: boolean;
+  /**
    * Why the node accepts no guests, such as `is being drained`. Absent if it does.
    */
   readonly closed?: string;

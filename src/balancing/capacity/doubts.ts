@@ -37,9 +37,7 @@ export function findUnknowns(model: FailoverModel, placement: LossPlacement): re
     failoverFacts?.seesAllGuests === false &&
       unknownProblem('guests that the credentials cannot see may be affected', 'grant VM.Audit on /vms'),
     stale?.availability === 'Unknown' &&
-      unknownProblem(
-        `the outcome depends on ${stale.name}, which could not be read (${stale.detail.replace(/\.$/, '')})`,
-      ),
+      unknownProblem(`the outcome depends on ${stale.name}, which could not be read (${stale.detail})`),
     offlineGuestsProblem(model, loss),
     unlisted.length > 0 &&
       unknownProblem(`the outcome depends on ${describeGuests(unlisted)} that could not be read`),

@@ -95,15 +95,20 @@ export function tieWarnings(
 }
 
 /**
- * Prepends the node tie warnings to each migration's `reason`, so that users see the warnings before they
+ * Prepends the node tie warnings to each migration's `purpose` and `reason`, so that users see the warnings before they
  * approve the plan.
  */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
   const guests = cluster.guests.filter((guest) => examined(guest)?.ties !== undefined);
   if (guests.length === 0) return plan;
-  const migrations = plan.migrations.map((migration) => ({
-    ...migration,
-    reason: [...tieWarnings(migration, { guests }, settings), migration.reason].join(' '),
-  }));
+  const migrations = plan.migrations.map((migration) => {
+    const warnings = tieWarnings(migration, { guests }, settings);
+    const { purpose, reason } = migration;
+    return {
+      ...migration,
+      ...(purpose && { purpose: [...warnings, purpose].join(' ') }),
+      reason: [...warnings, reason].join(' '),
+    };
+  });
   return { ...plan, migrations };
 }

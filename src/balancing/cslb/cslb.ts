@@ -84,6 +84,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
       target: target.node.name,
       memoryBytes: guest.memoryBytes,
       companions: [],
+      purpose: `Relieves ${source.node.name}, which is ${source.overloaded ? 'overloaded' : 'busier than the rest'}.`,
       reason: describeMove({ guest, source, target }, imbalance),
     })),
     predicted,

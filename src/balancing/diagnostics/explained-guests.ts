@@ -32,6 +32,7 @@ export interface ExplainedNode {
   readonly name: string;
   /** Why the node accepts no guests, as a phrase that follows its name. */
   readonly closed?: string;
+  readonly offline?: boolean;
 }
 
 export interface ExplainedGuest {
@@ -99,7 +100,11 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
         node.availability === 'Online'
           ? whyNotATarget(node, settings)
           : UNAVAILABLE_REASONS[node.availability];
-      return { name: node.name, ...(closed !== undefined && { closed }) };
+      return {
+        name: node.name,
+        ...(node.availability === 'Offline' && { offline: true }),
+        ...(closed !== undefined && { closed }),
+      };
     })
     .sort((left, right) => compareNames(left.name, right.name));
 }

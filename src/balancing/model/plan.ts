@@ -142,6 +142,8 @@ export interface PlannedMigration {
   readonly memoryBytes: number;
   /** The guests that Proxmox HA moves along, sorted by VMID. `memoryBytes` does not include them. */
   readonly companions: readonly Companion[];
+  /** What the migration is for, in a sentence. A plan that an older operator has stored lacks it. */
+  readonly purpose?: string;
   /** A message that explains the choice of guest and target. */
   readonly reason: string;
 }
@@ -283,6 +285,8 @@ export interface Plan {
   readonly skipped: readonly SkippedGuest[];
   /** Why the strategy finds nothing to move in an unbalanced cluster, and what the user can do. */
   readonly exhausted: string | undefined;
+  /** Whether `exhausted` only repeats the conflict of `drainNodes` in `problems`. */
+  readonly isDrainImpossible?: boolean;
   /** Whether planning timed out. If so, a better plan may exist. */
   readonly cutShort: boolean;
   /** Why the cluster cannot be evaluated, such as too few nodes with stats. If set, nothing moves. */

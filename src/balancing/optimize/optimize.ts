@@ -166,7 +166,12 @@ function planOnce(
     // Do not report the cluster as balanced if a drain is impossible. A user may take `balanced` as the
     // signal to power off the node.
     const exhausted = whyDrainImpossible(plan.problems);
-    return { ...plan, balanced: exhausted === undefined, exhausted };
+    return {
+      ...plan,
+      balanced: exhausted === undefined,
+      exhausted,
+      ...(exhausted && { isDrainImpossible: true }),
+    };
   }
   const exhausted =
     slightGain ??
@@ -232,7 +237,7 @@ function plannedMigrations(problem: Problem, migrations: readonly Migration[]): 
           name: each.name,
           memoryBytes: memoryDemandBytes(each),
         })),
-        reason: reasons[position] ?? '',
+        ...(reasons[position] ?? { reason: '' }),
       },
     ];
   });

@@ -45,5 +45,5 @@ export function describeFinding({ message, remedy }: Pick<OutageFinding, 'messag
 }
 
 export function unreadableFinding(subject: OutageSubject, what: string, detail: string): OutageFinding {
-  return { subject, verdict: 'Unknown', message: `${what} could not be read: ${detail.replace(/\.$/, '')}` };
+  return { subject, verdict: 'Unknown', message: `${what} could not be read: ${detail}` };
 }

@@ -71,9 +71,7 @@ export async function explainCheck(
   const overcommitment =
     failover.answer === 'Yes' && !isConfigured && describeOvercommitment(model, failover);
   const absent = cluster.nodes.flatMap((node) =>
-    node.availability === 'Online'
-      ? []
-      : [`${node.name} takes no guests: ${node.detail.replace(/\.$/, '')}.`],
+    node.availability === 'Online' ? [] : [`${node.name} takes no guests: ${node.detail}.`],
   );
   const notes = present([
     ...loaded.unseen(),

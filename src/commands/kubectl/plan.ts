@@ -53,8 +53,10 @@ function planLines(
 ): readonly string[] {
   const { plan, activity, conditions } = policy.status ?? {};
   if (!plan) {
-    const found = findCondition(conditions, 'Balanced')?.message ?? 'The cluster was not evaluated yet.';
-    return wrap(`There is nothing to migrate. ${found}`);
+    const balanced = findCondition(conditions, 'Balanced');
+    const isKnown = balanced !== undefined && balanced.status !== 'Unknown';
+    const found = balanced?.message ?? 'The cluster was not evaluated yet.';
+    return wrap(`${isKnown ? 'There is nothing to migrate.' : 'There is no plan.'} ${found}`);
   }
   const view = viewPlan({ policy, maintenances: [] });
   return [

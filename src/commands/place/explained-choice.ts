@@ -83,7 +83,7 @@ function findModelGuest({ guests, unreadable }: Cluster, { like, isClone }: Plac
   const option = isClone ? '--clone' : '--like';
   const found = guests.find(({ vmid }) => vmid === like);
   if (like === undefined || found !== undefined) return found;
-  const why = unreadable.find(({ vmid }) => vmid === like)?.detail.replace(/\.$/, '');
+  const why = unreadable.find(({ vmid }) => vmid === like)?.detail;
   throw invalidInput(
     why === undefined
       ? `${option} ${like}: the cluster has no such guest, or the user lacks VM.Audit on it.`

@@ -85,7 +85,13 @@ export async function explainPlan(
     /** The cluster's name. */
     name: cluster.name,
     made,
-    notes: notesOn(made, cluster),
+    notes: [...notesOnInput(made, cluster, made.problems), ...notesOnResult(made)],
+    /** The notes that neither the plan's summary nor its conditions repeat. */
+    notesBesideStatus: notesOnInput(
+      made,
+      cluster,
+      made.problems.filter(({ kind }) => kind !== 'Conflict' || made.undecided !== undefined),
+    ),
     policy,
     /** When the cluster was read. */
     time: inventory.proxmoxTime,
@@ -93,27 +99,23 @@ export async function explainPlan(
   };
 }
 
-function notesOn(
+function notesOnInput(
   plan: Plan,
   { inventory, unseen, assumed, hasExamination }: LoadedCluster,
+  listed: Plan['problems'],
 ): readonly string[] {
   const { cluster, quorate } = inventory;
   const absent = cluster.nodes.flatMap((node) =>
-    node.availability === 'Online' ? [] : [`${node.name} takes no part: ${withoutPeriod(node.detail)}.`],
+    node.availability === 'Online' ? [] : [`${node.name} takes no part: ${node.detail}.`],
   );
-  const unreadable = cluster.unreadable.map(
-    ({ vmid, detail }) => `Guest ${vmid} is left alone: ${withoutPeriod(detail)}.`,
-  );
-  const problems = plan.problems.map(
-    ({ kind, subject, reason }) => `In ${fieldOf(kind)}, ${subject} ${withoutPeriod(reason)}.`,
-  );
+  const unreadable = cluster.unreadable.map(({ vmid, detail }) => `Guest ${vmid} is left alone: ${detail}.`);
+  const problems = listed.map(({ kind, subject, reason }) => `In ${fieldOf(kind)}, ${subject} ${reason}.`);
   const unexamined = plan.migrations
     .filter(({ vmid, type, source }) => !hasExamination({ vmid, type, node: source }))
     .map(({ vmid }) => String(vmid));
   return present([
     ...unseen(),
     !quorate && 'The cluster has no quorum: nothing may be migrated.',
-    plan.undecided !== undefined && `${plan.undecided}.`,
     ...shortened(absent, 'more nodes take no part.'),
     ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),
@@ -122,9 +124,15 @@ function notesOn(
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
-    describeUnmet(plan),
     plan.postponed &&
       `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
+  ]);
+}
+
+function notesOnResult(plan: Plan): readonly string[] {
+  return present([
+    plan.undecided !== undefined && `${plan.undecided}.`,
+    describeUnmet(plan),
     ...describePlanningTimeout(plan),
     plan.exhausted !== undefined && `${plan.exhausted}.`,
     plan.advice,
@@ -134,8 +142,4 @@ function notesOn(
 function shortened(messages: readonly string[], more: string): readonly string[] {
   if (messages.length <= MAX_NOTES_PER_KIND) return messages;
   return [...messages.slice(0, MAX_NOTES_PER_KIND), `${messages.length - MAX_NOTES_PER_KIND} ${more}`];
-}
-
-function withoutPeriod(text: string): string {
-  return text.replace(/\.$/, '');
 }

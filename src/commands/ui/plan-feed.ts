@@ -4,14 +4,19 @@ import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { evaluationOf } from '../../policy/evaluation/evaluate-policy.ts';
 import { drainedCondition } from '../../policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { nodeFailoverStatus } from '../../policy/status/node-loss-condition.ts';
 import { planStatusFields } from '../../policy/status/plan-status.ts';
-import { dataProblem, evaluatedConditions, summarize } from '../../policy/status/policy-conditions.ts';
+import {
+  dataProblem,
+  evaluatedConditions,
+  REPORTED_AS_PROBLEMS,
+  summarize,
+} from '../../policy/status/policy-conditions.ts';
 import type { NodeView } from '../../presentation/charts/node-view.ts';
 import { viewLoadSeries } from '../../presentation/charts/view-load-series.ts';
-import { withoutRepeats } from '../../presentation/cluster-headline.ts';
 import type { ClusterView, FailoverView } from '../../presentation/cluster-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
@@ -160,16 +165,13 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
   const status = {
     ...planStatusFields(made, 'offline', evaluated),
     conditions: withConditions([], [...conditions, ...verdict], 0, time),
+    evaluation: evaluationOf(made, undefined, time),
     lastEvaluationTime: evaluated,
   };
   const view = viewCluster(
     { name, policy: { spec, status }, maintenances: [], reports: [contentsOf(plan)] },
     time,
   );
-  const why = withoutRepeats(summarize(made), view.problems);
-  const shown = [why, ...view.problems.map(({ message }) => message)].join(' ');
-  // Drop notes that repeat a displayed message. The comparison ignores prefixes such as `In placement,`.
-  const notes = plan.notes.filter((note) => !shown.includes(note.replace(/^In \w+, |\.$/g, '')));
   const nodes = verdicts ? view.nodes.map((node) => withVerdict(node, verdicts)) : view.nodes;
   return {
     ...view,
@@ -177,8 +179,8 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why,
-    notes,
+    why: made.undecided === undefined ? summarize(made, REPORTED_AS_PROBLEMS) : '',
+    notes: plan.notesBesideStatus,
     failover,
   };
 }

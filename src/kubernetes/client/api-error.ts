@@ -5,14 +5,17 @@ import { parseFields } from '../../lib/fields.ts';
 export class ApiError extends OperatorError {
   /** The HTTP status. Undefined if no response came. */
   readonly status: number | undefined;
+  /** What the API server wrote in its response, if anything. */
+  readonly serverMessage: string;
 
   constructor(
     code: ErrorCode,
     message: string,
-    details: { readonly status?: number; readonly cause?: unknown },
+    details: { readonly status?: number; readonly serverMessage?: string; readonly cause?: unknown },
   ) {
     super(code, message, details.cause === undefined ? undefined : { cause: details.cause });
     this.status = details.status;
+    this.serverMessage = details.serverMessage ?? '';
   }
 }
 
@@ -33,8 +36,9 @@ export function statusError(request: RequestSummary, status: number, body: strin
   // If a read returns 404, suggest that the CRD is missing. A missing object never surfaces as this error,
   // because `ApiClient.get` returns undefined in that case.
   const hint = status === 404 && !isWrite ? '; is its CustomResourceDefinition installed?' : '';
-  const message = `${describe(request)} returned HTTP ${status}: ${statusMessage(body)}${hint}`;
-  return new ApiError(codeOfStatus(status, isWrite), message, { status });
+  const serverMessage = statusMessage(body);
+  const message = `${describe(request)} returned HTTP ${status}: ${serverMessage}${hint}`;
+  return new ApiError(codeOfStatus(status, isWrite), message, { status, serverMessage });
 }
 
 /** The error for a request that got no response, or only part of one. */

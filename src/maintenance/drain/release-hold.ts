@@ -1,6 +1,7 @@
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
@@ -11,7 +12,6 @@ import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
-import { asSentence } from '../status/maintenance-conditions.ts';
 import { withoutCordons } from './cordon-record.ts';
 import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 

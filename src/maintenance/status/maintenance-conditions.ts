@@ -4,6 +4,7 @@ import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.t
 import type { Reason } from '../../api/reasons.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
 import { present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { startCommand } from '../state/foreign-lock.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -62,11 +63,6 @@ export function conditionsOf(
       ? { type: 'Complete', status: 'True', reason: ACTIONS[action].completeReason, message }
       : { type: 'Complete', status: 'False', reason: 'NodesLeft', message },
   ];
-}
-
-/** Adds a final period if the text lacks one. Proxmox's error messages often have none. */
-export function asSentence(text: string): string {
-  return /[.!?\u2026]$/.test(text) ? text : `${text}.`;
 }
 
 /** Explains how to start the guests that a reboot has shut down. Undefined if there are none. */

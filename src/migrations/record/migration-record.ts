@@ -86,7 +86,7 @@ export interface Intent extends ClusterIdentity {
 }
 
 export function withIntent<S extends MigrationRecord>(status: S, intent: Intent): S {
-  const { vmid, type, name, source, target, companions, reason } = intent.migration;
+  const { vmid, type, name, source, target, companions, purpose, reason } = intent.migration;
   const entry: MigrationEntry = {
     id: intent.id,
     vmid,
@@ -94,6 +94,7 @@ export function withIntent<S extends MigrationRecord>(status: S, intent: Intent)
     name: shorten(name, MAX_NAME_LENGTH),
     source,
     target,
+    ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
     reason: shorten(reason, MAX_REASON_LENGTH),
     memory: formatBytes(movedBytes(intent.migration)),
     ...companionsField(companions),
@@ -199,6 +200,7 @@ export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): Histor
     name: entry.name,
     source: entry.source,
     target: entry.target,
+    ...(entry.purpose && { purpose: entry.purpose }),
     ...(entry.reason === undefined ? {} : { reason: entry.reason }),
     ...(entry.memory === undefined ? {} : { memory: entry.memory }),
     ...companionsField(entry.companions),

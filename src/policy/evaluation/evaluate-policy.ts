@@ -24,11 +24,12 @@ import type { Activity } from '../status/activity.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
-import { ruleConflictIn } from '../status/placement-messages.ts';
+import { describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
 import {
   awaitsCpuHistory,
   dataProblem,
   evaluatedConditions,
+  evaluationSummary,
   summarize,
 } from '../status/policy-conditions.ts';
 import { decideActivity, isBalancing } from './decide-activity.ts';
@@ -37,7 +38,7 @@ import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 import { type Proposal, propose } from './propose.ts';
 import { nextEvaluation } from './schedule.ts';
 
-// The CRD's length limit for `status.evaluation.notDrained`.
+// The CRD's length limit for the findings in `status.evaluation`.
 const MAX_FINDING_LENGTH = 1024;
 
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
@@ -136,15 +137,19 @@ export function mayAdopt({ record, host }: EvaluationContext): boolean {
 }
 
 /** Builds `status.evaluation`. Later reconciles read this field, so that they need not parse conditions. */
-function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
+export function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
   const ruleConflict = ruleConflictIn(found);
-  const conflict = ruleConflict === undefined ? {} : { ruleConflict };
-  if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...conflict };
-  if (found.balanced) return { result: 'Balanced', ...conflict };
+  const violations = describeViolations(found);
+  const findings = {
+    ...(ruleConflict && { ruleConflict }),
+    ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
+  };
+  if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...findings };
+  if (found.balanced) return { result: 'Balanced', ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
   const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
-  return { result, imbalancedSince: formatTime(since), ...conflict };
+  return { result, imbalancedSince: formatTime(since), ...findings };
 }
 
 interface EvaluationResult {
@@ -180,6 +185,8 @@ async function storeEvaluation(
     drained,
     nodeLossCondition(spec, live.plan.nodeLoss),
   ];
+  // A run replaces `Ready` at once, which would outdate the summary.
+  const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, messageParts);
   const continues = continuesAfter(live.plan, isBalancing(record.policy), {
     acts: acts && spec.mode === 'Automatic',
     isInCooldown: live.coolingUntil !== undefined,
@@ -199,6 +206,7 @@ async function storeEvaluation(
     ),
     evaluation: {
       ...evaluation,
+      ...(summary && { summary }),
       ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
     },
     ...(continues && { balancingSince }),

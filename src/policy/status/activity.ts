@@ -3,9 +3,6 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 
-/** The text that precedes the command to approve a plan. */
-export const APPROVE_ADVICE = 'To approve it, run:';
-
 /** Whether a policy executes its plan, or why it does not. */
 export type Activity =
   | { readonly kind: 'Suspended' }
@@ -89,5 +86,5 @@ function describe(activity: Idle, terms: SettingTerms): string {
 /** Returns the user's next step, if there is one. The text ends with a command that can be pasted. */
 export function nextStepAdvice(activity: Activity): string | undefined {
   if (activity.kind !== 'AwaitingApproval') return undefined;
-  return activity.command && `${APPROVE_ADVICE} ${activity.command}`;
+  return activity.command && `To approve it, run: ${activity.command}`;
 }

@@ -52,9 +52,15 @@ export function describeUnmet({
   unmet,
   violations = [],
 }: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
-  if (violations.length > 0) return `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
-  if (unmet.before === 0) return undefined;
+  if (unmet.before === 0) return describeViolations({ violations });
   return `Guests that break required rules or are on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
+}
+
+/** Describes the rules and drains that the Cslb strategy leaves unmet. Returns undefined if there are none. */
+export function describeViolations({ violations = [] }: Pick<Plan, 'violations'>): string | undefined {
+  return violations.length === 0
+    ? undefined
+    : `Not as required: ${listOf(violations)}. Only Optimize repairs that.`;
 }
 
 function listOf(problems: readonly Violation[]): string {

@@ -114,7 +114,7 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
 }
 
 function planEntry(migration: PlannedMigration): PlanEntry {
-  const { vmid, type, name, source, target, companions, reason } = migration;
+  const { vmid, type, name, source, target, companions, purpose, reason } = migration;
   return {
     vmid,
     type,
@@ -123,6 +123,7 @@ function planEntry(migration: PlannedMigration): PlanEntry {
     target,
     memory: formatBytes(movedBytes(migration)),
     ...companionsField(companions),
+    ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
     reason: shorten(reason, MAX_REASON_LENGTH),
   };
 }

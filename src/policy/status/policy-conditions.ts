@@ -8,7 +8,12 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
-import { describeSpecWarnings, describeUnmet, ruleConflictIn } from './placement-messages.ts';
+import {
+  describeSpecWarnings,
+  describeUnmet,
+  describeViolations,
+  ruleConflictIn,
+} from './placement-messages.ts';
 
 /** Builds the status conditions of a BalancePolicy. */
 
@@ -55,8 +60,7 @@ export function evaluatedConditions(
   parts: ReadyMessageParts = {},
 ): readonly ConditionUpdate[] {
   const conflict = ruleConflictIn(plan);
-  const isReported = plan.exhausted !== undefined && conflict?.includes(plan.exhausted);
-  const found = readyCondition(isReported ? { ...plan, exhausted: undefined } : plan, activity, parts);
+  const found = readyCondition(plan, activity, parts, ['ruleConflict']);
   const ready = conflict === undefined ? found : conflicting(conflict, found);
   return [
     { ...ready, message: withAdvice([...(parts.warnings ?? []), ready.message].join(' '), activity) },
@@ -75,6 +79,25 @@ export function evaluatedConditions(
         },
   ];
 }
+
+/**
+ * Returns `status.evaluation.summary`: the message of `Ready` for a view that lists problems and offers its own
+ * way to approve. Returns undefined if such a view can show the message itself.
+ */
+export function evaluationSummary(
+  plan: Plan,
+  activity: Activity,
+  parts: ReadyMessageParts,
+): string | undefined {
+  if ((ruleConflictIn(plan) ?? describeViolations(plan) ?? nextStepAdvice(activity)) === undefined)
+    return undefined;
+  const { message } = readyCondition(plan, activity, parts, REPORTED_AS_PROBLEMS);
+  return shorten([...(parts.warnings ?? []), message].join(' '), MAX_CONDITION_MESSAGE_LENGTH);
+}
+
+/** The findings that have their own field in `status.evaluation`, and that views list as problems. */
+export const REPORTED_AS_PROBLEMS = ['ruleConflict', 'violations'] as const;
+type Finding = (typeof REPORTED_AS_PROBLEMS)[number];
 
 /**
  * Appends the command that the user should run next, if any. If the result would be too long, the message is
@@ -96,11 +119,12 @@ function readyCondition(
   plan: Plan,
   activity: Activity,
   { notes = [], terms }: ReadyMessageParts,
+  omitted: readonly Finding[],
 ): ReadyCondition {
   if (plan.undecided !== undefined) {
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.undecided}.` };
   }
-  const found = [summarize(plan), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
+  const found = [summarize(plan, omitted), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.balanced && plan.migrations.length === 0) return ready(balancedReason(plan), found);
     return ready(plan.exhausted === undefined ? 'Migrating' : 'StrategyExhausted', found);
@@ -218,9 +242,15 @@ function ready(reason: Reason, message: string): ReadyCondition {
 }
 
 /** Summarizes a plan. The load is described first if it is imbalanced, and after other problems if not. */
-export function summarize(plan: Plan): string {
+export function summarize(plan: Plan, omitted: readonly Finding[] = []): string {
   const load = describeLoad(plan);
-  const others = present([plan.exhausted && `${plan.exhausted}.`, describeUnmet(plan), plan.advice]);
+  const omitsExhausted = plan.isDrainImpossible && omitted.includes('ruleConflict');
+  const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
+  const others = present([
+    !omitsExhausted && plan.exhausted && `${plan.exhausted}.`,
+    !omitsUnmet && describeUnmet(plan),
+    plan.advice,
+  ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
   const found = isLoadFine ? [...others, load] : [load, ...others];

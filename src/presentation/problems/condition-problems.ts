@@ -103,7 +103,7 @@ function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
   if (stalled?.reason === 'RuleConflict')
     return fromCondition(stalled, 'RuleBroken', 'The required placement cannot be met');
   const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
-  const violations = cslbViolations(findCondition(status.conditions, 'Balanced')?.message ?? '');
+  const violations = status.evaluation?.violations;
   if (violations !== undefined) return [{ ...broken, message: violations }];
   const count = countViolations(status);
   if (count <= 0 || isRunning(status)) return [];
@@ -114,15 +114,6 @@ function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
       message: `The last evaluation found ${countOf(count, 'violation')} of required rules. ${outlook}`,
     },
   ];
-}
-
-/** Extracts the broken rules that the Cslb strategy reports in a message. No status field holds them. */
-function cslbViolations(message: string): string | undefined {
-  const start = message.indexOf('Not as required: ');
-  if (start < 0) return undefined;
-  const ending = 'Only Optimize repairs that.';
-  const end = message.indexOf(ending, start);
-  return message.slice(start, end < 0 ? undefined : end + ending.length);
 }
 
 /**

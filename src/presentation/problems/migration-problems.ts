@@ -1,5 +1,6 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
@@ -42,7 +43,7 @@ function recentFailures(facts: ClusterFacts, now: number): readonly Problem[] {
     .filter((entry) => history.find((other) => movesGuest(entry.vmid, other)) === entry);
   if (failed.length === 0) return [];
   const errors = [...Map.groupBy(failed, ({ message, outcome }) => message ?? outcome)].map(
-    ([error, entries]) => `${abbreviateList(entries.map(describeMove), 3)}: ${error.replace(/\.$/, '')}`,
+    ([error, entries]) => `${abbreviateList(entries.map(describeMove), 3)}: ${asPhrase(error)}`,
   );
   const verb = failed.some(({ outcome }) => outcome === 'Unknown') ? 'may have failed' : 'failed';
   const title = `${countOf(failed.length, 'migration')} ${verb}`;

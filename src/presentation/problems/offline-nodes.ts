@@ -82,7 +82,7 @@ function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts)
   const guests = reported.guests.filter(({ node, reason }) => names.includes(node) && reason !== 'Template');
   // A report from before the outage misses the guests that have arrived on the node since it was written.
   const isCurrent = reports.every(({ nodes }) =>
-    names.every((node) => nodes.some(({ name, closed }) => name === node && closed === 'is offline')),
+    names.every((node) => nodes.some(({ name, offline }) => name === node && offline)),
   );
   const isComplete = reported.isComplete && isCurrent;
   if (guests.length > 0) {

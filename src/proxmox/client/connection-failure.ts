@@ -27,10 +27,10 @@ const UNTRUSTED: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
   CERT_NOT_YET_VALID: 'it is not valid yet',
   CERT_REVOKED: 'it was revoked',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'it was issued for other names',
-  HOSTNAME_MISMATCH: 'it was issued for other names',
   CERT_SIGNATURE_FAILURE: 'its signature is wrong',
 };
+
+const NAME_MISMATCHES = ['ERR_TLS_CERT_ALTNAME_INVALID', 'HOSTNAME_MISMATCH'];
 
 const UNSIGNED = [
   'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -135,7 +135,7 @@ function untrustedMessage(error: unknown, endpoint: string, names: SettingNames)
   const code = codeOf(error);
   const reason = untrustedReason(code);
   if (reason === undefined) return undefined;
-  const advice = reason.includes('other names')
+  const advice = NAME_MISMATCHES.includes(code)
     ? `Use a name or address in ${names.endpoints} that the certificate contains.`
     : `Name the cluster's CA (/etc/pve/pve-root-ca.pem) in ${names.caCertificates}, and check the node's certificate.`;
   return `The certificate of ${endpoint} is not trusted: ${reason} (${code}). ${advice}`;
@@ -143,6 +143,7 @@ function untrustedMessage(error: unknown, endpoint: string, names: SettingNames)
 
 function untrustedReason(code: string): string | undefined {
   if (UNSIGNED.includes(code)) return 'it is not signed by a CA that is trusted here';
+  if (NAME_MISMATCHES.includes(code)) return 'it was issued for other names';
   return UNTRUSTED[code] ?? (code.startsWith('CERT_') ? 'it was refused' : undefined);
 }
 

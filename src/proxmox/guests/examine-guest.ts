@@ -1,6 +1,7 @@
 import type { GuestExamination, GuestVolume } from '../../balancing/model/guest-examination.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import {
   containerConfig,
@@ -47,7 +48,7 @@ export async function examineGuest(
       return { kind: 'Refused', detail: error.text };
     }
     if (!isLocalOrForbidden(error)) throw error;
-    return { kind: 'Unread', detail: error.message.replace(/\.$/, '') };
+    return { kind: 'Unread', detail: asPhrase(error.message) };
   }
 }
 

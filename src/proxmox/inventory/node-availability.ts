@@ -1,6 +1,7 @@
 import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/model/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/is-record.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
 import type { HaManagerStatus } from '../responses/ha.ts';
 import { isSet, ownValue } from '../responses/lenient.ts';
@@ -21,7 +22,7 @@ export async function readNodes(reads: ClusterReads, reader: BoundReader): Promi
       return { kind: 'Read', status, secondsAfterResources };
     } catch (error) {
       if (reader.signal.aborted || !isOperatorError(error)) throw error;
-      return { kind: 'Failed', detail: messageOf(error) };
+      return { kind: 'Failed', detail: asPhrase(messageOf(error)) };
     }
   }
 

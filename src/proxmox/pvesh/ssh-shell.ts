@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { orAborted } from '../../lib/abort.ts';
 import { OperatorError } from '../../lib/errors.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import {
   CHECK_NODE,
   commandLine,
@@ -136,5 +137,5 @@ function sshError(destination: string, stderr: string): OperatorError {
     return new OperatorError('InvalidInput', 'ssh is not installed here: install openssh-client.');
   }
   const why = lastLine(stderr) || 'there was no response in time';
-  return new OperatorError('Unreachable', `${destination} cannot be reached: ${why.replace(/\.$/, '')}.`);
+  return new OperatorError('Unreachable', `${destination} cannot be reached: ${asPhrase(why)}.`);
 }

@@ -1,17 +1,20 @@
-import { splitReason } from '../../presentation/migration-reason.ts';
+interface ReasonProps {
+  readonly purpose: string | undefined;
+  readonly reason: string;
+}
 
-/** Shows a migration's reason as one sentence. A click reveals the numbers behind it. */
-export function Reason({ text }: { readonly text: string }) {
-  const { summary, details } = splitReason(text);
-  if (details.length === 0) return <p>{summary}</p>;
+/**
+ * Shows what a migration is for. A click reveals the numbers behind it. An older operator stores no purpose,
+ * so its reason is shown whole.
+ */
+export function Reason({ purpose, reason }: ReasonProps) {
+  if (purpose === undefined) return <p>{reason}</p>;
   return (
     <details class="reason">
       <summary>
-        {summary} <u>Numbers</u>
+        {purpose} <u>Numbers</u>
       </summary>
-      {details.map((line) => (
-        <p key={line}>{line}</p>
-      ))}
+      <p>{reason}</p>
     </details>
   );
 }

@@ -58,7 +58,7 @@ function HistoryItem(entry: PastMigration) {
           </span>
         </summary>
         <div class="more-of-it">
-          {reason && <Reason text={reason} />}
+          {reason && <Reason purpose={entry.purpose} reason={reason} />}
           {!hasSucceeded && message && <p>{message}</p>}
           {entry.downtime && <p>Downtime: {entry.downtime}</p>}
           {undo && (

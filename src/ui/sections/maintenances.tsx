@@ -19,11 +19,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
           <p class="quiet">{message}</p>
           <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
             {(node) => (
-              <Node
-                key={node.name}
-                {...node}
-                message={message.includes(node.message ?? '') ? undefined : node.message}
-              />
+              <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
             )}
           </FirstItems>
         </div>

@@ -66,7 +66,7 @@ function Step(step: StepView & Freshness) {
       )}
       {step.error && <p class="failed">{step.error}</p>}
       {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
-      {reason && <Reason text={reason} />}
+      {reason && <Reason purpose={step.purpose} reason={reason} />}
       {companions.length > 0 && (
         <p>Proxmox HA moves {companions.map((each) => each.name).join(', ')} along.</p>
       )}

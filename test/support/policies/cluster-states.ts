@@ -101,7 +101,10 @@ export function clusterWith(status: PveClusterStatus): StoredCluster {
 
 /** Returns the GuestReport for a range of VMIDs, by default all of them. */
 export function reportWith(guests: readonly ReportedGuest[], offline?: string, range = '0-'): StoredReport {
-  const nodes = threeNodes().map(({ name }) => ({ name, ...(name === offline && { closed: 'is offline' }) }));
+  const nodes = threeNodes().map(({ name }) => ({
+    name,
+    ...(name === offline && { offline: true, closed: 'is offline' }),
+  }));
   const name = `lab-${Number.parseInt(range, 10)}`;
   const own = { ...metadata, name, annotations: { 'pve-cslb.io/vmids': range } };
   return { apiVersion, kind: 'GuestReport', metadata: own, policy: 'lab', nodes, guests };
@@ -205,7 +208,12 @@ export const PROBLEM_STATES: readonly ProblemState[] = [
   {
     title: 'The required placement cannot be met',
     detail: 'needs 4 nodes',
-    objects: [policyWith({ conditions: stalledConditions('RuleConflict', "Rule 'db' needs 4 nodes.") })],
+    objects: [
+      policyWith({
+        conditions: stalledConditions('RuleConflict', "Rule 'db' needs 4 nodes."),
+        evaluation: { result: 'Balanced', summary: 'The imbalance is within the tolerance.' },
+      }),
+    ],
   },
   {
     title: 'The cluster would not survive a node loss',

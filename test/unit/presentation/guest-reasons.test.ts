@@ -36,14 +36,14 @@ describe('the explanation of why a guest stays', () => {
       { name: 'pve1' },
       { name: 'pve2' },
       { name: 'pve3' },
-      { name: 'pve4', closed: 'is offline' },
+      { name: 'pve4', offline: true, closed: 'is offline' },
     ];
     const guest = { ...GUEST, rules: ['db'], haRules: ['apart'], obstacles };
     expect(explainGuest(guest, nodes)).to.deep.include({
       rules: ["rule 'db'", "HA rule 'apart'"],
       possible: ['pve2'],
       obstacles: [
-        { nodes: ['pve3'], why: 'it is not replicated to pve3' },
+        { nodes: ['pve3'], why: 'it is not replicated to this node (pve3)' },
         { nodes: ['pve4'], why: 'pve4 is offline' },
       ],
     });

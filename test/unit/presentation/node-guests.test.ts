@@ -13,7 +13,7 @@ describe('the guests of a node', () => {
     haRules: [],
     obstacles: [],
   };
-  const nodes = [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3', closed: 'is offline' }];
+  const nodes = [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3', offline: true, closed: 'is offline' }];
   const cases: readonly (readonly [Mobility, string, Partial<ExplainedGuest>])[] = [
     ['Movable', 'another node accepts them', {}],
     ['Blocked', 'no node accepts them', { obstacles: [{ detail: 'no bridge', nodes: ['pve2'] }] }],

@@ -924,6 +924,16 @@ spec:
                       description: The parts of `spec.placement` that cannot be met.
                       type: string
                       maxLength: 1024
+                    violations:
+                      description: The required rules and drains that are not met. Only Cslb lists them.
+                      type: string
+                      maxLength: 1024
+                    summary:
+                      description: >-
+                        The message of `Ready` without its command and without what the other fields here
+                        report. Absent if nothing had to be left out.
+                      type: string
+                      maxLength: 1024
                     notDrained:
                       description: Why `drainNodes` are not empty yet, if known.
                       type: string
@@ -1250,6 +1260,10 @@ spec:
                                   description: The guest's name, cut to 20 characters.
                                   type: string
                                   maxLength: 20
+                          purpose:
+                            description: What the migration is for, without the numbers of `reason`.
+                            type: string
+                            maxLength: 256
                           reason:
                             description: Why the migration was planned.
                             type: string
@@ -1339,6 +1353,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.
@@ -1460,6 +1478,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.

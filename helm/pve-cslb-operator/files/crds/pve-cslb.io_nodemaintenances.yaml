@@ -643,6 +643,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.
@@ -762,6 +766,10 @@ spec:
                         description: The target node.
                         type: string
                         maxLength: 63
+                      purpose:
+                        description: What the migration is for, without the numbers of `reason`.
+                        type: string
+                        maxLength: 160
                       reason:
                         description: >-
                           Why the migration was planned, cut to 160 characters. Absent if the record was lost.

@@ -1,5 +1,7 @@
 import { formatPercent } from '../../../lib/percent.ts';
+import { capitalize } from '../../../lib/text/sentence.ts';
 import { describePressure, RESOURCE_NAMES } from '../../load/load-messages.ts';
+import type { PlannedMigration } from '../../model/plan.ts';
 import { type Migration, reachedBy } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -14,14 +16,18 @@ import { countBroken, rulesOf } from '../state/counted-rules.ts';
 import { fullNodes } from '../state/full-nodes.ts';
 import { spreadOf, utilizationOf } from '../state/spread.ts';
 
-/** Returns a message for each migration, with its purpose and its effect at that step of the plan. */
-export function describeMigrations(problem: Problem, migrations: readonly Migration[]): readonly string[] {
+/** Returns each migration's purpose, and a reason that adds its effect at that step of the plan. */
+export function describeMigrations(
+  problem: Problem,
+  migrations: readonly Migration[],
+): readonly Pick<PlannedMigration, 'purpose' | 'reason'>[] {
   const before = currentAssignment(problem);
   const after = currentAssignment(problem);
   const end = reachedBy(problem, migrations);
   return migrations.map((migration, position) => {
     const { unit, target } = migration;
     moveUnit(after, unit, target);
+    const isDrain = !migration.detour && isMisplaced(before, unit) && problem.forbiddenBy[unit] === undefined;
     const purpose =
       describeRepair(before, end, migration) ??
       describeRelief(before, migration) ??
@@ -29,9 +35,10 @@ export function describeMigrations(problem: Problem, migrations: readonly Migrat
       describePreference(before, end, migration) ??
       (narrowsGap(before, after, migration) ? 'evens out the load' : undefined) ??
       describePreparation(problem, migration, migrations.slice(position + 1));
-    const message = `${purpose}: ${describeEffect(before, after, migration)}`;
+    const reason = `${purpose}: ${describeEffect(before, after, migration)}`;
     moveUnit(before, unit, target);
-    return message;
+    // A phrase about a drain starts with the node's name, whose case must not change.
+    return { purpose: `${isDrain ? purpose : capitalize(purpose)}.`, reason };
   });
 }
 

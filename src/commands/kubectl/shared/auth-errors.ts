@@ -9,8 +9,6 @@ const KINDS: Readonly<Record<string, string>> = {
   nodemaintenances: 'NodeMaintenances',
 };
 const NAMESPACE = / in the namespace "([a-z0-9-]{1,63})"/;
-/** Matches the request prefix of an `ApiError` message, which does not help the user. */
-const REQUEST = /^[A-Z]{1,10} \S{1,500} returned HTTP \d{3}: /;
 
 /**
  * Turns a 401 or 403 response into an error that tells the user what to do. Returns other errors unchanged.
@@ -22,13 +20,12 @@ export function explainAuthError(error: unknown): unknown {
     return forbidden('Kubernetes does not accept your login: log in again, or choose another --context.');
   }
   if (error.status !== 403) return error;
-  const [rbacMatch, verb, resource = ''] = RBAC_DENIAL.exec(error.message) ?? [];
-  const namespace = NAMESPACE.exec(error.message)?.[1];
+  const [rbacMatch, verb, resource = ''] = RBAC_DENIAL.exec(error.serverMessage) ?? [];
+  const namespace = NAMESPACE.exec(error.serverMessage)?.[1];
   if (rbacMatch === undefined) {
     // If a ValidatingAdmissionPolicy denied the request, drop the prefix that names the policy and its
     // binding.
-    const message = error.message.split(' denied request: ').at(-1) ?? error.message;
-    return forbidden(message.replace(REQUEST, ''));
+    return forbidden(error.serverMessage.split(' denied request: ').at(-1) ?? error.serverMessage);
   }
   return forbidden(describeMissingPermission(verb, resource, namespace));
 }

@@ -117,7 +117,7 @@ describe('the explanation of each guest', () => {
       { name: 'pve1', closed: 'is being drained' },
       { name: 'pve2' },
       { name: 'pve3' },
-      { name: 'pve4', closed: 'is offline' },
+      { name: 'pve4', offline: true, closed: 'is offline' },
       { name: 'pve5', closed: 'has been up for less than 5 minutes' },
     ]);
   });

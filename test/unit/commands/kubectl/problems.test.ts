@@ -126,7 +126,7 @@ const CASES: readonly (readonly [situation: string, objects: readonly Stored[], 
   ],
   [
     'a broken rule under Cslb',
-    [policyWith({ conditions: [condition('Balanced', 'True', 'Balanced', VIOLATION)] })],
+    [policyWith({ evaluation: { result: 'Balanced', violations: String(VIOLATION) } })],
     'Placement rules are broken',
   ],
   [

@@ -174,7 +174,12 @@ describe('kubectl cslb', () => {
         kind: 'GuestReport',
         metadata: { name, namespace: 'proxmox', uid: name, resourceVersion: '1' },
         policy: 'lab',
-        nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }, { name: 'pve4', closed: 'is offline' }],
+        nodes: [
+          { name: 'pve1' },
+          { name: 'pve2' },
+          { name: 'pve3' },
+          { name: 'pve4', offline: true, closed: 'is offline' },
+        ],
         obstacles: [{ detail: "rule 'db' of the policy does not allow this node", nodes: ['pve2'] }],
         guests: [
           {
@@ -190,7 +195,7 @@ describe('kubectl cslb', () => {
       it('explains any guest, by VMID or name, and says where it could go', async () => {
         const { stdout } = await run('why', '500');
         expect(stdout.replaceAll('\n', ' ')).to.equal(
-          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. It could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow pve2, pve4 is offline. ",
+          "db-500 (500) stays on pve1: locked (backup). Rules that apply to it: rule 'db'. It could go to pve3, if enough memory is free. Other nodes: rule 'db' of the policy does not allow this node (pve2), pve4 is offline. ",
         );
         expect(await run('why', 'db-500')).to.include({ stdout });
       });
