@@ -1,0 +1,38 @@
+import { expect } from 'chai';
+import { responsesOf } from '../../support/balancing/cslb-vectors.ts';
+import { createPlanFolder, type PlanFolder, runPlan, SKEWED } from '../../support/commands/plan-folder.ts';
+
+describe('cslb plan with Optimize', () => {
+  let folder: PlanFolder;
+  before(() => {
+    folder = createPlanFolder();
+  });
+  after(() => folder.remove());
+
+  function planOf(snapshot: unknown, fields: object, output: string) {
+    const spec = { clusterRef: { name: 'lab' }, strategy: 'Optimize', ...fields };
+    const policy = {
+      apiVersion: 'pve-cslb.io/v1alpha1',
+      kind: 'BalancePolicy',
+      metadata: { name: 'lab' },
+      spec,
+    };
+    const files = [folder.save('snapshot.json', snapshot), folder.save('policy.json', policy)] as const;
+    return runPlan(['--snapshot', files[0], '--policy', files[1], '--output', output]);
+  }
+
+  it('keeps to maxMigrationsPerDay, and says that it postpones guests', async () => {
+    const { stdout, stderr } = await planOf(SKEWED.snapshot, { maxMigrationsPerDay: 1 }, 'json');
+    expect(JSON.parse(stdout).migrations).to.have.lengthOf(1);
+    expect(stderr).to.match(/maxMigrationsPerDay leaves \d more guests? for a later day\./);
+  });
+
+  it('forecasts no load in the HTML page of a cluster without quorum', async () => {
+    const responses = responsesOf(SKEWED);
+    const forecast = /"after":\d/;
+    expect((await planOf({ responses }, {}, 'html')).stdout).to.match(forecast);
+    responses['/cluster/status'][0].quorate = 0;
+    const { stdout } = await planOf({ responses }, {}, 'html');
+    expect(stdout).to.include('no quorum').and.to.not.match(forecast);
+  });
+});

@@ -1,0 +1,39 @@
+import { expect } from 'chai';
+import { guestsOn, isComplete, maintainedNode } from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const HOUR = 3_600_000;
+
+describe("a maintenance's plans", () => {
+  it('spread the guests of a drained node over both other nodes of a small cluster', async () => {
+    const world = createPolicyWorld(3, 2);
+    world.setCluster('Ready');
+    world.maintain({ nodes: ['pve1'], action: 'Drain' });
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(['pve1', 'pve2', 'pve3'].map((node) => guestsOn(world, node).length)).to.deep.equal([0, 3, 3]);
+  });
+
+  it('do not pause a VM a second time just to return it, and say so', async () => {
+    const world = createPolicyWorld(3, 1);
+    const { readTask } = world.proxmox;
+    world.proxmox.readTask = async (upid, signal) => ({
+      ...(await readTask(upid, signal)),
+      downtime: { type: 'qemu', milliseconds: 9_400 },
+    });
+    world.setCluster('Ready');
+    world.apply('lab', { spec: { mode: 'DryRun' } });
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(world.proxmox.requests.filter(({ vmid }) => vmid === 100)).to.have.lengthOf(1);
+    expect(maintainedNode(world, 'pve1')?.message).to.match(/\(100\) stays on pve\d: .*migrat/);
+  });
+
+  it("are not held to the policy's daily limit", async () => {
+    const world = createPolicyWorld(3, 3);
+    world.setCluster('Ready');
+    world.apply('lab', { spec: { mode: 'DryRun', maxMigrationsPerDay: 1 } });
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
+    expect(await world.run(2 * HOUR, () => isComplete(world))).to.equal(true);
+    expect(guestsOn(world, 'pve1')).to.have.lengthOf(3);
+  });
+});
