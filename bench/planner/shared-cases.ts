@@ -3,20 +3,22 @@ import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
-import type { Guest } from '../../src/balancing/model/cluster.ts';
 import type { GuestExamination } from '../../src/balancing/model/guest-examination.ts';
+import type { PlanSettings } from '../../src/migrations/plan/planning-input.ts';
 import { balanceSettings } from '../../src/policy/settings.ts';
 import { examineGuest } from '../../src/proxmox/guests/examine-guest.ts';
-import { readInventory } from '../../src/proxmox/inventory/inventory.ts';
-import { guestPath } from '../../src/proxmox/responses/guest-responses.ts';
+import { type Inventory, readInventory } from '../../src/proxmox/inventory/inventory.ts';
+import { type GuestOnNode, guestPath } from '../../src/proxmox/responses/guest-responses.ts';
 import { createSnapshotReader } from '../../src/proxmox/snapshots/snapshot.ts';
 import type { PlannerCase } from './case.ts';
 import type { LocalBytes } from './oracle/verdict.ts';
 
 /** A case recorded as a snapshot, with the planner's inputs besides the cluster model. */
 export interface RecordedCase extends PlannerCase {
+  readonly inventory: Inventory;
+  readonly settings: PlanSettings;
   /** Examines a guest, as `cslb plan` does before it proposes a move. */
-  readonly examine: (guest: Guest) => Promise<GuestExamination>;
+  readonly examine: (guest: GuestOnNode) => Promise<GuestExamination>;
   /** Reads local disk sizes from the guest's configuration, independently of the code under test. */
   readonly localBytes: LocalBytes;
 }
@@ -74,13 +76,14 @@ async function readCase(name: string, { policy, snapshot }: CaseFile): Promise<R
   const validation = validatePolicy(policy);
   if (validation.kind !== 'Valid') throw new Error(`The policy of ${name} is not valid.`);
   const reader = createSnapshotReader(snapshot);
-  const { cluster } = await readInventory(reader);
+  const inventory = await readInventory(reader);
   const { signal } = new AbortController();
   const settings = balanceSettings(validation.object.spec);
   return {
     name,
     family: name.replace(/-\d+$/, ''),
-    cluster,
+    inventory,
+    cluster: inventory.cluster,
     // The recorded reference plans also stop at the tolerance.
     settings: { ...settings, targetSpread: settings.tolerance },
     reachable: false,

@@ -1,5 +1,7 @@
 import { makePlan } from '../../src/balancing/planner.ts';
-import { makeExaminedPlan } from '../../src/migrations/plan/examined-plan.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import { commandPlanning, type Planning, planMigrations } from '../../src/migrations/plan/plan-migrations.ts';
+import type { Planner } from '../../src/plan-worker/planner.ts';
 import { type Score, scoreMigrations } from './score.ts';
 import { type RecordedCase, readSharedCases, type SharedCase } from './shared-cases.ts';
 import { meanOf, medianOf } from './summary.ts';
@@ -26,14 +28,35 @@ export interface SharedResult {
 
 const GIB = 2 ** 30;
 
-/** Scores a case the way `cslb plan` works: it examines each guest that would move, then plans again. */
+/** Scores a case as `cslb plan` would plan it. */
 export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
   const began = performance.now();
-  const { migrations } = await makeExaminedPlan({
-    ...shared,
-    // There is no timeout, so that results do not depend on the machine.
-    makePlan: async (cluster) => makePlan(cluster, shared.settings),
+  const proxmox: Planning['proxmox'] = {
+    examineGuest: shared.examine,
+    cachedExaminations: () => new Map(),
+    refreshExaminations: () => undefined,
+    readFailoverFacts: () => Promise.reject(new Error(`${shared.name} has no failover facts.`)),
+  };
+  // There is no timeout, so that results do not depend on the machine.
+  const planner: Planner = { makePlan: async (cluster, settings) => makePlan(cluster, settings) };
+  const planning = commandPlanning(
+    { proxmox, clock: systemClock, signal: new AbortController().signal },
+    planner,
+  );
+  const { plan } = await planMigrations(planning, {
+    inventory: { ...shared.inventory, cluster: shared.cluster },
+    settings: shared.settings,
+    history: {
+      inFlight: [],
+      cooldowns: [],
+      departures: [],
+      failingTargets: [],
+      hardToMigrate: [],
+      dailyMigrations: [],
+    },
+    isRequested: false,
   });
+  const { migrations } = plan;
   return scoreMigrations(shared, 'Optimize', migrations, performance.now() - began, shared.localBytes);
 }
 
