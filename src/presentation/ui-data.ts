@@ -45,10 +45,23 @@ export type UiAction =
   | { readonly kind: (typeof OBJECT_ACTIONS)[number]; readonly namespace: string; readonly name: string }
   | { readonly kind: 'StopEverything' };
 
+export interface ActionLine {
+  readonly level: 'info' | 'warning' | 'error';
+  readonly text: string;
+}
+
 export interface ActionResult {
   /** The output of the `kubectl cslb` command that corresponds to the action. */
-  readonly lines: readonly string[];
-  readonly isDone: boolean;
+  readonly lines: readonly ActionLine[];
+  /**
+   * - `Unconfirmed`: a suspension is stored, but the operator has not confirmed that it holds.
+   * - `Failed`: the action, or a part of it, did not happen.
+   */
+  readonly outcome: 'Done' | 'Unconfirmed' | 'Failed';
+}
+
+export function failedAction(text: string): ActionResult {
+  return { outcome: 'Failed', lines: [{ level: 'error', text }] };
 }
 
 /** The data embedded in a self-contained HTML file. */

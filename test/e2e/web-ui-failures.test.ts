@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { KUBECTL_COMMANDS } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import type { StoredMaintenance, StoredPolicy } from '../../src/resources/kinds.ts';
 import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
 import { type RunningWebUi, startWebUi } from '../support/browser/shown-page.ts';
 import { type PolicyServer, type Stored, startPolicyServer } from '../support/kubernetes/policy-server.ts';
@@ -21,6 +22,7 @@ import {
   policyWith,
   reportWith,
 } from '../support/policies/cluster-states.ts';
+import { waitFor } from '../support/processes/wait-for.ts';
 
 /** The time stands still, and probes and retries come quickly. */
 const clock: Clock = {
@@ -76,6 +78,19 @@ describe('the web UI in a real browser, when things go wrong,', () => {
   const greenIcons = () => page.getByRole('img', { name: 'balanced', exact: true }).count();
   const section = (id: string) => page.locator(`section[aria-labelledby=${id}]`).innerText();
   const isSuspended = () => server.read('proxmox/lab')?.spec.suspend;
+
+  /** Plays an operator that has seen the suspension of the policy, or of the maintenance. */
+  async function confirm(
+    read: () => StoredPolicy | StoredMaintenance | undefined = () => server.read('proxmox/lab'),
+  ): Promise<void> {
+    const object = await waitFor(
+      'the suspension',
+      async () => read(),
+      (each) => each?.spec.suspend === true,
+    );
+    const suspension = { cause: 'Spec', since: minutesAgo(0), message: 'Suspended.' };
+    server.put({ ...object, status: { ...object?.status, suspension } } as Stored);
+  }
 
   /** Presses a button, and confirms its dialog if it has one. */
   async function press(name: string): Promise<void> {
@@ -149,9 +164,11 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await skipped.innerText()).to.include('needs no reboot');
     expect(await skipped.locator('.done').count()).to.equal(0);
     await press('Suspend balancing');
+    await confirm();
     expect(await page.locator('.notice strong').innerText()).to.include('is NOT suspended, and goes on');
     for (const verb of ['Suspend', 'Resume']) {
       await press(`${verb} maintenance kernel`);
+      if (verb === 'Suspend') await confirm(() => server.readMaintenance('proxmox/kernel'));
       await sees(`${verb} maintenance kernel: done`);
       expect(server.readMaintenance('proxmox/kernel')?.spec.suspend).to.equal(verb === 'Suspend');
     }
@@ -182,6 +199,18 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await fails('Stop everything');
   });
 
+  for (const [button, notice] of [
+    ['Stop everything', 'Stop everything'],
+    ['Suspend balancing', 'Suspend policy lab'],
+  ] as const) {
+    it(`does not call "${button}" done if no operator confirms it`, async () => {
+      await open({ ...policyWith(), status: {} });
+      await press(button);
+      await sees(`${notice}: not confirmed`);
+      expect(await page.locator('.notice strong').innerText()).to.include('Check that it runs');
+    });
+  }
+
   it('keeps the last data and retries a stop while the API server is down', async () => {
     await open(policyWith(), reportWith([DB]));
     expect(await greenIcons()).to.equal(1);
@@ -195,6 +224,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     await sees('Stop everything: pending');
     await sees('Not confirmed yet, trying again');
     server.recover();
+    await confirm();
     await sees('Stop everything: done');
     expect(isSuspended()).to.equal(true);
   });
@@ -226,6 +256,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     const config = readFileSync(server.kubeconfig, 'utf8');
     writeFileSync(server.kubeconfig, config.replace('"current-context":"lab"', '"current-context":"other"'));
     await press('Suspend balancing');
+    await confirm();
     await sees(/Suspend policy lab: done at \d\d:\d\d/);
     writeFileSync(server.kubeconfig, config.replace('127.0.0.1', 'localhost'));
     await press('Resume balancing');
@@ -241,6 +272,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
       await sees('lab is balanced.', tab);
     }
     await press('Stop everything');
+    await confirm();
     await sees('Stop everything: done');
     for (const tab of context.pages()) await sees(/^lab is balanced, and suspended/, tab);
   });

@@ -27,7 +27,10 @@ Exit code: 1 when something could not be suspended.`,
     if (!request.values.all) {
       throw usageError('give --all to suspend everything, or use `kubectl cslb suspend POLICY`.');
     }
-    const { policies, maintenances, changed, lines, exitCode } = await setSuspendOnAll(request, true);
+    const { policies, maintenances, changed, lines, exitCode, outcome } = await setSuspendOnAll(
+      request,
+      true,
+    );
     return {
       lines: [
         ...lines,
@@ -40,6 +43,7 @@ Exit code: 1 when something could not be suspended.`,
         suspensionReport(object, { reboot: object.status?.reboot?.node ?? null, error }),
       ),
       exitCode,
+      outcome,
     };
   },
 });

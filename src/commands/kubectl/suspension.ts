@@ -5,8 +5,9 @@ import { describeProgress } from '../../migrations/record/downtime.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
 import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { type ItemColumn, tableOf } from '../terminal/table.ts';
-import { awaitConfirmation, confirmationOf } from './shared/confirmation.ts';
+import { awaitConfirmation, confirmationOf, suspensionOutcome } from './shared/confirmation.ts';
 import type { ObjectClient } from './shared/objects.ts';
+import { type OutputLine, withLevel } from './shared/output-lines.ts';
 import {
   type CommandOutput,
   type PolicyRequest,
@@ -36,18 +37,21 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
     const patched = await client.override(found, suspendPatch(found, clock.now()));
     const [object = patched] = await awaitConfirmation([patched], client.list, clock);
     const error = whyNotAsRequested(object, true);
-    if (error)
-      return { ...outputFor(object, [`${titleOf(object)} is NOT suspended: ${error}`]), exitCode: 1 };
+    if (error) {
+      const lines = withLevel('error', [`${titleOf(object)} is NOT suspended: ${error}`]);
+      return { ...outputFor(object, lines), exitCode: 1 };
+    }
     const remaining =
       object.kind === 'BalancePolicy'
         ? await remainingWork(object, request)
         : [...inFlightLines([object]), ...rebootLines(object).flatMap(request.wrap)];
-    return outputFor(object, [
+    const lines = [
       `${titleOf(object)} is suspended.`,
       ...confirmationLines([object], request.wrap),
       ...remaining,
       `Resume ${object.metadata.name} with: ${request.commandFor('resume', object)}`,
-    ]);
+    ];
+    return { ...outputFor(object, lines), outcome: suspensionOutcome([object]) };
   },
 });
 
@@ -66,7 +70,9 @@ Exit code: 1 if anything stays suspended.`,
     const { found, client } = await select(request);
     const object = await client.override(found, resumePatch(found));
     const error = whyNotAsRequested(object, false);
-    const result = `${titleOf(object)} ${error ? `is NOT resumed: ${error}` : 'is no longer suspended.'}`;
+    const result: OutputLine = error
+      ? { level: 'error', text: `${titleOf(object)} is NOT resumed: ${error}` }
+      : `${titleOf(object)} is no longer suspended.`;
     return { ...outputFor(object, [result, ...resumeInGitLines([found])]), exitCode: error ? 1 : 0 };
   },
 });
@@ -75,12 +81,13 @@ async function resumeAll(request: Request): Promise<CommandOutput> {
   if (request.policyName !== undefined || request.values.maintenance !== undefined) {
     throw usageError('give either --all or a name, not both.');
   }
-  const { policies, maintenances, lines, exitCode } = await setSuspendOnAll(request, false);
+  const { policies, maintenances, lines, exitCode, outcome } = await setSuspendOnAll(request, false);
   return {
     lines: lines.length === 0 ? ['Nothing is suspended.'] : lines,
     reports: policies.map(({ object, error }) => suspensionReport(object, { error })),
     maintenances: maintenances.map(({ object, error }) => suspensionReport(object, { error })),
     exitCode,
+    outcome,
   };
 }
 
@@ -102,7 +109,7 @@ async function select({
   );
 }
 
-function outputFor(object: Pausable, lines: readonly string[]): CommandOutput {
+function outputFor(object: Pausable, lines: readonly OutputLine[]): CommandOutput {
   const reports = [suspensionReport(object)];
   return object.kind === 'BalancePolicy' ? { lines, reports } : { lines, reports: [], maintenances: reports };
 }
@@ -114,7 +121,7 @@ function outputFor(object: Pausable, lines: readonly string[]): CommandOutput {
 async function remainingWork(
   policy: StoredPolicy,
   { clusters, commandFor, wrap }: Request,
-): Promise<readonly string[]> {
+): Promise<readonly OutputLine[]> {
   // The policy is already suspended, so a failed read must not fail the command.
   const [facts] = await clusters.withMaintenances().catch((error: unknown) => {
     if (!isOperatorError(error)) throw error;
@@ -122,7 +129,10 @@ async function remainingWork(
   });
   if (!facts || facts.unreadableKinds?.length) {
     return [
-      ...wrap('The NodeMaintenances could not be read. They may still migrate guests and reboot nodes.'),
+      ...withLevel(
+        'warning',
+        wrap('The NodeMaintenances could not be read. They may still migrate guests and reboot nodes.'),
+      ),
       ...(policy.status?.migrations?.length ? inFlightLines([policy]) : []),
     ];
   }
@@ -132,8 +142,11 @@ async function remainingWork(
       const isComplete = findCondition(maintenance.status?.conditions, 'Complete')?.status === 'True';
       const outlook = isComplete ? 'may start again' : 'goes on';
       return [
-        ...wrap(
-          `NodeMaintenance ${maintenance.metadata.name} (${maintenance.spec.action}) is NOT suspended, and ${outlook}. To suspend it too:`,
+        ...withLevel(
+          'warning',
+          wrap(
+            `NodeMaintenance ${maintenance.metadata.name} (${maintenance.spec.action}) is NOT suspended, and ${outlook}. To suspend it too:`,
+          ),
         ),
         `  ${commandFor('suspend', maintenance)}`,
       ];

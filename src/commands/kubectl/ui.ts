@@ -1,8 +1,9 @@
 import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
-import type { ActionResult, UiAction } from '../../presentation/ui-data.ts';
-import type { Command, CommandEntry, CommandIo } from '../command.ts';
-import { runCommandLine } from '../command-line.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { type ActionResult, failedAction, type UiAction } from '../../presentation/ui-data.ts';
+import type { Command, CommandIo } from '../command.ts';
 import { describeOptions, parseOptions } from '../option-table.ts';
+import { printable } from '../terminal/table.ts';
 import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
 import { portOf, serveUi, UI_OPTIONS } from '../ui/serve-ui.ts';
 import { approve } from './approve.ts';
@@ -13,7 +14,8 @@ import {
   type KubernetesValues,
   withKubernetes,
 } from './shared/kubernetes-options.ts';
-import { INCOMPLETE_WARNING } from './shared/suspend-all.ts';
+import { leveled } from './shared/output-lines.ts';
+import type { PolicyCommand } from './shared/policy-command.ts';
 import { stop } from './stop.ts';
 import { resume, suspend } from './suspension.ts';
 
@@ -49,10 +51,6 @@ Examples:
   },
 };
 
-const BUTTON_COMMANDS: readonly CommandEntry[] = Object.entries({ approve, run, suspend, resume, stop }).map(
-  ([name, command]) => ({ name, summary: '', load: async () => command }),
-);
-
 /** A screen size so large that commands do not wrap their output. The browser wraps the text instead. */
 const UNWRAPPED = { columns: 1_000, rows: 1_000 } as const;
 
@@ -72,12 +70,9 @@ async function act(
   const current = loadKubeConfig({ ...source, env: io.env });
   await current.close();
   if (current.server !== server) {
-    return {
-      isDone: false,
-      lines: [
-        `The kubeconfig now points to ${current.server} instead of ${server}: restart \`kubectl cslb ui\`.`,
-      ],
-    };
+    return failedAction(
+      `The kubeconfig now points to ${current.server} instead of ${server}: restart \`kubectl cslb ui\`.`,
+    );
   }
   const [command, ...args] = commandLineOf(action);
   const shownNamespace = values['all-namespaces'] ? undefined : values.namespace;
@@ -85,41 +80,32 @@ async function act(
   const options = Object.entries({ ...source, ...(namespace && { namespace }) }).map(
     ([name, value]) => `--${name}=${value}`,
   );
-  const stdout: string[] = [];
-  const stderr: string[] = [];
-  const into = (chunks: string[]) => ({ write: (text: string) => void chunks.push(text) });
-  const captured = {
-    ...io,
-    stdout: into(stdout),
-    stderr: into(stderr),
-    isTerminal: false,
-    screenSize: () => UNWRAPPED,
-  };
-  const code = await runCommandLine([command, ...options, ...args], captured, BUTTON_COMMANDS);
-  // Drop stderr if the command succeeded, because its warnings about retries no longer matter.
-  const output = [...(code === 0 ? [] : stderr), ...stdout].join('');
-  return {
-    lines: output
-      .trimEnd()
-      .replaceAll(/^cslb: /gm, '')
-      .split('\n'),
-    isDone: code === 0 && !output.includes(INCOMPLETE_WARNING),
-  };
+  // Warnings about retries no longer matter once the command has ended.
+  const quiet = { ...io, stderr: { write: () => undefined }, isTerminal: false, screenSize: () => UNWRAPPED };
+  return await command.perform([...options, ...args], quiet).then(
+    ({ lines, exitCode = 0, outcome = 'Done' }) => ({
+      lines: lines.map(leveled),
+      outcome: exitCode === 0 ? outcome : 'Failed',
+    }),
+    (error: unknown) => failedAction(printable(messageOf(error))),
+  );
 }
 
-function commandLineOf(action: UiAction): readonly [string, ...string[]] {
+function commandLineOf(action: UiAction): readonly [PolicyCommand, ...string[]] {
   switch (action.kind) {
     case 'StopEverything':
-      return ['stop', '--all'];
+      return [stop, '--all'];
     case 'Approve':
-      return ['approve', `--plan=${action.plan}`, '--', action.name];
+      return [approve, `--plan=${action.plan}`, '--', action.name];
     case 'Run':
+      return [run, '--', action.name];
     case 'Suspend':
+      return [suspend, '--', action.name];
     case 'Resume':
-      return [action.kind.toLowerCase(), '--', action.name];
+      return [resume, '--', action.name];
     case 'SuspendMaintenance':
-      return ['suspend', `--maintenance=${action.name}`];
+      return [suspend, `--maintenance=${action.name}`];
     case 'ResumeMaintenance':
-      return ['resume', `--maintenance=${action.name}`];
+      return [resume, `--maintenance=${action.name}`];
   }
 }

@@ -5,6 +5,7 @@ import {
 } from '../../presentation/guest-reasons.ts';
 import {
   type ActionResult,
+  failedAction,
   HEARTBEAT_MS,
   type SavedPage,
   SECRET_HEADER,
@@ -26,7 +27,7 @@ export function savedSource({ state, guests }: SavedPage): Source {
   return {
     follow: (show) => show(state),
     guests: async (cluster) => reportedGuests(guests[cluster] ?? []),
-    act: async () => ({ lines: ['This page is read-only.'], isDone: false }),
+    act: async () => failedAction('This page is read-only.'),
   };
 }
 
@@ -83,7 +84,7 @@ export function liveSource(secret: Secret): Source {
     },
     async act(action) {
       const response = await request('/actions', { method: 'POST', body: JSON.stringify(action) });
-      if (!response.ok) return { lines: [await response.text()], isDone: false };
+      if (!response.ok) return failedAction(await response.text());
       return (await response.json()) as ActionResult;
     },
   };

@@ -1,5 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
-import { permissionKey, type UiAction, type UiState } from '../../presentation/ui-data.ts';
+import {
+  type ActionLine,
+  type ActionResult,
+  failedAction,
+  permissionKey,
+  type UiAction,
+  type UiState,
+} from '../../presentation/ui-data.ts';
 import { shortTime } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
 
@@ -18,8 +25,8 @@ export interface Actions {
 
 interface Notice {
   readonly action: UiAction;
-  readonly state: 'pending' | 'done' | 'failed' | 'outcome unknown';
-  readonly lines: readonly string[];
+  readonly state: 'Pending' | 'Unknown' | ActionResult['outcome'];
+  readonly lines: readonly ActionLine[];
   /** When the action ended, in milliseconds since the epoch. It shows the user how old the notice is. */
   readonly endedAt?: number;
 }
@@ -34,6 +41,14 @@ const LABELS: Readonly<Record<UiAction['kind'], string>> = {
   StopEverything: 'Stop everything',
 };
 
+const STATE_LABELS: Readonly<Record<Notice['state'], string>> = {
+  Pending: 'pending',
+  Done: 'done',
+  Unconfirmed: 'not confirmed',
+  Failed: 'failed',
+  Unknown: 'outcome unknown',
+};
+
 const CONNECTION_LOST =
   'The connection to `kubectl cslb ui` failed. Use `kubectl cslb` in a terminal to check the state and try again.';
 
@@ -45,22 +60,21 @@ export function useActions(source: Source, page: UiState | undefined) {
   const [notices, setNotices] = useState<readonly Notice[]>([]);
   const permissions = page?.denials;
   const isPending = (action: UiAction) =>
-    notices.some((each) => each.state === 'pending' && keyOf(each.action) === keyOf(action));
+    notices.some((each) => each.state === 'Pending' && keyOf(each.action) === keyOf(action));
   const denial = (action: UiAction) => denialOf(action, permissions ?? {});
 
   async function execute(action: UiAction): Promise<Notice> {
     const denied = denial(action);
-    if (denied) return { action, state: 'failed', lines: [denied] };
-    return source.act(action).then(
-      ({ isDone, lines }) => ({ action, state: isDone ? 'done' : 'failed', lines }),
-      () => ({ action, state: 'outcome unknown', lines: [CONNECTION_LOST] }),
+    return await (denied ? Promise.resolve(failedAction(denied)) : source.act(action)).then(
+      ({ outcome, lines }): Notice => ({ action, state: outcome, lines }),
+      (): Notice => ({ action, state: 'Unknown', lines: [{ level: 'error', text: CONNECTION_LOST }] }),
     );
   }
 
   async function run(action: UiAction): Promise<void> {
     if (isPending(action)) return;
-    const pending: Notice = { action, state: 'pending', lines: [] };
-    setNotices((all) => [...all.filter(({ state }) => state === 'pending'), pending]);
+    const pending: Notice = { action, state: 'Pending', lines: [] };
+    setNotices((all) => [...all.filter(({ state }) => state === 'Pending'), pending]);
     const result = { ...(await execute(action)), endedAt: Date.now() };
     setNotices((all) => all.map((each) => (each === pending ? result : each)));
   }
@@ -103,16 +117,11 @@ function denialOf(action: UiAction, permissions: NonNullable<UiState['denials']>
 /** How long an action may be pending before the notice explains the delay. */
 const SLOW_ACTION_MS = 2_000;
 
-/**
- * Matches the warnings in a command's output. Commands write "NOT" in capitals if something is still running.
- */
-const WARNING = /\bNOT\b/;
-
 function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
     setSlow(false);
-    if (state !== 'pending') return undefined;
+    if (state !== 'Pending') return undefined;
     const timer = setTimeout(() => setSlow(true), SLOW_ACTION_MS);
     return () => clearTimeout(timer);
   }, [state]);
@@ -121,16 +130,16 @@ function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly
     ? 'Not confirmed yet, trying again for up to five minutes.'
     : 'Waiting for a response.';
   return (
-    <div class="notice" data-state={state}>
-      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${state}`}</b>
+    <div class="notice" data-state={STATE_LABELS[state]}>
+      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${STATE_LABELS[state]}`}</b>
       {endedAt !== undefined && ` at ${shortTime(endedAt)}`}
-      {state === 'pending' ? (
+      {state === 'Pending' ? (
         isSlow && <p>{delay}</p>
       ) : (
         <>
           <pre>
-            {lines.map((line) =>
-              WARNING.test(line) ? <strong key={line}>{`${line}\n`}</strong> : `${line}\n`,
+            {lines.map(({ level, text }) =>
+              level === 'info' ? `${text}\n` : <strong key={text}>{`${text}\n`}</strong>,
             )}
           </pre>
           <button type="button" onClick={close}>

@@ -29,6 +29,11 @@ export function confirmationOf(object: Pausable): Confirmation {
   return isStopped(object) ? 'SpecOnly' : 'Obeyed';
 }
 
+/** A suspension is done only once the operator has confirmed it for every object. */
+export function suspensionOutcome(suspended: readonly Pausable[]): 'Done' | 'Unconfirmed' {
+  return suspended.every((object) => confirmationOf(object) === 'Obeyed') ? 'Done' : 'Unconfirmed';
+}
+
 /**
  * Waits up to ten seconds for the operator's answer, and returns the objects as they were read last. It does
  * not wait for objects that no operator has ever handled. A failed read only leaves them unconfirmed.

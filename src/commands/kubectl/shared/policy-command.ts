@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-obj
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { usageError } from '../../../lib/errors.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
+import type { ActionResult } from '../../../presentation/ui-data.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { readReports } from '../../../resources/report-contents.ts';
 import { pluginCommand } from '../../../resources/suspension-status.ts';
@@ -25,6 +26,7 @@ import {
   type ObjectClient,
   type Policies,
 } from './objects.ts';
+import { leveled, type OutputLine } from './output-lines.ts';
 
 /** The options of every subcommand. */
 export const SHARED_OPTIONS = {
@@ -64,12 +66,19 @@ export interface PolicyRequest<T extends OptionTable> {
 
 /** The output of a subcommand. */
 export interface CommandOutput {
-  readonly lines: readonly string[];
+  readonly lines: readonly OutputLine[];
   /** The items of `policies` in the JSON output. */
   readonly reports: readonly PolicyReport[];
   /** The items of `maintenances` in the JSON output. */
   readonly maintenances?: readonly PolicyReport[];
   readonly exitCode?: ExitCode;
+  /** How far a change got, if the exit code does not say it: some incomplete changes exit with 0. */
+  readonly outcome?: ActionResult['outcome'];
+}
+
+export interface PolicyCommand extends Command {
+  /** Does what `run` does, but returns the output instead of printing it. */
+  perform(args: readonly string[], io: CommandIo): Promise<CommandOutput>;
 }
 
 interface PolicyReport {
@@ -88,10 +97,47 @@ interface Definition<T extends OptionTable> {
 }
 
 /** Defines a subcommand of `kubectl cslb`. */
-export function policyCommand<const T extends OptionTable>(definition: Definition<T>): Command {
+export function policyCommand<const T extends OptionTable>(definition: Definition<T>): PolicyCommand {
   const { name, words = ['[POLICY]'], about, examples } = definition;
   const options = { ...definition.options, ...SHARED_OPTIONS };
   const usage = ['kubectl cslb', name, ...words, '[OPTIONS]'].join(' ');
+
+  async function perform(args: readonly string[], io: CommandIo) {
+    const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
+    const values = parsed.values as OptionValues<T>;
+    const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
+    const format = outputFormat(output, ['text', 'json']);
+    const clusterOptions = (['context', 'kubeconfig'] as const)
+      .flatMap((option) => (access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`))
+      .join('');
+    const given = parsed.positionals;
+    const needed = words.filter((word) => !word.startsWith('['));
+    if (given.length < needed.length || given.length > words.length) {
+      throw usageError(`the usage is: ${usage}`);
+    }
+    const policyName = given[words.indexOf('[POLICY]')];
+    const result = await withKubernetes(access, io, (client, namespace) => {
+      const { signal } = new AbortController();
+      const scope = access['all-namespaces'] ? undefined : namespace;
+      return definition.execute({
+        guest: given[words.indexOf('GUEST')],
+        values,
+        policies: createPolicies(client, scope, policyName),
+        policyName,
+        clusters: createClusterReader(client, scope, policyName),
+        objects: (kind, where) =>
+          createObjectClient(client, kind, where === 'Here' ? namespace : access.namespace),
+        guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
+        io,
+        style: styleFor(io),
+        wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
+        commandFor: (subcommand, object) => `${pluginCommand(subcommand, object)}${clusterOptions}`,
+        clusterOptions,
+      });
+    });
+    return { ...result, format };
+  }
+
   return {
     help: `Usage: ${usage}
 
@@ -103,49 +149,16 @@ ${describeOptions(options)}
 Examples:
 ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
     options,
+    perform,
     async run(args, io) {
-      const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
-      const values = parsed.values as OptionValues<T>;
-      const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
-      const format = outputFormat(output, ['text', 'json']);
-      const clusterOptions = (['context', 'kubeconfig'] as const)
-        .flatMap((option) =>
-          access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`,
-        )
-        .join('');
-      const given = parsed.positionals;
-      const needed = words.filter((word) => !word.startsWith('['));
-      if (given.length < needed.length || given.length > words.length) {
-        throw usageError(`the usage is: ${usage}`);
-      }
-      const policyName = given[words.indexOf('[POLICY]')];
-      const { lines, reports, maintenances, exitCode } = await withKubernetes(
-        access,
-        io,
-        (client, namespace) => {
-          const { signal } = new AbortController();
-          const scope = access['all-namespaces'] ? undefined : namespace;
-          return definition.execute({
-            guest: given[words.indexOf('GUEST')],
-            values,
-            policies: createPolicies(client, scope, policyName),
-            policyName,
-            clusters: createClusterReader(client, scope, policyName),
-            objects: (kind, where) =>
-              createObjectClient(client, kind, where === 'Here' ? namespace : access.namespace),
-            guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
-            io,
-            style: styleFor(io),
-            wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
-            commandFor: (subcommand, object) => `${pluginCommand(subcommand, object)}${clusterOptions}`,
-            clusterOptions,
-          });
-        },
-      );
-      const text =
-        format === 'json' ? [JSON.stringify({ policies: reports, maintenances }, undefined, 2)] : lines;
-      io.stdout.write(text.map((line) => `${line}\n`).join(''));
-      return exitCode ?? 0;
+      const { format, lines, reports, maintenances, exitCode = 0 } = await perform(args, io);
+      const style = styleFor(io);
+      const printed =
+        format === 'json'
+          ? [JSON.stringify({ policies: reports, maintenances }, undefined, 2)]
+          : lines.map(leveled).map(({ level, text }) => (level === 'error' ? style('red', text) : text));
+      io.stdout.write(printed.map((line) => `${line}\n`).join(''));
+      return exitCode;
     },
   };
 }

@@ -14,7 +14,8 @@ import {
 import type { CommandIo } from '../../command.ts';
 import type { OptionTable } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
-import { awaitConfirmation } from './confirmation.ts';
+import { awaitConfirmation, suspensionOutcome } from './confirmation.ts';
+import { withLevel } from './output-lines.ts';
 import { type PolicyRequest, titleOf } from './policy-command.ts';
 import { confirmationLines, resumeInGitLines } from './suspension-advice.ts';
 import { type Pausable, resumePatch, suspendPatch } from './suspension-patch.ts';
@@ -28,10 +29,7 @@ const SLOW_REQUEST_MS = 200;
 const RETRY_TIMEOUT_MS = 300_000;
 const BACKOFF_MS = { base: 1_000, cap: 15_000 } as const;
 
-/** The start of the warning that is printed if listing the BalancePolicies or the NodeMaintenances fails. */
-export const INCOMPLETE_WARNING = 'NOT everything is';
-
-type Request = Pick<PolicyRequest<OptionTable>, 'objects' | 'io' | 'wrap' | 'style'>;
+type Request = Pick<PolicyRequest<OptionTable>, 'objects' | 'io' | 'wrap'>;
 
 /** Retries an idempotent request while the API server is unavailable. */
 type Retry = <T>(request: () => Promise<T>) => Promise<T>;
@@ -41,7 +39,7 @@ type Retry = <T>(request: () => Promise<T>) => Promise<T>;
  * @throws OperatorError if there are no such objects, or none can be listed
  */
 export async function setSuspendOnAll(request: Request, suspend: boolean) {
-  const { io, wrap, style } = request;
+  const { io, wrap } = request;
   const retry = createRetry(io);
   const [policies, maintenances] = await Promise.all([
     setSuspendOnKind<StoredPolicy>(request, BALANCE_POLICIES, suspend, retry),
@@ -56,7 +54,8 @@ export async function setSuspendOnAll(request: Request, suspend: boolean) {
   const failed = results.filter(({ error }) => error !== undefined);
   const changed = results.map(({ object }) => object).filter((object) => isSuspended(object) === suspend);
   const state = suspend ? 'suspended' : 'resumed';
-  const alarm = (text: string) => wrap(text).map((line) => style('red', line));
+  const alarm = (text: string) => withLevel('error', wrap(text));
+  const outcome = suspend ? suspensionOutcome(changed) : 'Done';
   const partial = `You may not list all namespaces, so there may be others that ${suspend ? 'go on' : 'stay suspended'}.`;
   return {
     policies: policies.results,
@@ -65,12 +64,13 @@ export async function setSuspendOnAll(request: Request, suspend: boolean) {
     lines: [
       ...changed.map((object) => `${titleOf(object)} is ${state}.`),
       ...failed.flatMap(({ object, error }) => alarm(`${titleOf(object)} is NOT ${state}: ${error}`)),
-      ...errors.flatMap((error) => alarm(`${INCOMPLETE_WARNING} ${state}: ${error.message}`)),
-      ...(policies.isPartial || maintenances.isPartial ? wrap(partial) : []),
+      ...errors.flatMap((error) => alarm(`NOT everything is ${state}: ${error.message}`)),
+      ...(policies.isPartial || maintenances.isPartial ? withLevel('warning', wrap(partial)) : []),
       ...(suspend
         ? confirmationLines(changed, wrap)
         : resumeInGitLines([...policies.found, ...maintenances.found])),
     ],
+    outcome: failed.length + errors.length > 0 ? 'Failed' : outcome,
     // Objects that the user may not list do not count as failures.
     exitCode: failed.length > 0 || errors.some(({ code }) => code !== 'Forbidden') ? 1 : 0,
   } as const;

@@ -28,7 +28,7 @@ describe("the web UI's server", () => {
     guests: async () => [],
     async act(action) {
       done.push(action);
-      return { lines: ['Done.'], isDone: true };
+      return { lines: [{ level: 'info', text: 'Done.' }], outcome: 'Done' };
     },
   };
 
