@@ -3,10 +3,10 @@ import type { FileLimit } from '../lib/limited-file.ts';
 import type { Environment, Option, OptionTable } from './option-table.ts';
 
 /**
- * The exit code: 0 for success, 2 for wrong usage or invalid input, 3 if the result needs attention, and 1
- * for any other error.
+ * The exit code: 0 for success, 2 for wrong usage or invalid input, 3 if the result needs attention, 4 for
+ * warnings that the user wants to fail on, and 1 for any other error.
  */
-export type ExitCode = 0 | 1 | 2 | 3;
+export type ExitCode = 0 | 1 | 2 | 3 | 4;
 
 /** The process that `cslb` runs in. */
 export interface ProcessIo {

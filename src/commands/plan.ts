@@ -1,29 +1,56 @@
-import type { Command } from './command.ts';
+import { usageError } from '../lib/errors.ts';
+import { strategyOf } from './balance/balance-spec.ts';
+import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { outputFormat, parseOptions } from './option-table.ts';
+import { readPlanInput } from './files/plan-input.ts';
+import { policyCountError } from './files/policy-file.ts';
+import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import {
   clusterSource,
   describeClusterOptions,
+  type LoadedCluster,
   PLANNED_CLUSTER_OPTIONS,
   withLoadedCluster,
 } from './plan/cluster-source.ts';
-import { type ExplainedPlan, explainPlan, readPlanOptions } from './plan/explained-plan.ts';
-import { planReport, writeReport } from './plan/plan-report.ts';
-import { formatPlan } from './plan/plan-table.ts';
+import { readingOnce } from './plan/loaded-planning.ts';
+import { drainsIn, withoutDrainedNodes } from './plan/maintenance-preview.ts';
+import { maintenanceNotes } from './plan/maintenance-text.ts';
+import {
+  type PlanPreview,
+  type PreviewRequest,
+  previewMaintenances,
+  previewPlan,
+  warningsOf,
+} from './plan/plan-preview.ts';
+import { writeReport } from './plan/plan-report.ts';
+import { previewMarkdown, previewReport, previewTable } from './plan/preview-output.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines } from './terminal/table.ts';
 
-const OUTPUT_FORMATS = ['table', 'json', 'yaml', 'html'] as const;
+const OUTPUT_FORMATS = ['table', 'json', 'yaml', 'markdown', 'html'] as const;
 
 const OPTIONS = {
   ...PLANNED_CLUSTER_OPTIONS,
+  policy: {
+    value: 'FILE',
+    help:
+      'a file or directory with one BalancePolicy and any NodeMaintenances; its PveCluster need not exist. Default: the ' +
+      'policy in the snapshot, or else one that sets nothing: strategy Cslb, tolerance 20 %, nothing excluded',
+  },
+  compare: {
+    value: 'FILE',
+    help: 'show what changes from these earlier manifests to those of --policy; they may be empty',
+  },
   output: {
     value: 'FORM',
     choices: OUTPUT_FORMATS,
     short: 'o',
-    help: 'table (the default), json, yaml, or html: a page in one file, for a browser',
+    help: 'table (the default), json, yaml, markdown for a review comment, or html: a page in one file',
   },
   'exit-code': { help: 'exit with 3 when migrations are proposed' },
+  strict: {
+    help: 'exit with 4 on warnings, such as a rule that matches no guest, an unknown node, or a drain that cannot finish',
+  },
 } as const;
 
 export const plan: Command = {
@@ -35,12 +62,14 @@ Plans migrations for a Proxmox VE cluster, live or recorded, and explains them; 
 ${describeClusterOptions(OPTIONS)} FILE may be - for standard input,
 once.
 
-Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are proposed, 1 anything else.
+Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are proposed, 4 with --strict on warnings,
+1 anything else.
 
 Examples:
   cslb plan --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
   cslb plan --proxmox-backend ssh --proxmox-node pve1.example
   cslb plan --snapshot lab.json --policy policy.yaml
+  cslb plan --snapshot lab.json --policy new.yaml --compare old.yaml --strict --output markdown
   cslb plan --snapshot lab.json --output html > lab.html
 `,
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
@@ -48,22 +77,63 @@ Examples:
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const source = clusterSource('plan', values, io);
     const output = outputFormat(values.output, OUTPUT_FORMATS);
-    const wanted = await readPlanOptions(values, io);
-    const exitCode = ({ made }: ExplainedPlan) => (values['exit-code'] && made.migrations.length > 0 ? 3 : 0);
-    if (output === 'html') {
-      const { explainForUi: explainForPage, renderPlanHtml: planPage } = await import('./ui/plan-feed.ts');
-      const shown = await withLoadedCluster(source, io, (cluster, signal) =>
-        explainForPage(cluster, wanted, signal),
-      );
-      io.stdout.write(await planPage(shown));
-      return exitCode(shown);
-    }
-    const explained = await withLoadedCluster(source, io, (cluster, signal) =>
-      explainPlan(cluster, wanted, signal),
-    );
-    const { made, notes } = explained;
-    if (output === 'table') io.stdout.write(formatPlan(made, noteLines(notes), styleFor(io)));
-    else writeReport(planReport(made), output, notes, io);
-    return exitCode(explained);
+    const request = await readRequest(values, io);
+    const preview = await withLoadedCluster(source, io, async (loaded, signal) => {
+      const cluster = readingOnce(loaded);
+      if (output === 'html') return writePage(cluster, request, io, signal);
+      const found = await previewPlan(cluster, request, signal);
+      if (output === 'table') io.stdout.write(previewTable(found, styleFor(io)));
+      else if (output === 'markdown') io.stdout.write(previewMarkdown(found));
+      else {
+        const notes = [...found.explained.notes, ...maintenanceNotes(found.maintenances)];
+        writeReport(previewReport(found), output, notes, io);
+      }
+      return found;
+    });
+    const { explained, maintenances } = preview;
+    const warnings = values.strict ? warningsOf(explained.made, maintenances) : [];
+    for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
+      io.stderr.write(`${line}\n`);
+    if (warnings.length > 0) return 4;
+    const migrates = [explained.made, ...drainsIn(maintenances)].some((each) => each.migrations.length > 0);
+    return values['exit-code'] && migrates ? 3 : 0;
   },
 };
+
+async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo): Promise<PreviewRequest> {
+  const { snapshot, policy, compare, output, strategy, 'proxlb-tags': proxlbTags } = values;
+  if (compare !== undefined && policy === undefined)
+    throw usageError('--compare needs the changed manifests too: add --policy FILE.');
+  if (compare !== undefined && output === 'html')
+    throw usageError('--compare has no html output: use table, json, yaml or markdown.');
+  if (compare === '-' && (snapshot === '-' || policy === '-'))
+    throw usageError('only one of --snapshot, --policy and --compare can be read from standard input.');
+  const flags = {
+    ...(proxlbTags && { proxlbTags }),
+    strategy: strategy === undefined ? undefined : strategyOf(strategy),
+  };
+  if (policy === undefined) return { flags, input: { policy, maintenances: [] }, earlier: undefined };
+  const input = await readPlanInput(policy, io);
+  if (input.policy === undefined) throw policyCountError(policy, 0);
+  return { flags, input, earlier: compare === undefined ? undefined : await readPlanInput(compare, io) };
+}
+
+/** Prints the policy's plan as a page, which mentions maintenances in its notes. */
+async function writePage(
+  cluster: LoadedCluster,
+  request: PreviewRequest,
+  io: CommandIo,
+  signal: AbortSignal,
+): Promise<PlanPreview> {
+  const { explainForUi, renderPlanHtml } = await import('./ui/plan-feed.ts');
+  const { input, flags } = request;
+  const maintenances = await previewMaintenances(cluster, input, request, signal);
+  const remaining = withoutDrainedNodes(cluster, maintenances);
+  const explained = await explainForUi(remaining, { ...flags, policy: input.policy }, signal);
+  const omitted = drainsIn(maintenances).map(
+    ({ node }) => `This page leaves out the migrations that drain ${node}: use --output table.`,
+  );
+  const notesBesideStatus = [...explained.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted];
+  io.stdout.write(await renderPlanHtml({ ...explained, notesBesideStatus }));
+  return { explained, maintenances };
+}

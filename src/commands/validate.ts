@@ -7,7 +7,7 @@ import { fieldsOf } from '../lib/fields.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import { windowProblem } from '../policy/windows.ts';
 import type { Command, CommandIo } from './command.ts';
-import { findManifests, type ManifestSource } from './files/manifest-directory.ts';
+import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
 import { parseOptions } from './option-table.ts';
 
@@ -61,8 +61,6 @@ type Result = { readonly messages: readonly string[] } & (
   | { readonly kind: 'Valid'; readonly title: string }
   | { readonly kind: 'Invalid' | 'Unreadable' | 'OtherKind' | 'NotRendered' }
 );
-
-const RENDER_COMMANDS = { HelmChart: 'helm template', KustomizePatch: 'kubectl kustomize' } as const;
 
 async function validatePath(path: string, io: CommandIo): Promise<readonly Result[]> {
   try {

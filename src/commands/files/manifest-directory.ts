@@ -11,6 +11,8 @@ export interface ManifestSource {
   readonly path: string;
 }
 
+export const RENDER_COMMANDS = { HelmChart: 'helm template', KustomizePatch: 'kubectl kustomize' } as const;
+
 const MANIFEST_NAME = /\.(ya?ml|json)$/i;
 const KUSTOMIZATION = /(^|[\\/])kustomization\.ya?ml$/;
 

@@ -4,7 +4,6 @@ import { isRecord } from '../../lib/is-record.ts';
 import type { FileLimit } from '../../lib/limited-file.ts';
 import { YAML_FILE, type YamlOptions, yamlValues } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';
-import { snapshotLimit } from './snapshot-limit.ts';
 import { readIfPresent } from './state-directory.ts';
 
 export interface ManifestDocument {
@@ -62,14 +61,9 @@ export function nameOf(file: string): string {
 
 /**
  * Reads a text file (`-` is standard input).
- * @param limit Defaults to the largest limit, that of a snapshot.
  * @throws {OperatorError} `InvalidInput` if the file cannot be read or exceeds the limit
  */
-export async function readText(
-  file: string,
-  io: CommandIo,
-  limit: FileLimit = snapshotLimit(),
-): Promise<string> {
+export async function readText(file: string, io: CommandIo, limit: FileLimit): Promise<string> {
   const reading = file === '-' ? io.readStdin(limit) : readIfPresent(file, limit);
   const text = await orInvalidInput(reading, (why) => `${nameOf(file)}: cannot be read: ${why}.`);
   if (text === undefined) throw invalidInput(`${file}: does not exist.`);

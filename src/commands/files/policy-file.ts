@@ -26,11 +26,14 @@ export function parsePolicy(file: string, text: string): BalancePolicy {
   const policies = parseManifests(file, text)
     .map(({ value }) => value)
     .filter((value) => fieldsOf(value).kind === 'BalancePolicy');
-  if (policies.length !== 1) {
-    const found = policies.length === 0 ? 'no BalancePolicy' : `${policies.length} BalancePolicies`;
-    throw invalidInput(`${nameOf(file)}: has ${found}; exactly one is needed.`);
-  }
+  if (policies.length !== 1) throw policyCountError(file, policies.length);
   return checkPolicy(nameOf(file), policies[0]);
+}
+
+/** Returns the error for an input that has no BalancePolicy, or several. */
+export function policyCountError(path: string, count: number): Error {
+  const found = count === 0 ? 'no BalancePolicy' : `${count} BalancePolicies`;
+  return invalidInput(`${nameOf(path)}: has ${found}; exactly one is needed.`);
 }
 
 /**

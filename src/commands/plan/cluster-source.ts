@@ -32,6 +32,7 @@ import {
   readPolicyFile,
   rejectMisspelledExclusions,
 } from '../files/policy-file.ts';
+import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { printable } from '../terminal/table.ts';
@@ -221,7 +222,7 @@ export async function readLiveCluster(
  * @throws OperatorError `InvalidInput` if the file is not a snapshot
  */
 export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedCluster> {
-  const text = await readText(file, io);
+  const text = await readText(file, io, snapshotLimit());
   const parse = async (): Promise<unknown> => JSON.parse(printableJson(text));
   const json = await orInvalidInput(parse(), (why) => `${nameOf(file)}: is not valid JSON: ${why}.`);
   const { inventory, reader } = await readInventoryIn(json, file);

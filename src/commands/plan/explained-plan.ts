@@ -1,12 +1,9 @@
 import { explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
-import { systemClock } from '../../lib/clock.ts';
+import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
-import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
-import { blockingPlanner } from '../../plan-worker/planner.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
@@ -15,6 +12,7 @@ import type { CommandIo } from '../command.ts';
 import { readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
 import type { OptionValues } from '../option-table.ts';
 import { type LoadedCluster, PLAN_TERMS, type PLANNED_CLUSTER_OPTIONS } from './cluster-source.ts';
+import { planningFor } from './loaded-planning.ts';
 
 const MAX_NOTES_PER_KIND = 5;
 
@@ -58,25 +56,13 @@ export async function explainPlan(
     placement: { ...policy.spec.placement, ...(proxlbTags && { proxlbTags }) },
   };
   const examinations = new Map(earlier);
-  const proxmox: Planning['proxmox'] = {
-    async examineGuest(guest) {
-      const examination = await cluster.examine(guest);
-      if (cluster.hasExamination(guest)) examinations.set(guest.vmid, examination);
-      return examination;
-    },
-    cachedExaminations: () => new Map(),
-    refreshExaminations: () => undefined,
-    readFailoverFacts: async () => (await cluster.failoverFacts()).facts,
-  };
-  // A snapshot is planned as of the time when it was recorded.
-  const clock = { ...systemClock, now: () => inventory.proxmoxTime };
-  const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, clock.now());
+  const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const {
     plan: made,
     settings,
     clusterWithCooldowns,
   } = await planPolicy(
-    commandPlanning({ proxmox, clock, signal }, blockingPlanner),
+    planningFor(cluster, signal, (vmid, examination) => examinations.set(vmid, examination)),
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false, terms: PLAN_TERMS },
     {},
   );
@@ -109,7 +95,7 @@ function notesOnInput(
     node.availability === 'Online' ? [] : [`${node.name} takes no part: ${node.detail}.`],
   );
   const unreadable = cluster.unreadable.map(({ vmid, detail }) => `Guest ${vmid} is left alone: ${detail}.`);
-  const problems = listed.map(({ kind, subject, reason }) => `In ${fieldOf(kind)}, ${subject} ${reason}.`);
+  const problems = listed.map(describeProblem);
   const unexamined = plan.migrations
     .filter(({ vmid, type, source }) => !hasExamination({ vmid, type, node: source }))
     .map(({ vmid }) => String(vmid));
@@ -127,6 +113,10 @@ function notesOnInput(
     plan.postponed &&
       `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
   ]);
+}
+
+export function describeProblem({ kind, subject, reason }: PlacementProblem): string {
+  return `In ${fieldOf(kind)}, ${subject} ${reason}.`;
 }
 
 function notesOnResult(plan: Plan): readonly string[] {

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import type { Plan } from '../../balancing/model/plan.ts';
+import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import type { CommandIo } from '../command.ts';
 import { noteLines } from '../terminal/table.ts';
 
@@ -15,7 +15,7 @@ export function writeReport(
 }
 
 /**
- * Returns the output of `cslb plan --output json|yaml`. Loads and imbalances are fractions (0.2 for 20 %).
+ * Returns the policy's part of `cslb plan --output json|yaml`. Loads and imbalances are fractions (0.2 for 20 %).
  * Unknown values are null, and `balanced` is null if the cluster cannot be evaluated.
  */
 export function planReport(plan: Plan): object {
@@ -31,18 +31,7 @@ export function planReport(plan: Plan): object {
       guests,
       role,
     })),
-    migrations: plan.migrations.map(
-      ({ vmid, type, name, source, target, memoryBytes, companions, reason }) => ({
-        vmid,
-        type,
-        name,
-        source,
-        target,
-        memoryBytes,
-        ...(companions.length === 0 ? {} : { companions }),
-        reason,
-      }),
-    ),
+    migrations: plan.migrations.map(migrationReport),
     predicted: imbalanceReport(plan.predicted),
     skipped: plan.skipped.map(({ vmid, reason }) => ({ vmid, reason })),
     problems: [...plan.problems, ...(plan.violations ?? [])].map(({ subject, reason }) => ({
@@ -51,6 +40,20 @@ export function planReport(plan: Plan): object {
     })),
     fullNodes: plan.fullNodes,
     unmet: plan.unmet,
+  };
+}
+
+export function migrationReport(migration: PlannedMigration): object {
+  const { vmid, type, name, source, target, memoryBytes, companions, reason } = migration;
+  return {
+    vmid,
+    type,
+    name,
+    source,
+    target,
+    memoryBytes,
+    ...(companions.length > 0 && { companions }),
+    reason,
   };
 }
 

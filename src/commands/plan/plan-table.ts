@@ -28,7 +28,7 @@ export function formatPlan(plan: Plan, notes: readonly string[], style: Style): 
   ]);
 }
 
-function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
+export function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
   const columns: readonly ItemColumn<NodeAssessment>[] = [
     { title: 'NODE', cell: ({ name }) => printable(name, 63) },
     {
@@ -46,7 +46,7 @@ function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
 }
 
 /** Formats each migration, with its reason on the next line. */
-function migrationLines(migrations: readonly PlannedMigration[], style: Style): string[] {
+export function migrationLines(migrations: readonly PlannedMigration[], style: Style): string[] {
   const columns: readonly ItemColumn<PlannedMigration>[] = [
     { title: '#', align: 'right', cell: (_, index) => String(index + 1) },
     GUEST,
@@ -72,7 +72,7 @@ function explanation({ companions, reason }: PlannedMigration): string {
   return `${reason}; HA moves ${abbreviateList(named)} along`;
 }
 
-function skippedLines({ skipped }: Plan): string[] {
+export function skippedLines({ skipped }: Plan): string[] {
   const rows = [...Map.groupBy(skipped, ({ reason }) => reason)]
     .map(([reason, guests]) => ({ reason, count: String(guests.length) }))
     .sort((left, right) => Number(right.count) - Number(left.count) || (left.reason < right.reason ? -1 : 1));
@@ -83,7 +83,7 @@ function skippedLines({ skipped }: Plan): string[] {
   ];
 }
 
-function verdict(plan: Plan, style: Style): string {
+export function verdict(plan: Plan, style: Style): string {
   const nothing = 'nothing would be migrated';
   if (plan.undecided !== undefined) {
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;

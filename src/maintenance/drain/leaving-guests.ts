@@ -35,7 +35,8 @@ interface DrainFacts {
   /** The plan that drains the node. */
   readonly plan: Plan;
   readonly cluster: Cluster;
-  readonly impact: Pick<ShutdownImpact, 'haMovesGuests' | 'tasks'>;
+  /** Undefined if the node was not read, as in a preview. */
+  readonly impact: Pick<ShutdownImpact, 'haMovesGuests' | 'tasks'> | undefined;
 }
 
 /**
@@ -70,7 +71,7 @@ export function leavingGuests(leaving: DrainFacts): readonly LeavingGuest[] {
       const why = whyNot(guest);
       if (!why) return { vmid, name, why };
       const needs = why.reason === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
-      const advice = unblockAdvice(guest, impact.tasks);
+      const advice = impact && unblockAdvice(guest, impact.tasks);
       const message = present([why.message + needs, advice]).join('; ');
       return { vmid, name, why: { ...why, message, ...(advice !== undefined && { stalled: true }) } };
     });
@@ -130,7 +131,7 @@ function guestsLeftToHa(
   skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
   { node, cluster, action, impact }: DrainFacts,
 ): readonly number[] {
-  if (!rebootsNodes(action) || !impact.haMovesGuests) return [];
+  if (!rebootsNodes(action) || !impact?.haMovesGuests) return [];
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
   const freeMemory = new Map(
     cluster.nodes.flatMap((each) =>

@@ -193,7 +193,8 @@ function whyTooMany(selected: readonly string[]): WaitReason | undefined {
   };
 }
 
-function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {
+/** Reports entries of `spec.nodes` that name no node of the cluster. */
+export function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {
   const missing = unmatched(globs, names);
   const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
   if (!isWrong) return undefined;

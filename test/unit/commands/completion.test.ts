@@ -72,9 +72,21 @@ describe('cslb completion', () => {
   });
 
   it('completes the values that an option names in bash', async () => {
-    expect(await completed('cslb', 'plan', '--output', '')).to.deep.equal(['table', 'json', 'yaml', 'html']);
+    expect(await completed('cslb', 'plan', '--output', '')).to.deep.equal([
+      'table',
+      'json',
+      'yaml',
+      'markdown',
+      'html',
+    ]);
     expect(await completed('cslb', 'plan', '-o', 'j')).to.deep.equal(['json']);
-    expect(await completed('cslb', 'plan', '--output', '=')).to.deep.equal(['table', 'json', 'yaml', 'html']);
+    expect(await completed('cslb', 'plan', '--output', '=')).to.deep.equal([
+      'table',
+      'json',
+      'yaml',
+      'markdown',
+      'html',
+    ]);
     expect(await completed('cslb', 'plan', '--output', '=', 'y')).to.deep.equal(['yaml']);
     expect(await completed('cslb', 'completion', 'z')).to.deep.equal(['zsh']);
   });
@@ -106,7 +118,7 @@ describe('cslb completion', () => {
     expect(commands).to.deep.equal(COMMANDS.map(({ name }) => name));
     expect(options).to.have.members(await allOptions());
     expect(script)
-      .to.include("_from plan' -l output -s o -r -f -a 'table json yaml html' -d ")
+      .to.include("_from plan' -l output -s o -r -f -a 'table json yaml markdown html' -d ")
       .and.include("_from plan' -l policy -r -F -d ")
       .and.include("complete -c pve-cslb -w 'cslb balance'\n");
   });
@@ -123,7 +135,7 @@ describe('cslb completion', () => {
     expect(options).to.have.members(await allOptions());
     expect(script)
       .to.match(/^#compdef cslb pve-cslb\n/)
-      .and.include("('plan --output'|'plan -o') compadd -- table json yaml html; return")
+      .and.include("('plan --output'|'plan -o') compadd -- table json yaml markdown html; return")
       .and.include("('plan --policy') _files; return")
       .and.include('(pve-cslb) line=(cslb balance ');
   });

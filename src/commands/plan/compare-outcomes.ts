@@ -1,0 +1,80 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { BrokenRule, Execution, GuestMobility, OwnedMigration, PlanOutcome } from './plan-outcome.ts';
+
+interface Difference<T> {
+  readonly added: readonly T[];
+  readonly removed: readonly T[];
+}
+
+interface Versions<T> {
+  readonly before: T;
+  readonly after: T;
+  readonly changed: boolean;
+}
+
+/** What a change of the manifests does. It is also the field `comparison` of `cslb plan --output json`. */
+export interface Comparison {
+  readonly execution: Versions<Execution>;
+  readonly drains: Difference<PlanOutcome['drains'][number]>;
+  /** A guest that gets another target is both removed and added. */
+  readonly migrations: Difference<OwnedMigration> & { readonly unchanged: number };
+  /** The guests that stayed and no longer do, and the reverse, each in its new state. */
+  readonly guests: { readonly movable: readonly GuestMobility[]; readonly staying: readonly GuestMobility[] };
+  /** A rule is also added if it was broken before, but only the earlier plan repairs it. */
+  readonly brokenRules: Difference<BrokenRule>;
+  readonly failover: Versions<PlanOutcome['failover']>;
+}
+
+/** Compares what two versions of the manifests do to the same cluster. */
+export function compareOutcomes(before: PlanOutcome, after: PlanOutcome): Comparison {
+  const migrations = difference(before.migrations, after.migrations, ({ vmid, target, maintenance }) => [
+    vmid,
+    target,
+    maintenance,
+  ]);
+  const stayed = new Set(before.guests.filter(stays).map(({ vmid }) => vmid));
+  return {
+    execution: {
+      before: before.execution,
+      after: after.execution,
+      changed: !isDeepStrictEqual(before.execution, after.execution),
+    },
+    drains: difference(before.drains, after.drains, ({ maintenance, node }) => [maintenance, node]),
+    migrations: { ...migrations, unchanged: after.migrations.length - migrations.added.length },
+    guests: {
+      movable: after.guests.filter((guest) => !stays(guest) && stayed.has(guest.vmid)),
+      staying: after.guests.filter((guest) => stays(guest) && !stayed.has(guest.vmid)),
+    },
+    brokenRules: {
+      added: after.brokenRules.filter((rule) => isWorse(rule, before.brokenRules)),
+      removed: difference(before.brokenRules, after.brokenRules, ({ subject }) => [subject]).removed,
+    },
+    failover: {
+      before: before.failover,
+      after: after.failover,
+      changed: before.failover.answer !== after.failover.answer,
+    },
+  };
+}
+
+function isWorse({ subject, isRepairedByPlan }: BrokenRule, before: readonly BrokenRule[]): boolean {
+  const earlier = before.find((rule) => rule.subject === subject);
+  return earlier === undefined || (earlier.isRepairedByPlan && !isRepairedByPlan);
+}
+
+function stays({ mobility }: GuestMobility): boolean {
+  return mobility === 'Stays';
+}
+
+function difference<T>(
+  before: readonly T[],
+  after: readonly T[],
+  identify: (item: T) => readonly unknown[],
+): Difference<T> {
+  const keyOf = (item: T) => JSON.stringify(identify(item));
+  const without = (items: readonly T[], others: readonly T[]) => {
+    const keys = new Set(others.map(keyOf));
+    return items.filter((item) => !keys.has(keyOf(item)));
+  };
+  return { added: without(after, before), removed: without(before, after) };
+}

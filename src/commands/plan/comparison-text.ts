@@ -1,0 +1,121 @@
+import { countOf, present } from '../../lib/text/listing.ts';
+import { GUEST, MIGRATION } from '../terminal/guest-columns.ts';
+import { noteLines, printable, wrapWithPrefix } from '../terminal/table.ts';
+import type { Comparison } from './compare-outcomes.ts';
+import type { ReportSection } from './markdown.ts';
+import type { Execution, GuestMobility, OwnedMigration, PlanOutcome } from './plan-outcome.ts';
+
+const EXECUTIONS: Readonly<Record<Execution['state'], string>> = {
+  NoPolicy: 'There is no policy',
+  Suspended: 'The policy is suspended, and migrates nothing',
+  DryRun: 'The policy is a dry run, and migrates nothing',
+  Approve: 'The policy migrates guests after approval',
+  Automatic: 'The policy migrates guests without approval',
+};
+
+export function describeExecution({ state, windows }: Execution): string {
+  const times = windows.map(
+    ({ schedule, duration, timeZone = 'UTC' }) => `'${schedule}' ${timeZone} for ${duration}`,
+  );
+  if (state !== 'Approve' && state !== 'Automatic') return `${EXECUTIONS[state]}.`;
+  return `${EXECUTIONS[state]}, ${times.length === 0 ? 'at any time' : `at ${times.join(' and ')}`}.`;
+}
+
+/** Sums up a comparison in one sentence, which contains no text from users. */
+export function summarizeComparison(comparison: Comparison): string {
+  const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
+  const counted = ({ length }: readonly unknown[], noun: string, what: string) =>
+    length > 0 && `${countOf(length, noun)} ${what}`;
+  const { before, after } = execution;
+  const changes = present([
+    execution.changed &&
+      (before.state === after.state
+        ? 'other windows'
+        : `${before.state === 'NoPolicy' ? 'new policy,' : `${before.state} becomes`} ${after.state}`),
+    counted(drains.added, 'drain', 'added'),
+    counted(drains.removed, 'drain', 'removed'),
+    counted(migrations.added, 'migration', 'added'),
+    counted(migrations.removed, 'migration', 'removed'),
+    counted(guests.movable, 'guest', 'made movable'),
+    counted(guests.staying, 'guest', 'made to stay'),
+    counted(brokenRules.added, 'rule', 'broken'),
+    counted(brokenRules.removed, 'rule', 'no longer broken'),
+    failover.changed && `failover ${failover.before.answer} becomes ${failover.after.answer}`,
+  ]);
+  if (changes.length === 0) return 'No difference in the plan for the cluster as it was read';
+  return `Changes: ${changes.join('; ')}`;
+}
+
+/** Lists a comparison in 80 columns, with + for what the change brings and - for what it removes. */
+export function comparisonSections(comparison: Comparison): readonly ReportSection[] {
+  const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
+  const section = (title: string, ...lines: readonly (readonly string[])[]) =>
+    ({ title, lines: lines.flat(), syntax: 'diff' }) as const;
+  const describeDrain = ({ maintenance, node }: Comparison['drains']['added'][number]) =>
+    `NodeMaintenance '${maintenance}' drains ${node}`;
+  return [
+    section(
+      'Whether the plan runs',
+      versions(execution.changed, describeExecution(execution.before), describeExecution(execution.after)),
+      marked('-', drains.removed.map(describeDrain)),
+      marked('+', drains.added.map(describeDrain)),
+    ),
+    section(
+      'Migrations that appear or disappear',
+      marked('-', migrations.removed.map(describeMigration)),
+      marked('+', migrations.added.map(describeMigration)),
+      marked(
+        ' ',
+        migrations.unchanged > 0 ? [`${countOf(migrations.unchanged, 'migration')} unchanged`] : [],
+      ),
+    ),
+    section('Guests that become movable', marked('+', guests.movable.map(describeGuest))),
+    section('Guests that now stay', marked('-', guests.staying.map(describeGuest))),
+    section(
+      'Broken rules',
+      marked(
+        '-',
+        brokenRules.removed.map(({ subject }) => `${subject} is no longer broken, or no longer required`),
+      ),
+      marked(
+        '+',
+        brokenRules.added.map(
+          ({ subject, reason, isRepairedByPlan }) =>
+            `${subject} ${reason}; the plan ${isRepairedByPlan ? 'repairs' : 'does not repair'} that`,
+        ),
+      ),
+    ),
+    section(
+      'Failover, with guests where they are now',
+      versions(failover.changed, describeFailover(failover.before), describeFailover(failover.after)),
+    ),
+  ];
+}
+
+function describeFailover({ answer, message }: PlanOutcome['failover']): string {
+  return `${answer}. ${message}`;
+}
+
+function versions(changed: boolean, before: string, after: string): readonly string[] {
+  return changed && before !== after
+    ? [...marked('-', [before]), ...marked('+', [after])]
+    : marked(' ', [after]);
+}
+
+function marked(sign: '+' | '-' | ' ', texts: readonly string[]): readonly string[] {
+  return texts.flatMap((text) => wrapWithPrefix(`${sign} `, printable(text)));
+}
+
+function describeMigration(migration: OwnedMigration): string {
+  const owner = migration.maintenance === null ? '' : `, for NodeMaintenance '${migration.maintenance}'`;
+  return `${GUEST.cell(migration)} ${printable(migration.name, 40)}: ${MIGRATION.cell(migration)}${owner}`;
+}
+
+function describeGuest({ vmid, name, mobility, reason }: GuestMobility): string {
+  const detail = mobility === 'Unknown' ? 'unless its configuration, which was not read, forbids it' : reason;
+  return `${vmid} ${printable(name, 40)}${detail === null ? '' : `: ${detail}`}`;
+}
+
+export function textSection(title: string, sentences: readonly string[]): ReportSection {
+  return { title, lines: noteLines(sentences), syntax: 'text' };
+}

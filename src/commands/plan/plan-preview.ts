@@ -1,0 +1,86 @@
+import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { PlanInput } from '../files/plan-input.ts';
+import { defaultPolicy } from '../files/policy-file.ts';
+import type { LoadedCluster } from './cluster-source.ts';
+import { type Comparison, compareOutcomes } from './compare-outcomes.ts';
+import { describeProblem, type ExplainedPlan, explainPlan, type PlanOptions } from './explained-plan.ts';
+import { type MaintenancePreview, previewMaintenance, withoutDrainedNodes } from './maintenance-preview.ts';
+import { describeMaintenance } from './maintenance-text.ts';
+import { findOutcome } from './plan-outcome.ts';
+
+/** Everything that `cslb plan` has found out. */
+export interface PlanPreview {
+  readonly explained: ExplainedPlan;
+  readonly maintenances: readonly MaintenancePreview[];
+  readonly comparison?: Comparison;
+}
+
+export interface PreviewRequest {
+  readonly input: PlanInput;
+  /** The manifests before the change, if there is one to show. */
+  readonly earlier: PlanInput | undefined;
+  readonly flags: Omit<PlanOptions, 'policy'>;
+}
+
+/** Plans for the policy and the maintenances of the input, and compares the result with the earlier one. */
+export async function previewPlan(
+  cluster: LoadedCluster,
+  request: PreviewRequest,
+  signal: AbortSignal,
+): Promise<PlanPreview> {
+  const { input, earlier, flags } = request;
+  const { policy } = input;
+  const maintenances = await previewMaintenances(cluster, input, request, signal);
+  if (earlier === undefined) {
+    const remaining = withoutDrainedNodes(cluster, maintenances);
+    return { explained: await explainPlan(remaining, { ...flags, policy }, signal), maintenances };
+  }
+  const after = await findOutcome(cluster, { policy, maintenances }, flags, signal);
+  // The earlier policy is the one in force, so a misspelled exclusion in it must not fail the change that
+  // corrects it.
+  const governed = { ...cluster, policy: earlier.policy ?? defaultPolicy() };
+  const version = {
+    policy: earlier.policy,
+    maintenances: await previewMaintenances(cluster, earlier, request, signal),
+  };
+  const before = await findOutcome(governed, version, flags, signal);
+  return {
+    explained: after.explained,
+    maintenances,
+    comparison: compareOutcomes(before.outcome, after.outcome),
+  };
+}
+
+/** Previews the maintenances of `version`, which is the request's input or its earlier one. */
+export async function previewMaintenances(
+  cluster: LoadedCluster,
+  version: PlanInput,
+  { input, flags }: PreviewRequest,
+  signal: AbortSignal,
+): Promise<readonly MaintenancePreview[]> {
+  const policy = version.policy && flags.proxlbTags ? withProxlbTags(version.policy) : version.policy;
+  const scope = { cluster, policy, subject: version.policy ?? input.policy ?? cluster.policy };
+  const previews: MaintenancePreview[] = [];
+  for (const each of version.maintenances) previews.push(await previewMaintenance(each, scope, signal));
+  return previews;
+}
+
+function withProxlbTags(policy: BalancePolicy): BalancePolicy {
+  return { ...policy, spec: { ...policy.spec, placement: { ...policy.spec.placement, proxlbTags: true } } };
+}
+
+/** Returns the findings on which `--strict` fails. */
+export function warningsOf(plan: Plan, maintenances: readonly MaintenancePreview[]): readonly string[] {
+  return present([
+    plan.undecided !== undefined && `${plan.undecided}.`,
+    ...plan.problems.map(describeProblem),
+    ...maintenances.filter(cannotFinish).map(describeMaintenance),
+  ]);
+}
+
+function cannotFinish(preview: MaintenancePreview): boolean {
+  if (preview.kind === 'Drain') return preview.staying.length > 0;
+  return preview.reason === 'Invalid' || preview.reason === 'NodeNotFound';
+}

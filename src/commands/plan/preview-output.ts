@@ -1,0 +1,81 @@
+import { countOf } from '../../lib/text/listing.ts';
+import { plainStyle, type Style } from '../terminal/style.ts';
+import { noteLines, paragraphs } from '../terminal/table.ts';
+import {
+  comparisonSections,
+  describeExecution,
+  summarizeComparison,
+  textSection,
+} from './comparison-text.ts';
+import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
+import { drainLines, maintenanceNotes } from './maintenance-text.ts';
+import { formatMarkdown } from './markdown.ts';
+import { executionOf } from './plan-outcome.ts';
+import { type PlanPreview, warningsOf } from './plan-preview.ts';
+import { migrationReport, planReport } from './plan-report.ts';
+import { formatPlan, migrationLines, nodeLines, skippedLines, verdict } from './plan-table.ts';
+
+/** Formats the plan and its drains for the terminal, or the comparison if there is one. */
+export function previewTable({ explained, maintenances, comparison }: PlanPreview, style: Style): string {
+  const notes = noteLines(explained.notes);
+  const aboutMaintenances = noteLines(maintenanceNotes(maintenances));
+  if (comparison === undefined) {
+    const plan = formatPlan(explained.made, notes, style);
+    if (maintenances.length === 0) return plan;
+    return `${plan}\n${paragraphs([drainLines(maintenances, style), aboutMaintenances])}`;
+  }
+  const sections = comparisonSections(comparison).filter(({ lines }) => lines.length > 0);
+  return paragraphs([
+    ...sections.map(({ title, lines }) => [style('bold', `${title}:`), ...lines]),
+    drainLines(maintenances, style),
+    notes,
+    aboutMaintenances,
+    noteLines([`${summarizeComparison(comparison)}.`]),
+  ]);
+}
+
+/** Formats a review comment: the comparison if there is one, and then the whole plan. */
+export function previewMarkdown({ explained, maintenances, comparison }: PlanPreview): string {
+  const { made, policy, notes, time } = explained;
+  const warnings = warningsOf(made, maintenances);
+  const count = [made, ...drainsIn(maintenances)].reduce((sum, each) => sum + each.migrations.length, 0);
+  const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
+  const headline = [
+    comparison ? summarizeComparison(comparison) : `Plan: ${countOf(count, 'migration')}`,
+    ...(leftOut > 0 ? [`${countOf(leftOut, 'NodeMaintenance')} left out`] : []),
+    ...(warnings.length > 0 ? [countOf(warnings.length, 'warning')] : []),
+  ].join('; ');
+  const block = (title: string, lines: readonly string[]) => ({ title, lines, syntax: 'text' }) as const;
+  return formatMarkdown(headline, [
+    textSection('Warnings', warnings),
+    textSection('Maintenances', maintenanceNotes(maintenances)),
+    ...(comparison
+      ? comparisonSections(comparison)
+      : [textSection('Whether the plan runs', [describeExecution(executionOf(policy))])]),
+    block('Drains', drainLines(maintenances, plainStyle)),
+    textSection("The policy's plan", [verdict(made, plainStyle)]),
+    block('Its migrations', made.migrations.length > 0 ? migrationLines(made.migrations, plainStyle) : []),
+    block('Guests that stay', made.skipped.length > 0 ? skippedLines(made) : []),
+    block('Nodes', nodeLines(made.nodes, plainStyle)),
+    textSection('Notes', [
+      `The cluster was read at ${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC.`,
+      ...notes.filter((note) => !warnings.includes(note)),
+    ]),
+  ]);
+}
+
+/** Returns the output of `cslb plan --output json|yaml`. */
+export function previewReport({ explained, maintenances, comparison }: PlanPreview): object {
+  return {
+    ...planReport(explained.made),
+    ...(maintenances.length > 0 && { maintenances: maintenances.map(maintenanceReport) }),
+    ...(comparison && { comparison }),
+  };
+}
+
+function maintenanceReport(preview: MaintenancePreview): object {
+  const { name } = preview;
+  if (preview.kind === 'LeftOut') return { name, leftOut: preview.reason, message: preview.message };
+  const { node, migrations, staying } = preview;
+  return { name, node, migrations: migrations.map(migrationReport), staying };
+}
