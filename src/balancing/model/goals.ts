@@ -16,7 +16,7 @@ export const ALL_GOALS = ['Rules', 'Drain', 'Relief', 'Preferences', 'Balance'] 
  * The goals that cannot wait. They need not persist before a plan runs, may use up failover capacity, and may
  * move a guest that is hard to migrate.
  */
-export const URGENT_GOALS: readonly Goal[] = ['Rules', 'Drain', 'Relief'];
+const URGENT_GOALS: readonly Goal[] = ['Rules', 'Drain', 'Relief'];
 
 interface HasGoals {
   readonly goals: readonly Goal[];

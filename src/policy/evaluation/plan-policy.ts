@@ -49,6 +49,9 @@ function settingsOf({ spec, status, terms }: PolicyRequest): PlanSettings {
   return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
 }
 
+/** A task that ends this far in the future has no known age, as in a snapshot that was recorded without times. */
+const MAX_FUTURE_MS = 86_400_000;
+
 /**
  * Adds the migrations in Proxmox's task list to `status.cooldowns` and `status.departures`.
  *
@@ -60,7 +63,7 @@ export function withEndedMigrations(
   now: number,
 ): BalancePolicyStatus {
   const moves = inventory.endedMigrations
-    .filter(({ user }) => user !== recordedUser)
+    .filter(({ user, endTime }) => user !== recordedUser && endTime < inventory.proxmoxTime + MAX_FUTURE_MS)
     .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: inventory.proxmoxTime - endTime }));
   return withDepartures(withForeignMoves(status, moves, migrationLimits(spec).cooldownMs, now), moves, now);
 }

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { responsesOf } from '../../support/balancing/cslb-vectors.ts';
+import { fieldSnapshot } from '../../support/commands/field-case.ts';
 import { createPlanFolder, type PlanFolder, runPlan, SKEWED } from '../../support/commands/plan-folder.ts';
 
 describe('cslb plan with Optimize', () => {
@@ -25,6 +26,17 @@ describe('cslb plan with Optimize', () => {
     const { stdout, stderr } = await planOf(SKEWED.snapshot, { maxMigrationsPerDay: 1 }, 'json');
     expect(JSON.parse(stdout).migrations).to.have.lengthOf(1);
     expect(stderr).to.match(/maxMigrationsPerDay leaves \d more guests? for a later day\./);
+  });
+
+  it('leaves a guest alone that has just migrated, but not if the time of the snapshot is unknown', async () => {
+    const snapshot = Object(fieldSnapshot('one-node-dead'));
+    const reasonOf = async (times: object) => {
+      const { skipped } = JSON.parse((await planOf({ ...snapshot, times }, {}, 'json')).stdout);
+      return String(skipped.find(({ vmid }: { vmid: number }) => vmid === 105)?.reason);
+    };
+    const soonAfter = Object.keys(snapshot.responses).map((path) => [path, '2026-12-17T16:05:00Z']);
+    expect(await reasonOf(Object.fromEntries(soonAfter))).to.equal('in cooldown until 2026-12-17T16:44:53Z');
+    expect(await reasonOf({})).to.not.include('cooldown');
   });
 
   it('forecasts no load in the HTML page of a cluster without quorum', async () => {

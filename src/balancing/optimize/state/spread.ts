@@ -31,7 +31,7 @@ export function ignoresSpreads(assignment: Assignment): boolean {
 }
 
 /** Whether all nodes except drained ones are below `ignoreBelow` for every resource. */
-export function isIdle({ problem, used }: Assignment): boolean {
+function isIdle({ problem, used }: Assignment): boolean {
   const { capacity, isCounted, resources, ignoreBelow } = problem;
   if (ignoreBelow === 0) return false;
   const isBelow = (slot: number) => at(used, slot) < ignoreBelow * at(capacity, slot);
