@@ -134,6 +134,10 @@ describe('approval as a separate permission, on a real API server,', () => {
     expectDone(await mark('admin', 'pve-cslb.io/stopped-'));
     expectDone(await apply('editor', manifest('kernel', {})));
     expectDone(await apply('editor', manifest('kernel', { suspend: true })));
+    // A stop also sets spec.suspend, which the next sync reverts.
+    expectDone(await mark('editor', 'pve-cslb.io/stopped=now'));
+    expect((await mark('editor', 'pve-cslb.io/stopped-')).stderr).to.match(/needs the verb `approve`/);
+    expectDone(await mark('admin', 'pve-cslb.io/stopped-'));
   });
 
   it('is enforced for every kind of write', async () => {

@@ -93,14 +93,14 @@ spec:
       expression: >-
         variables.retry != '' && oldObject != null
         && oldObject.metadata.?annotations[?'pve-cslb.io/retry-nodes'].orValue('') != variables.retry
-    # Ending a stop starts the work again, although the spec stays as it is.
+    # Ending a stop starts the work again, at the latest when a sync reverts `spec.suspend`.
     - name: resumes
       expression: >-
         oldObject != null && oldObject.metadata.?annotations[?'pve-cslb.io/stopped'].hasValue()
         && !object.metadata.?annotations[?'pve-cslb.io/stopped'].hasValue()
   validations:
     - expression: >-
-        !variables.retries && (object.spec.suspend || oldObject != null && oldObject.spec == object.spec && !variables.resumes)
+        !variables.retries && !variables.resumes && (object.spec.suspend || oldObject != null && oldObject.spec == object.spec)
         || authorizer.group('pve-cslb.io').resource('nodemaintenances')
         .namespace(object.metadata.namespace).name(object.metadata.name).check('approve').allowed()
       reason: Forbidden
