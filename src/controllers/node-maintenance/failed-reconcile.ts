@@ -12,6 +12,7 @@ import { REBOOT_POLL_MS } from '../../maintenance/state/poll-intervals.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import { maintenancePeer } from '../../physical-cluster/peers.ts';
+import { pluginCommand } from '../../resources/suspension-status.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
 
 /**
@@ -50,7 +51,7 @@ export async function storeFailedReconcile(
     isOverdue &&
     !rebooting &&
     !shouldRelease &&
-    `To release the lock and any cordons meanwhile: \`kubectl patch -n ${metadata.namespace} nmaint ${metadata.name} --type merge -p '{"spec":{"suspend":true}}'\`.`;
+    `To release the lock and any cordons meanwhile: \`${pluginCommand('suspend', record.object)}\`.`;
   return await storeFailure({ ...context, memory: runMemory }, error, {
     logMessage: 'Could not maintain nodes',
     conditions(failure) {

@@ -59,6 +59,15 @@ describe('the lock and the cordons of a maintenance', () => {
     });
   }
 
+  it('are mentioned in Stalled with a command that no sync undoes, if reconciles keep failing', async () => {
+    const world = await holdEverything();
+    breakInventory(world);
+    await world.run(HOUR);
+    expect(conditionMessage(world, 'Stalled')).to.include(
+      '`kubectl cslb suspend --maintenance kernel --namespace lab`',
+    );
+  });
+
   it('keep a deleted object, which stalls with the commands, until they can be released', async () => {
     const world = await holdEverything();
     world.proxmox.power.keepsLock = true;
