@@ -7,9 +7,8 @@ import { needsHold } from './drain/release-hold.ts';
 import type { MaintenanceContext } from './state/maintenance-context.ts';
 import { nextStep, type Step } from './state/next-step.ts';
 import type { WaitReason } from './state/obstacles.ts';
+import { awaitPolicies } from './state/policy-grace.ts';
 import { holdLock } from './state/reboot-lock.ts';
-
-const CREATION_GRACE_MS = 10_000;
 
 export interface Decision {
   /** The next step. `Claim` stops policies from starting migrations, and waits for those in flight. */
@@ -42,23 +41,6 @@ export async function decide(
   const yields =
     lock.kind === 'Held' && node.state !== 'Waiting' && !ACTIONS[facts.action].keepsNodeWhilePaused;
   return { step: { kind: yields ? 'GiveBack' : 'Wait', why: lock.why }, facts, inventory };
-}
-
-/**
- * Delays a new maintenance briefly. The same `kubectl apply` may also create policies that exclude guests.
- */
-function awaitPolicies(
-  { record, clock }: MaintenanceContext,
-  { guests, shutDown }: NodeReading,
-): WaitReason | undefined {
-  const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
-  // The age can be negative, because the API server's clock may be ahead of the operator's clock.
-  const isNew = Math.abs(ageMs) < CREATION_GRACE_MS;
-  if (!isNew || guests.length + shutDown.length === 0) return undefined;
-  return {
-    reason: 'Maintaining',
-    message: 'Starting in a few seconds, in case policies are still being created.',
-  };
 }
 
 /** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */

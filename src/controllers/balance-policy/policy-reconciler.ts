@@ -119,7 +119,7 @@ async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileR
     (await adoptUntrackedMigrations(policyContext, await policyContext.readInventory(signal)))
   )
     return await reportMigrating(policyContext);
-  if (record.status.activity === 'Settling') await acceptSpec(record, clock.now());
+  await acceptSpec(record, clock.now());
   return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
 }
 

@@ -17,6 +17,7 @@ import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-
 import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
 import { rebootingNode } from '../../maintenance/state/node-entries.ts';
+import { trackSpecChange } from '../../maintenance/state/policy-grace.ts';
 import {
   findCluster,
   hasUnprobedClusters,
@@ -69,6 +70,7 @@ export async function reconcileMaintenance(
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {
       await confirmSuspension(record);
+      trackSpecChange(shared);
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
       const cluster =

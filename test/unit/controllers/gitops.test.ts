@@ -51,7 +51,9 @@ describe('the stop annotation', () => {
 
   for (const [state, reboots] of [
     ['Draining', 0],
+    ['Drained', 0],
     ['Rebooting', 1],
+    ['Settling', 1],
     ['Returning', 1],
   ] as const) {
     it(`lets a maintenance start nothing more, and leaves no node down, if it is ${state}`, async () => {
@@ -71,7 +73,52 @@ describe('the stop annotation', () => {
   }
 });
 
+describe('a changed maintenance', () => {
+  const PVE3 = { nodes: ['pve3'], onlyIf: 'Always' };
+
+  for (const [change, before] of Object.entries({
+    'is resumed': { ...PVE3, suspend: true },
+    'gets a reason to reboot': { ...PVE3, onlyIf: 'KernelOutdated' },
+  })) {
+    it(`waits for an exclusion of the same commit when it ${change}`, async () => {
+      const world = createPolicyWorld();
+      world.maintain(before);
+      await world.run(HOUR);
+      world.maintain(PVE3);
+      await world.run(8_000);
+      world.apply('lab', { spec: { mode: 'DryRun', exclusions: { vmids: [300] } } });
+      await world.run(HOUR);
+      expect(world.proxmox.requests).to.deep.equal([]);
+      expect(conditionOf(world.maintenance(), 'Ready')).to.equal('False GuestsLeft');
+    });
+  }
+
+  it('obeys a suspend at once, even while it waits after an earlier change', async () => {
+    const world = createPolicyWorld();
+    world.maintain({ ...PVE3, suspend: true });
+    await world.run(HOUR);
+    world.maintain(PVE3);
+    await world.run(2_000);
+    world.maintain({ ...PVE3, suspend: true });
+    await world.run(1_000);
+    expect(conditionOf(world.maintenance(), 'Ready')).to.equal('True Suspended');
+  });
+});
+
 describe("a policy's health", () => {
+  it("is Current after a change while the statistics lag behind a maintenance's migration", async () => {
+    const world = outdatedWorld(4);
+    world.apply('lab', { spec: { mode: 'DryRun' } });
+    world.maintain();
+    expect(await world.run(HOUR, () => world.maintenance().status?.history?.[0] !== undefined)).to.equal(
+      true,
+    );
+    world.apply('lab', { spec: { mode: 'DryRun', suspend: true } });
+    await world.run(2_000);
+    expect([kstatus(world.policy()), isObserved(world.policy())]).to.deep.equal(['Current', true]);
+    expect(conditionOf(world.policy(), 'Balanced')).to.equal('Unknown Progressing');
+  });
+
   it('is Current after a change during a migration, while Balanced waits for an evaluation', async () => {
     const world = await migratingWorld();
     const evaluated = world.policy().status?.lastEvaluationTime;
