@@ -7,7 +7,7 @@
 // measures `src/main.ts` instead, and --program the `dist/cslb.mjs` of another checkout, with the flags and
 // the environment of that checkout's image. --semi-space sets the size of Node's young generation, which trades
 // memory for CPU time.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -20,6 +20,7 @@ import {
   sharedControlPlane,
   stopSharedControlPlane,
 } from '../../test/support/control-plane/shared-control-plane.ts';
+import { imageSettings } from './image-settings.ts';
 import { measureLoad } from './load.ts';
 import { cpuUntilListening, secondsUntilHealthy } from './start.ts';
 
@@ -36,19 +37,9 @@ const { values } = parseArgs({
   },
 });
 
-/** The Dockerfile of the checkout whose program is measured. */
-const DOCKERFILE = readFileSync(
-  values.program === undefined
-    ? new URL('../../Dockerfile', import.meta.url)
-    : join(dirname(values.program), '..', 'Dockerfile'),
-  'utf8',
-);
-/** Node's flags in the image. */
-const [, ...NODE_FLAGS] = /#!\/usr\/local\/bin\/node (--[^|]+)\|/.exec(DOCKERFILE) ?? [];
-/** The environment variables that the image sets. */
-const ENVIRONMENT = Object.fromEntries(
-  (/^ENV (.+)$/m.exec(DOCKERFILE)?.[1] ?? '').split(' ').map((each) => each.split('=')),
-);
+/** The image of the checkout whose program is measured. */
+const IMAGE = imageSettings(values.program && join(dirname(values.program), '..', 'Dockerfile'));
+const NODE_FLAGS = [...IMAGE.nodeFlags];
 if (values['semi-space']) NODE_FLAGS.push(`--max-semi-space-size=${values['semi-space']}`);
 
 async function measureStart(main: string): Promise<readonly string[][]> {
@@ -73,7 +64,7 @@ async function measureClusters(
   const isOne = clusters === 1;
   const program = (files: readonly string[]) => {
     const { environment, ...rest } = checkoutProgram(files, NODE_FLAGS, main);
-    return { ...rest, environment: { ...environment, ...ENVIRONMENT } };
+    return { ...rest, environment: { ...environment, ...IMAGE.environment } };
   };
   const result = await measureLoad(program, clusters, strategy);
   const name = isOne ? `1 cluster with ${strategy}` : `${clusters} clusters`;

@@ -1,0 +1,42 @@
+import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
+import { createRandom } from '../../src/lib/random.ts';
+import { OPERATOR_TOKEN } from '../../test/support/lab/balance-scenario.ts';
+
+const PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'];
+const MEMORY_GIB = [2, 4, 4, 8, 8, 16, 32];
+const CPUS = [1, 2, 2, 4, 8];
+
+/** Returns plain VMs on shared storage. Three of every ten nodes have three times as many as the others. */
+export function largeScenario(nodeCount: number, guestCount: number): ScenarioDocument {
+  const random = createRandom(5);
+  const between = (low: number, high: number) => low + Math.floor(random() * (high - low + 1));
+  const oneOf = <T>(values: readonly T[]) => values[between(0, values.length - 1)];
+  const names = Array.from({ length: nodeCount }, (_, index) => `pve${index + 1}`);
+  const homes = names.flatMap((name, index) => (index % 10 < 3 ? [name, name, name] : [name]));
+  const guests = Array.from({ length: guestCount }, (_, index): GuestDocument => {
+    const [gib = 0, cpus = 0, node = ''] = [oneOf(MEMORY_GIB), oneOf(CPUS), oneOf(homes)];
+    return {
+      vmid: 100 + index,
+      type: 'qemu',
+      node,
+      cpus,
+      memory: `${gib}Gi`,
+      demand: { cpu: (cpus * between(2, 25)) / 100, memory: `${gib * between(300, 700)}Mi` },
+      disks: [{ storage: 'ceph-vm', size: '8Gi' }],
+    };
+  });
+  return {
+    cluster: { name: 'large' },
+    users: [
+      {
+        name: 'balancer@pve',
+        acl: [{ path: '/', privileges: PRIVILEGES }],
+        tokens: [{ id: 'operator', secret: OPERATOR_TOKEN.secret, privsep: false }],
+      },
+    ],
+    nodes: names.map((name) => ({ name, cpus: 96, memory: '768Gi' })),
+    storages: [{ name: 'ceph-vm', type: 'rbd', content: 'images,rootdir', shared: true, size: '600Ti' }],
+    guests,
+  };
+}
