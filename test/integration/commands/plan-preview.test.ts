@@ -268,6 +268,14 @@ describe('cslb plan for a pull request', function () {
     }
   });
 
+  it('rejects a directory with several policies, or with a chart that is not rendered', async () => {
+    const args = ['plan', '--snapshot', 'lab.json', '--policy', labs.folder];
+    for (const name of ['day.yaml', 'night.yaml']) labs.save(name, JSON.stringify(policy()));
+    expect((await runCslb(args)).stderr).to.include('has 2 BalancePolicies');
+    labs.save('Chart.yaml', 'name: policies');
+    expect((await runCslb(args)).stderr).to.include('the output of `helm template`');
+  });
+
   it("keeps users' text inside the code blocks of a review comment", async () => {
     const { compare } = await start();
     const tags = ['```', '@everyone', '<b>x</b>', '[a](b)'];
