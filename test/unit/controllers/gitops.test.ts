@@ -49,6 +49,21 @@ describe('the stop annotation', () => {
     expect(world.policy().status?.suspension).to.include({ cause: 'Stop', since: SINCE });
   });
 
+  it("prevents a reboot if it arrives while the operator waits for the node's turn", async () => {
+    const world = outdatedWorld(0);
+    world.proxmox.power.mayLock = false;
+    world.maintain({ nodes: ['pve2'] });
+    // One reconcile waits most of a minute for the time slot, so the stop needs a timer of its own.
+    const stopping = world.clock.sleep(30_000).then(() => {
+      const maintenance = world.maintenance();
+      expect(maintenance.status?.nodes?.[0]?.state).to.equal('Drained');
+      world.api.put({ ...maintenance, metadata: { ...maintenance.metadata, annotations: STOP } });
+    });
+    await Promise.all([stopping, world.run(HOUR)]);
+    expect(rebooted(world)).to.deep.equal([]);
+    expect(conditionOf(world.maintenance(), 'Ready')).to.equal('True Suspended');
+  });
+
   for (const [state, reboots] of [
     ['Draining', 0],
     ['Drained', 0],
