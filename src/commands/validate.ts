@@ -49,8 +49,10 @@ Examples:
       throw invalidInput(`${files.map(nameOf).join(', ')}: no ${KIND_NAMES.join(' or ')} found.`);
     }
     const checked = countOf(count('Valid', 'Invalid'), 'object');
+    const unread =
+      count('Unreadable') === 0 ? '' : ` Could not read ${countOf(count('Unreadable'), 'file')}.`;
     io.stdout.write(
-      `Checked ${checked}, ${count('Invalid')} invalid. Skipped ${count('OtherKind')} of other kinds.\n`,
+      `Checked ${checked}, ${count('Invalid')} invalid. Skipped ${count('OtherKind')} of other kinds.${unread}\n`,
     );
     return count('Invalid', 'Unreadable') > 0 ? 2 : 0;
   },
@@ -116,12 +118,14 @@ function validateDocument(file: string, { place, value }: ManifestDocument): Res
 /**
  * Whether to validate a document. It is enough that either its API group or its kind belongs to this project,
  * so that a typo in one of the two is reported. GuestReports are skipped, because only the operator writes
- * them.
+ * them. Other projects have a NodeMaintenance too, which differs from ours by having no `clusterRef`.
  */
 function isOurs(value: unknown): boolean {
-  const { apiVersion, kind } = fieldsOf(value);
+  const { apiVersion, kind, spec } = fieldsOf(value);
   if (kind === GUEST_REPORT.kind) return false;
-  return KIND_NAMES.some((known) => known === kind) || String(apiVersion).startsWith(`${GROUP}/`);
+  if (String(apiVersion).startsWith(`${GROUP}/`)) return true;
+  if (kind === 'NodeMaintenance') return fieldsOf(spec).clusterRef !== undefined;
+  return KIND_NAMES.some((known) => known === kind);
 }
 
 /** Returns a document's kind and name, such as `BalancePolicy 'lab'`. */

@@ -108,7 +108,7 @@ describe('cslb validate', () => {
     expect(stderr).to.match(/broken\.yaml: is not valid YAML: .* at line \d+, column \d+\.\n/);
     expect(stderr).to.include(`${missing}: does not exist.\n`);
     expect(stdout).to.equal(
-      "standard input: BalancePolicy 'lab' is valid.\nChecked 1 object, 0 invalid. Skipped 0 of other kinds.\n",
+      "standard input: BalancePolicy 'lab' is valid.\nChecked 1 object, 0 invalid. Skipped 0 of other kinds. Could not read 2 files.\n",
     );
   });
 
@@ -148,6 +148,21 @@ describe('cslb validate', () => {
     const kind = await run(['-'], policyManifest({}).replace('BalancePolicy', 'BalancingPolicy'));
     expect(group.stderr).to.include("apiVersion must be 'pve-cslb.io/v1alpha1'");
     expect(kind.stderr).to.include("kind must be 'PveCluster' or 'BalancePolicy' or 'NodeMaintenance'");
+  });
+
+  it("skips another project's NodeMaintenance, but reports ours with a typo in its group", async () => {
+    const maintenance = (apiVersion: string, spec: object) =>
+      run(['-'], JSON.stringify({ apiVersion, kind: 'NodeMaintenance', metadata: { name: 'disk' }, spec }));
+    const foreign = await maintenance('nodemaintenance.medik8s.io/v1beta1', { nodeName: 'worker' });
+    const typo = await maintenance('pve-clsb.io/v1alpha1', { clusterRef: { name: 'lab' } });
+    expect([foreign.code, typo.code]).to.deep.equal([0, 2]);
+  });
+
+  it('counts unreadable files in its summary, so that a failure does not end with good news', async () => {
+    expect(await run(['-'], '{')).to.include({
+      code: 2,
+      stdout: 'Checked 0 objects, 0 invalid. Skipped 0 of other kinds. Could not read 1 file.\n',
+    });
   });
 
   it('names in its help all kinds that it checks', async () => {
