@@ -9,6 +9,7 @@ import {
 } from '../../balancing/load/load-history.ts';
 import type { Cluster, Load } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
@@ -72,7 +73,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     const histories = new Map<string, readonly NodeMinute[]>();
     // Compare the absolute difference, because an admin may set the cluster's clock back.
     const due = nodes.filter(
-      (node) => Math.abs(now - (readTimes.get(node) ?? Number.NEGATIVE_INFINITY)) >= HISTORY_INTERVAL_MS,
+      (node) => !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS),
     );
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Cluster, FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { CephState } from '../../balancing/outage/ceph-state.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -90,8 +91,8 @@ export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
       .sort()
       .join();
     const last = cached;
-    const isRecent = !isFresh && last?.key === key && Math.abs(proxmoxTime - last.time) < MAX_AGE_MS;
-    if (isRecent && (await isUnchanged(reader, last))) return last.facts;
+    const isUsable = !isFresh && last?.key === key && isRecent(last.time, proxmoxTime, MAX_AGE_MS);
+    if (isUsable && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
     const found = await readAll(reader, cluster, qdeviceLookup);
     if (isCacheable(found.facts)) cached = { ...found, key, time: proxmoxTime };

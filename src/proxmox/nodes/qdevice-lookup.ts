@@ -1,6 +1,7 @@
 import type { Reading } from '../../balancing/outage/outage.ts';
 import type { QDevice } from '../../balancing/outage/quorum.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { type ClusterStatusEntry, readClusterStatus } from '../responses/cluster.ts';
@@ -90,7 +91,7 @@ function cacheReport<T>(maxAgeMs: number, parse: (report: string, status: Cluste
   return async (reader: BoundReader, status: ClusterStatus, key: string): Promise<Reading<T>> => {
     const lifetimeMs =
       failures === 0 ? maxAgeMs : exponentialBackoff(failures - 1, MIN_RETRY_MS, MAX_RETRY_MS);
-    if (cached?.key === key && Math.abs(status.proxmoxTime - cached.time) < lifetimeMs) return cached.result;
+    if (cached?.key === key && isRecent(cached.time, status.proxmoxTime, lifetimeMs)) return cached.result;
     const nodes = onlineNodes(status);
     const node = nodes[nodeIndex % nodes.length]?.name ?? 'localhost';
     const result = await readReport(reader, node, (report) => parse(report, status));
