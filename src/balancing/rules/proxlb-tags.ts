@@ -50,7 +50,8 @@ export function findTagGroups(
   { guests, unreadable }: Cluster,
   { placement }: PlacementSettings,
 ): readonly TagGroup[] {
-  const active = guests.filter(({ status, node }) => status !== 'stopped' || isDrained(node, placement));
+  const movesStopped = (node: string) => isDrained(node, placement) && !placement.leavesStoppedGuests;
+  const active = guests.filter(({ status, node }) => status !== 'stopped' || movesStopped(node));
   const pairs = [...active, ...unreadable]
     .filter(({ template, tags }) => !template && tags?.some(parseProxlbTag))
     .flatMap((guest) => [...new Set(guest.tags)].map((tag) => [tag, guest] as const));

@@ -36,6 +36,14 @@ function plan(lines: readonly string[], traits: OptimizeTraits, ofFirst: Partial
 }
 
 describe('the tags of ProxLB', () => {
+  it('keep an anti-affinity group apart in a reboot, whose stopped member stays and does not count', () => {
+    const guests = ['a', 'a', 'b', 'Cc'].map((place) => `${place} plb_anti_affinity_db`);
+    const placement = { ...DRAINED.placement, leavesStoppedGuests: true };
+    expect(
+      plan(guests, { goals: ['Rules', 'Drain'], placement }, { status: 'stopped' }).places,
+    ).to.deep.equal(['a', 'a', 'b', 'Cc']);
+  });
+
   it('let an affinity group return to its node after a reboot', () => {
     const spec = { ...POLICY_DEFAULTS, placement: { ...POLICY_DEFAULTS.placement, proxlbTags: true } };
     const { placement, goals } = returnSettings(spec, 'a', [1, 2]);
