@@ -91,6 +91,18 @@ describe('a drain without the goal Balance', () => {
     expect(migrations.map(({ target }) => target)).to.deep.equal(['pve2']);
   });
 
+  it('chooses the target by a preferred rule that is broken already', () => {
+    const guests = [
+      vm(101, 'pve1', 10, 0),
+      vm(201, 'pve2', 5, 0),
+      vm(202, 'pve2', 5, 0),
+      vm(301, 'pve3', 40, 0),
+    ];
+    const rules = [rule('AntiAffinity', [101, 201, 202], { enforcement: 'Preferred' })];
+    const { migrations } = makePlan(loaded(THREE, guests), drain({ rules }));
+    expect(migrations.map(({ vmid, target }) => `${vmid} ${target}`)).to.deep.equal(['101 pve3']);
+  });
+
   it('leaves stopped guests behind if the node only reboots, and does not count them as unmet', () => {
     const guests = [vm(101, 'pve1', 10, 0), vm(102, 'pve1', 0, 0, { status: 'stopped' })];
     const { migrations, unmet } = makePlan(loaded(THREE, guests), drain({ leavesStoppedGuests: true }));

@@ -33,11 +33,14 @@ export function withRelaxedTargets(problem: Problem, reached: Assignment): Probl
   return isMissed ? { ...problem, resources } : undefined;
 }
 
-/** Accepts the preferred rules that are broken now. The search still keeps the others. */
+/**
+ * Accepts the preferred rules that are broken now. The search still keeps the others, and those that choose the
+ * target of a guest that has to move.
+ */
 export function withoutBrokenPreferences(problem: Problem): Problem {
   const rules = currentAssignment(problem).rules.preferred.rules.map((counted) => ({
     ...counted.rule,
-    restore: countBroken(counted) === 0,
+    restore: countBroken(counted) === 0 || counted.rule.units.some((unit) => mustLeave(problem, unit)),
   }));
   return { ...problem, rules: { ...problem.rules, preferred: { ...problem.rules.preferred, rules } } };
 }
