@@ -100,11 +100,12 @@ function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFact
 
 function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
   const stalled = findCondition(status.conditions, 'Stalled');
-  if (stalled?.reason === 'RuleConflict')
-    return fromCondition(stalled, 'RuleBroken', 'The required placement cannot be met');
   const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
   const violations = status.evaluation?.violations;
-  if (violations !== undefined) return [{ ...broken, message: violations }];
+  const listed = violations === undefined ? [] : [{ ...broken, message: violations }];
+  if (stalled?.reason === 'RuleConflict')
+    return [...fromCondition(stalled, 'RuleBroken', 'The required placement cannot be met'), ...listed];
+  if (listed.length > 0) return listed;
   const count = countViolations(status);
   if (count <= 0 || isRunning(status)) return [];
   const outlook = status.plan?.migrationCount ? 'The plan has not run yet.' : 'No migration is planned.';

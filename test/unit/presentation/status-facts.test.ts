@@ -40,6 +40,18 @@ describe('a broken required rule under Cslb', () => {
     expect(problems.map(({ kind }) => kind)).to.include('RuleBroken');
   });
 
+  it('is still a problem beside a conflict in another part of the placement', async () => {
+    const world = await worldWithBrokenRule();
+    world.apply('lab', {
+      spec: { ...world.policy().spec, placement: { ...world.policy().spec.placement, drainNodes: ['pve9'] } },
+    });
+    await world.run(MINUTE);
+    expect(viewOf(world).problems.map(({ title }) => title)).to.include.members([
+      'The required placement cannot be met',
+      'Placement rules are broken',
+    ]);
+  });
+
   it('is still a problem if every message is reworded', async () => {
     const world = await worldWithBrokenRule();
     const { problems } = viewOf(world, withFields(world, { message: 'Reworded.' }));
