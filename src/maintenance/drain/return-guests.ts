@@ -57,9 +57,11 @@ export async function returnGuests(
 
 type ReturnProgress =
   | { readonly kind: 'Waits'; readonly requeueMs: number }
-  | { readonly kind: 'Finished'; readonly staying: readonly SkippedGuest[] };
+  | { readonly kind: 'Finished'; readonly staying: readonly StayingGuest[] };
 
-function describeStaying(staying: readonly SkippedGuest[]): string | undefined {
+type StayingGuest = Pick<SkippedGuest, 'vmid' | 'name' | 'node' | 'reason'>;
+
+function describeStaying(staying: readonly StayingGuest[]): string | undefined {
   const listed = staying.map(
     ({ name, vmid, node, reason }) => `${name} (${vmid}) stays on ${node}: ${reason}`,
   );
@@ -89,5 +91,11 @@ async function continueReturn(
     (guest) => isAway(guest) && (guest.lock !== undefined || guest.activeTask !== undefined),
   );
   if (isBusy) return { kind: 'Waits', requeueMs: BUSY_POLL_MS };
-  return { kind: 'Finished', staying: returnPlan.plan.skipped.filter(isAway) };
+  const reasons = new Map(returnPlan.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
+  const staying = inventory.cluster.guests.filter(isAway).map((guest) => {
+    const otherwise =
+      guest.status === 'stopped' ? 'it is stopped' : `capacity or a rule keeps it off ${node.name}`;
+    return { ...guest, reason: reasons.get(guest.vmid) ?? otherwise };
+  });
+  return { kind: 'Finished', staying };
 }
