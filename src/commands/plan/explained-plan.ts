@@ -110,7 +110,8 @@ function notesOnInput(
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
-    plan.postponed &&
+    quorate &&
+      plan.postponed &&
       `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
   ]);
 }

@@ -126,8 +126,8 @@ function outcome(before: Imbalance, after: Imbalance): string {
  * Returns a clause that announces more migrations if the plan balances the cluster only in part. The clause
  * explains why a plan may, for example, reduce the memory imbalance but increase the CPU imbalance.
  */
-function partialPlanClause({ evensOut }: Plan): string {
-  return evensOut === 'InPart' ? ', and more would follow in the next run' : '';
+function partialPlanClause({ evensOut, postponed }: Plan): string {
+  return evensOut === 'InPart' && postponed === undefined ? ', and more would follow in the next run' : '';
 }
 
 function percent(fraction: number | undefined): string {

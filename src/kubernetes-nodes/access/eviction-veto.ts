@@ -25,6 +25,6 @@ const VETOES = [
  */
 export function rethrowVeto(error: unknown): never {
   if (!(error instanceof ApiError) || error.status !== 403) throw error;
-  const [, cause] = VETOES.find(([text]) => error.message.includes(text)) ?? [];
+  const [, cause] = VETOES.find(([text]) => error.serverMessage.includes(text)) ?? [];
   throw cause === undefined ? error : new EvictionVeto(`HTTP 403: ${cause}`, error.status);
 }
