@@ -174,7 +174,8 @@ export function createApiClient(options: ApiClientOptions) {
         deleteOptions,
       };
       const path = `${resourcePath(PODS, namespace, name)}/eviction`;
-      await transport.send({ method: 'POST', path, body }, signal);
+      // Admission webhooks recognise a dry run only by the query.
+      await transport.send({ method: 'POST', path, query: dryRun ? { dryRun: 'All' } : {}, body }, signal);
     },
   };
 }

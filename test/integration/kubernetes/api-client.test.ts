@@ -85,6 +85,14 @@ describe('the API client', () => {
     expect(server.requests[0]?.path).to.equal('/apis/test.pve-cslb.io/v1/namespaces/lab/widgets/a');
   });
 
+  it('marks only a dry-run eviction as such in its query, where admission webhooks see it', async () => {
+    server.script('other', json({}), json({}));
+    const pod = { namespace: 'lab', name: 'web', uid: '1' };
+    await client.evict(pod, never, { dryRun: true });
+    await client.evict(pod, never);
+    expect(server.requests.map(({ query }) => query.get('dryRun'))).to.deep.equal(['All', null]);
+  });
+
   it('drops managedFields', async () => {
     const managedFields = [{ manager: 'kubectl', fieldsV1: { 'f:spec': { 'f:size': {} } } }];
     server.script('other', json({ ...widget, metadata: { ...widget.metadata, managedFields } }));
