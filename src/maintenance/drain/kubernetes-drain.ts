@@ -25,6 +25,7 @@ import {
 import { formatTime } from '../../lib/timestamp.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { pluginCommand } from '../../resources/suspension-status.ts';
 import {
   type MaintenanceContext,
   type MaintenanceServices,
@@ -114,7 +115,7 @@ async function cordon(context: MaintenanceContext, target: DrainTarget): Promise
   const name = describeNode(node);
   const isAgain = node.drainMark?.by === by;
   const message = isAgain
-    ? `The Kubernetes node ${name} was uncordoned during its drain, and is cordoned again. To stop the drain, set spec.suspend.`
+    ? `The Kubernetes node ${name} was uncordoned during its drain, and is cordoned again. To stop the drain: \`${pluginCommand('suspend', object)}\`.`
     : `The Kubernetes node ${name} is cordoned.`;
   const type = isAgain ? 'Warning' : 'Normal';
   events.record(object, { type, reason: 'NodeCordoned', action: 'Maintain', message });
