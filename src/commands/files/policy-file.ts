@@ -6,24 +6,32 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Exclusions } from '../../balancing/model/plan.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
-import { nameOf, parseManifests, readText } from './manifest-file.ts';
+import { type ManifestDocument, nameOf, parseManifests, readManifestFile } from './manifest-file.ts';
 
 /**
- * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents.
+ * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents, with a note on
+ * stderr if one is a NodeMaintenance.
  * @throws {OperatorError} `InvalidInput` unless the file has exactly one BalancePolicy and that policy is
  *   valid
  */
 export async function readPolicyFile(file: string, io: CommandIo): Promise<BalancePolicy> {
-  return parsePolicy(file, await readText(file, io, YAML_FILE));
+  const documents = await readManifestFile(file, io);
+  const policy = onlyPolicy(file, documents);
+  if (documents.some(({ value }) => fieldsOf(value).kind === 'NodeMaintenance'))
+    io.stderr.write('NodeMaintenances in --policy are ignored here: `cslb plan` shows them.\n');
+  return policy;
 }
 
-/** Does what `readPolicyFile` does, for a file whose text has already been read. */
+/** Does what `readPolicyFile` does, without the note, for a file whose text has already been read. */
 export function parsePolicy(file: string, text: string): BalancePolicy {
-  const policies = parseManifests(file, text)
+  return onlyPolicy(file, parseManifests(file, text));
+}
+
+function onlyPolicy(file: string, documents: readonly ManifestDocument[]): BalancePolicy {
+  const policies = documents
     .map(({ value }) => value)
     .filter((value) => fieldsOf(value).kind === 'BalancePolicy');
   if (policies.length !== 1) throw policyCountError(file, policies.length);
