@@ -91,7 +91,7 @@ Examples:
       return found;
     });
     const { explained, maintenances } = preview;
-    const warnings = values.strict ? warningsOf(explained.made, maintenances) : [];
+    const warnings = values.strict ? warningsOf(preview) : [];
     for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
       io.stderr.write(`${line}\n`);
     if (warnings.length > 0) return 4;

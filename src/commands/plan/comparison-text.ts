@@ -22,7 +22,7 @@ export function describeExecution({ state, windows }: Execution): string {
 }
 
 /** Sums up a comparison in one sentence, which contains no text from users. */
-export function summarizeComparison(comparison: Comparison): string {
+export function summarizeComparison(comparison: Comparison, isConclusive: boolean): string {
   const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
   const counted = ({ length }: readonly unknown[], noun: string, what: string) =>
     length > 0 && `${countOf(length, noun)} ${what}`;
@@ -42,8 +42,10 @@ export function summarizeComparison(comparison: Comparison): string {
     counted(brokenRules.removed, 'rule', 'no longer broken'),
     failover.changed && `failover ${failover.before.answer} becomes ${failover.after.answer}`,
   ]);
-  if (changes.length === 0) return 'No difference in the plan for the cluster as it was read';
-  return `Changes: ${changes.join('; ')}`;
+  if (changes.length > 0)
+    return `${isConclusive ? 'Changes' : 'Changes, as far as known'}: ${changes.join('; ')}`;
+  if (!isConclusive) return 'The effect of this change is not known';
+  return 'No difference in the plan for the cluster as it was read';
 }
 
 /** Lists a comparison in 80 columns, with + for what the change brings and - for what it removes. */

@@ -6,7 +6,7 @@ import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
-import { describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
+import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
 import { readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
@@ -15,6 +15,7 @@ import { type LoadedCluster, PLAN_TERMS, type PLANNED_CLUSTER_OPTIONS } from './
 import { planningFor } from './loaded-planning.ts';
 
 const MAX_NOTES_PER_KIND = 5;
+const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
 
 export type ExplainedPlan = Awaited<ReturnType<typeof explainPlan>>;
 
@@ -78,11 +79,32 @@ export async function explainPlan(
       cluster,
       made.problems.filter(({ kind }) => kind !== 'Conflict' || made.undecided !== undefined),
     ),
+    /** Why the plan may differ from the one for a quorate cluster that was read in full. */
+    doubts: doubtsAbout(cluster, examinations),
     policy,
     /** When the cluster was read. */
     time: inventory.proxmoxTime,
     guests: explainGuests(known, made, settings),
   };
+}
+
+function doubtsAbout(
+  { inventory, hasExamination }: LoadedCluster,
+  examinations: ReadonlyMap<number, GuestExamination>,
+): readonly string[] {
+  const unread = inventory.cluster.guests.flatMap((guest) => {
+    const examination = examinations.get(guest.vmid);
+    if (examination?.kind === 'Unread') return [`${guest.vmid} (${examination.detail})`];
+    return guest.status === 'running' && !hasExamination(guest)
+      ? [`${guest.vmid} (not in the snapshot)`]
+      : [];
+  });
+  return present([
+    !inventory.quorate && NO_QUORUM,
+    dataProblem(inventory.cluster)?.message,
+    unread.length > 0 &&
+      `${countOf(unread.length, 'guest')} could not be read: ${abbreviateList(unread, 3)}.`,
+  ]);
 }
 
 function notesOnInput(
@@ -101,7 +123,7 @@ function notesOnInput(
     .map(({ vmid }) => String(vmid));
   return present([
     ...unseen(),
-    !quorate && 'The cluster has no quorum: nothing may be migrated.',
+    !quorate && NO_QUORUM,
     ...shortened(absent, 'more nodes take no part.'),
     ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),

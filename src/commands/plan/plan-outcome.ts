@@ -63,6 +63,8 @@ export interface ManifestVersion {
   readonly maintenances: readonly MaintenancePreview[];
 }
 
+const HIDDEN_GUESTS = 'The credentials may not see every guest: grant VM.Audit on /vms.';
+
 /**
  * Plans for one version of the manifests, and checks its failover. Every running guest is examined, so that
  * two versions do not differ merely in which guests their planners looked at.
@@ -98,9 +100,11 @@ export async function findOutcome(
       return { vmid: guest.vmid, name: guest.name ?? '', mobility, reason };
     }),
     brokenRules: brokenRules(examined, settings, drains, planned),
-    failover: failoverDuring(drains, await explainCheck(cluster, settings, {})),
+    failover: failoverDuring(drains, cluster.inventory.quorate, await explainCheck(cluster, settings, {})),
   };
-  return { explained, outcome };
+  const { facts } = await cluster.failoverFacts();
+  const doubts = facts.seesAllGuests ? explained.doubts : [...explained.doubts, HIDDEN_GUESTS];
+  return { explained: { ...explained, doubts }, outcome };
 }
 
 export function executionOf(policy: PlanInput['policy']): Execution {
@@ -162,11 +166,17 @@ function brokenRules(
   }));
 }
 
-/** The check sees guests where they are now, so its yes does not cover those that a drain has yet to move. */
+/**
+ * The check sees guests where they are now, so its yes does not cover those that a drain has yet to move. It
+ * also counts votes, and does not ask whether the cluster has quorum.
+ */
 function failoverDuring(
   drains: readonly DrainPreview[],
+  isQuorate: boolean,
   { answer, message }: PlanOutcome['failover'],
 ): PlanOutcome['failover'] {
+  if (answer === 'Yes' && !isQuorate)
+    return { answer: 'Unknown', message: 'The cluster has no quorum, so no guest can be started now.' };
   const pending = drains.find(({ migrations, staying }) => migrations.length + staying.length > 0);
   if (answer !== 'Yes' || pending === undefined) return { answer, message };
   return {

@@ -1,5 +1,4 @@
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanInput } from '../files/plan-input.ts';
 import { defaultPolicy } from '../files/policy-file.ts';
@@ -72,12 +71,22 @@ function withProxlbTags(policy: BalancePolicy): BalancePolicy {
 }
 
 /** Returns the findings on which `--strict` fails. */
-export function warningsOf(plan: Plan, maintenances: readonly MaintenancePreview[]): readonly string[] {
+export function warningsOf({ explained, maintenances }: PlanPreview): readonly string[] {
+  const { made: plan, doubts } = explained;
   return present([
+    ...doubts,
     plan.undecided !== undefined && `${plan.undecided}.`,
     ...plan.problems.map(describeProblem),
     ...maintenances.filter(cannotFinish).map(describeMaintenance),
   ]);
+}
+
+/** Whether the lack of a difference in the comparison means that the change does nothing. */
+export function isConclusive({ explained, maintenances }: PlanPreview): boolean {
+  const mayActUnseen = (each: MaintenancePreview) =>
+    each.kind === 'LeftOut' && (each.reason === 'Reboot' || each.reason === 'Invalid');
+  const { doubts, made } = explained;
+  return doubts.length === 0 && made.undecided === undefined && !maintenances.some(mayActUnseen);
 }
 
 function cannotFinish(preview: MaintenancePreview): boolean {

@@ -11,16 +11,16 @@ import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
 import { drainLines, maintenanceNotes } from './maintenance-text.ts';
 import { formatMarkdown } from './markdown.ts';
 import { executionOf } from './plan-outcome.ts';
-import { type PlanPreview, warningsOf } from './plan-preview.ts';
+import { isConclusive, type PlanPreview, warningsOf } from './plan-preview.ts';
 import { migrationReport, planReport } from './plan-report.ts';
 import { formatPlan, migrationLines, nodeLines, skippedLines, verdict } from './plan-table.ts';
 
 /** Formats the plan and its drains for the terminal, or the comparison if there is one. */
-export function previewTable({ explained, maintenances, comparison }: PlanPreview, style: Style): string {
-  const notes = noteLines(explained.notes);
+export function previewTable(preview: PlanPreview, style: Style): string {
+  const { explained, maintenances, comparison } = preview;
   const aboutMaintenances = noteLines(maintenanceNotes(maintenances));
   if (comparison === undefined) {
-    const plan = formatPlan(explained.made, notes, style);
+    const plan = formatPlan(explained.made, noteLines(explained.notes), style);
     if (maintenances.length === 0) return plan;
     return `${plan}\n${paragraphs([drainLines(maintenances, style), aboutMaintenances])}`;
   }
@@ -28,20 +28,23 @@ export function previewTable({ explained, maintenances, comparison }: PlanPrevie
   return paragraphs([
     ...sections.map(({ title, lines }) => [style('bold', `${title}:`), ...lines]),
     drainLines(maintenances, style),
-    notes,
+    noteLines([...new Set([...explained.notes, ...explained.doubts])]),
     aboutMaintenances,
-    noteLines([`${summarizeComparison(comparison)}.`]),
+    noteLines([`${summarizeComparison(comparison, isConclusive(preview))}.`]),
   ]);
 }
 
 /** Formats a review comment: the comparison if there is one, and then the whole plan. */
-export function previewMarkdown({ explained, maintenances, comparison }: PlanPreview): string {
+export function previewMarkdown(preview: PlanPreview): string {
+  const { explained, maintenances, comparison } = preview;
   const { made, policy, notes, time } = explained;
-  const warnings = warningsOf(made, maintenances);
+  const warnings = warningsOf(preview);
   const count = [made, ...drainsIn(maintenances)].reduce((sum, each) => sum + each.migrations.length, 0);
   const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
   const headline = [
-    comparison ? summarizeComparison(comparison) : `Plan: ${countOf(count, 'migration')}`,
+    comparison
+      ? summarizeComparison(comparison, isConclusive(preview))
+      : `Plan: ${countOf(count, 'migration')}`,
     ...(leftOut > 0 ? [`${countOf(leftOut, 'NodeMaintenance')} left out`] : []),
     ...(warnings.length > 0 ? [countOf(warnings.length, 'warning')] : []),
   ].join('; ');

@@ -305,6 +305,15 @@ describe('cslb plan for a pull request', function () {
       });
     }
 
+    it("exits with 4 if Proxmox fails to return a guest's configuration", async () => {
+      const { compare, simulator } = await start();
+      const effect = { kind: 'answer', status: 500, reason: 'broken', body: '' } as const;
+      simulator.control.addFault({ matches: { path: /\/qemu\/103\/config/ }, effect });
+      const { code, stderr } = await compare([policy()], [policy()], '--strict');
+      expect(code).to.equal(4);
+      expect(stderr).to.include('1 guest could not be read: 103');
+    });
+
     it('passes a change that removes the warning', async () => {
       const { compare } = await start();
       const before = withRules({ ...DB_APART, guests: { tags: ['bd'] } });
