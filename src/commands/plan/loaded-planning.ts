@@ -1,5 +1,8 @@
+import type { FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { systemClock } from '../../lib/clock.ts';
+import { isOperatorError } from '../../lib/errors.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
 import { blockingPlanner } from '../../plan-worker/planner.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
@@ -22,7 +25,7 @@ export function planningFor(
     },
     cachedExaminations: () => new Map(),
     refreshExaminations: () => undefined,
-    readFailoverFacts: async () => (await cluster.failoverFacts()).facts,
+    readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };
   return commandPlanning({ proxmox, clock, signal }, blockingPlanner);
@@ -49,4 +52,15 @@ function oncePerGuest(examine: LoadedCluster['examine']): LoadedCluster['examine
     known.set(guest.vmid, examination);
     return examination;
   };
+}
+
+/** Returns the failover facts. They are unreadable if a snapshot has only some, because a plan needs none. */
+async function failoverFactsOf(cluster: LoadedCluster): Promise<FailoverFacts> {
+  try {
+    return (await cluster.failoverFacts()).facts;
+  } catch (error) {
+    if (!isOperatorError(error, 'InvalidInput')) throw error;
+    const unreadable = { kind: 'Unreadable', detail: asPhrase(error.message) } as const;
+    return { quorum: unreadable, ceph: unreadable, seesAllGuests: false };
+  }
 }

@@ -39,6 +39,16 @@ describe('cslb plan with Optimize', () => {
     expect(await reasonOf({})).to.not.include('cooldown');
   });
 
+  it('plans with placement.failures on a snapshot that lacks the votes', async () => {
+    const { code, stdout } = await planOf(
+      fieldSnapshot('one-node-dead'),
+      { placement: { failures: 1 } },
+      'json',
+    );
+    expect(code).to.equal(0);
+    expect(JSON.parse(stdout).migrations).to.not.be.empty;
+  });
+
   it('forecasts no load in the HTML page of a cluster without quorum', async () => {
     const responses = responsesOf(SKEWED);
     const forecast = /"after":\d/;
