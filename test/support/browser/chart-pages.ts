@@ -33,7 +33,15 @@ export function chartPage(nodeCount: number): SavedPage {
     ],
     nodes,
     imbalance: { tolerance: '20.0%', resources: [{ name: 'memory', spread: '46.0%' }] },
-    migrations: [runningEntry(102, { source: nodeName(0), target: nodeName(2), progress: '40%', reason })],
+    migrations: [
+      runningEntry(102, {
+        source: nodeName(0),
+        target: nodeName(2),
+        progress: '40%',
+        purpose: 'Evens out the load.',
+        reason,
+      }),
+    ],
     history: [
       endedEntry(104, { endTime: timeAt(1_100), outcome: 'Failed' }),
       endedEntry(105, { endTime: timeAt(358) }),
