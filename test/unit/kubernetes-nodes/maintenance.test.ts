@@ -159,7 +159,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     const warning = world.events.find(({ type }) => type === 'Warning');
     expect(warning?.message)
       .to.include('worker-1 was uncordoned during its drain')
-      .and.include('spec.suspend');
+      .and.include('kubectl cslb suspend');
   });
 
   it('waits for the volumes of evicted pods, and not for those of a DaemonSet', async () => {
