@@ -3,6 +3,7 @@ import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
 import {
   MAX_CLUSTER_BYTES,
   type MemoryAccount,
@@ -40,7 +41,7 @@ export class RequestFailure extends Error {
 }
 
 export function asSentence({ message }: RequestFailure): string {
-  return `${message.charAt(0).toUpperCase()}${message.slice(1)}.`;
+  return `${capitalize(message)}.`;
 }
 
 /** Returns a `RequestFailure` instead of throwing it. */
