@@ -1,6 +1,7 @@
 import { makePlan } from '../../src/balancing/planner.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { commandPlanning, type Planning, planMigrations } from '../../src/migrations/plan/plan-migrations.ts';
+import { NO_HISTORY } from '../../src/migrations/plan/planning-input.ts';
 import type { Planner } from '../../src/plan-worker/planner.ts';
 import { type Score, scoreMigrations } from './score.ts';
 import { type RecordedCase, readSharedCases, type SharedCase } from './shared-cases.ts';
@@ -46,14 +47,7 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
   const { plan } = await planMigrations(planning, {
     inventory: { ...shared.inventory, cluster: shared.cluster },
     settings: shared.settings,
-    history: {
-      inFlight: [],
-      cooldowns: [],
-      departures: [],
-      failingTargets: [],
-      hardToMigrate: [],
-      dailyMigrations: [],
-    },
+    history: NO_HISTORY,
     isRequested: false,
   });
   const { migrations } = plan;

@@ -13,7 +13,7 @@ import {
 import { leavingGuests } from '../../maintenance/drain/leaving-guests.ts';
 import { whyNoNode } from '../../maintenance/state/candidates.ts';
 import { planMigrations } from '../../migrations/plan/plan-migrations.ts';
-import type { MigrationHistory } from '../../migrations/plan/planning-input.ts';
+import { NO_HISTORY } from '../../migrations/plan/planning-input.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
 import type { LoadedCluster } from './cluster-source.ts';
@@ -47,15 +47,6 @@ interface MaintenanceScope {
   /** The policy from which a drain inherits its settings. */
   readonly policy: BalancePolicy | undefined;
 }
-
-const NO_HISTORY: MigrationHistory = {
-  inFlight: [],
-  cooldowns: [],
-  departures: [],
-  failingTargets: [],
-  hardToMigrate: [],
-  dailyMigrations: [],
-};
 
 /** Plans the drain of a NodeMaintenance that has no status yet, or says why there is none to show. */
 export async function previewMaintenance(

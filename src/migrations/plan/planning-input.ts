@@ -33,6 +33,16 @@ export interface MigrationHistory
   readonly inFlight: readonly MigrationEntry[];
 }
 
+/** The history of an owner that has not migrated any guest. */
+export const NO_HISTORY: MigrationHistory = {
+  inFlight: [],
+  cooldowns: [],
+  departures: [],
+  failingTargets: [],
+  hardToMigrate: [],
+  dailyMigrations: [],
+};
+
 export interface PlanRequest {
   readonly inventory: Inventory;
   readonly settings: PlanSettings;
