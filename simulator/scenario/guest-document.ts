@@ -63,6 +63,7 @@ const COMMON_FIELDS = {
   cpuType: TEXT,
   /**
    * Additional configuration lines: `hostpci0: "0000:41:00"`, `usb0: "mapping=key"`, `mp1: "/srv,mp=/srv"`.
+   * A container's raw key, such as `lxc.mount.entry`, is repeated for each line of its value.
    */
   config: or(
     fieldType(

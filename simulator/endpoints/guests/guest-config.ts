@@ -18,11 +18,23 @@ function config(call: Call, type: GuestType) {
     ...(type === 'qemu' ? vmConfig(guest, call.node.architecture) : containerConfig(guest)),
     ...disks(guest),
     onboot: 1,
-    ...guest.config,
+    ...configuredOptions(guest),
     ...(guest.template ? { template: 1 } : {}),
     ...lockAndTags(guest),
   };
   return { ...content, digest: digestOf(JSON.stringify(content)) };
+}
+
+/** Proxmox lists a container's raw `lxc.*` lines under `lxc`, as pairs of key and value. */
+function configuredOptions({ config }: Guest) {
+  const lines = Object.entries(config);
+  const isRaw = ([key]: readonly [string, unknown]) => key.startsWith('lxc.');
+  const lxc = lines.filter(isRaw).flatMap(([key, values]) =>
+    String(values)
+      .split('\n')
+      .map((value) => [key, value]),
+  );
+  return { ...Object.fromEntries(lines.filter((line) => !isRaw(line))), ...(lxc.length > 0 && { lxc }) };
 }
 
 function vmConfig(guest: Guest, architecture: string) {

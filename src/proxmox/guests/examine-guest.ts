@@ -14,7 +14,7 @@ import { examineVm } from './examine-vm.ts';
 import type { GuestToExamine } from './guest.ts';
 import { parseNodeRejections } from './node-refusals.ts';
 import { createTargetChecks, type TargetChecks } from './target-checks.ts';
-import { keysOf } from './ties/guest-options.ts';
+import { containerDevices } from './ties/guest-options.ts';
 import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /**
@@ -73,7 +73,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
     refusals: parseNodeRejections(rules['not-allowed-nodes']),
     dependents: rules['dependent-ha-resources'] ?? undefined,
     // Proxmox migrates a container without checking its devices, but the container cannot start without them.
-    devices: keysOf('lxc', config, 'Device'),
+    devices: containerDevices(config),
     ...(sharedMount !== undefined && { sharedMount }),
     volumes: volumesOf(guest.vmid, config),
     cpu: undefined,

@@ -1,5 +1,5 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
-import { hasDependency } from '../guests/ties/guest-options.ts';
+import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
 import { subnetOf } from '../guests/ties/local-networks.ts';
 import { formatUpid, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn } from '../tasks/task-log.ts';
@@ -160,10 +160,10 @@ const qemuArguments = text((args) => {
 const rawOptions: Scrubber = (pairs) =>
   [pairs].flat().flatMap((pair) => {
     const [key = '', value = ''] = [pair].flat().map(String);
-    if (hasDependency('rawLxc', key, value, 'Device')) return [[key, '']];
-    return hasDependency('rawLxc', key, value, 'HostResource')
-      ? [[key, key === 'lxc.idmap' ? value : '/path']]
-      : [];
+    const has = (dependency: Dependency) => hasDependency('rawLxc', key, value, dependency);
+    if (has('Device') || has('DeviceAccess')) return [[key, '']];
+    if (has('HostResource')) return [[key, key === 'lxc.idmap' ? value : '/path']];
+    return has('DeviceHook') ? [[key, 'command']] : [];
   });
 
 const ports = text((value) => (['', 'none'].includes(value.trim()) ? '' : 'port'));

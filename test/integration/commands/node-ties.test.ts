@@ -32,6 +32,19 @@ const SNIPPETS = {
 const HOOKED: Traits = { type: 'lxc', config: { hookscript: 'local:snippets/secret' } };
 const CLOUD_INIT = { config: { cicustom: 'user=local:snippets/secret' } };
 
+const DOCKER = { 'lxc.apparmor.profile': 'unconfined', 'lxc.cgroup2.devices.allow': 'a', 'lxc.cap.drop': '' };
+const K3S = {
+  ...DOCKER,
+  'lxc.mount.auto': 'proc:rw sys:rw',
+  'lxc.mount.entry': '/dev/kmsg dev/kmsg none bind,create=file\n/lib/modules lib/modules none bind,ro',
+};
+const GPU_ALLOWED = { 'lxc.cgroup2.devices.allow': 'c 226:0 rwm' };
+const MKNOD = 'sh -c "mknod $LXC_ROOTFS_MOUNT/dev/card0 c 226 0"';
+
+function container(config: Readonly<Record<string, string>>): Traits {
+  return { type: 'lxc', config };
+}
+
 function withFlags(first: string, others = first): Changes {
   return {
     nodes: labScenario().nodes.map((node, at) => ({ ...node, cpuFlags: `aes ${at === 0 ? first : others}` })),
@@ -173,13 +186,32 @@ describe('a migration that would harm its guest', () => {
       { cluster: { version: '8.4' } },
       'clipboard',
     ],
-    ['/dev/net/tun', { type: 'lxc', config: { dev0: '/dev/net/tun' } }, {}],
+    ['/dev/net/tun', container({ dev0: '/dev/net/tun' }), {}],
+    ['the raw options for Docker', container(DOCKER), {}],
+    ['the raw options for k3s', container(K3S), {}],
+    [
+      'a mounted GPU',
+      container({ ...DOCKER, 'lxc.mount.entry': '/dev/dri dev/dri none bind' }),
+      {},
+      'devices',
+    ],
+    ['a hook that creates a GPU', container({ ...GPU_ALLOWED, 'lxc.hook.autodev': MKNOD }), {}, 'devices'],
+    ['a GPU that is only allowed', container(GPU_ALLOWED), {}],
   ];
   for (const [title, traits, changes, stays] of drains) {
     it(`${stays ? 'stops' : 'does not stop'} the drain of a guest with ${title}`, async () => {
-      const { plan } = await start(traits, changes);
-      const found = await plan({ ...DRAIN, migration: { containers: 'Restart', localDisks: true } });
-      expect(stays ? found.stays : found.moves).to.include(stays ?? 'drained');
+      const { cslb, plan } = await start(traits, changes);
+      const recorded = [
+        '--snapshot',
+        labs.save('snapshot.json', (await cslb('snapshot', '--anonymise')).stdout),
+      ];
+      const spec = {
+        placement: { drainNodes: ['*e1'] },
+        migration: { containers: 'Restart', localDisks: true },
+      };
+      for (const found of [await plan(spec), await plan(spec, ...recorded)]) {
+        expect(stays ? found.stays : found.moves).to.include(stays ?? 'drained');
+      }
     });
   }
 

@@ -250,6 +250,14 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
     guests: [vm(100, 64, { ha, type: 'lxc', ...using('40Gi') })],
     says: /^Yes/,
   },
+  'a container that is allowed all devices': {
+    guests: [vm(100, 8, { ha, type: 'lxc', config: { 'lxc.cgroup2.devices.allow': 'a' } })],
+    says: /^Yes: .*HA restarts 1/,
+  },
+  'a container that is given a device': {
+    guests: [vm(100, 8, { ha, type: 'lxc', config: { dev0: '/dev/ttyUSB0' } })],
+    says: /^No: .*To fix it, remove the devices of 100, or remove it from HA/,
+  },
   'a container with a generous limit': {
     nodes: nodesOf(64, 16, 16),
     guests: [vm(100, 32, { type: 'lxc', ...using('1Gi') })],

@@ -79,11 +79,12 @@ export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
  * Returns the obstacle for a guest that HA moves to another node although the guest needs a local resource of
  * the failed node.
  */
-export function boundObstacle({ vmid }: Guest, bound: BoundBy): Obstacle {
+export function boundObstacle({ vmid, type }: Guest, bound: BoundBy): Obstacle {
   const fixes: Readonly<Record<BoundBy, string>> = {
     LocalDisk: `replicate the disks of ${vmid}`,
     LocalImage: `move the local image or directory of ${vmid} to shared storage`,
-    Passthrough: `give ${vmid} mapped devices`,
+    // Only VMs can use resource mappings.
+    Passthrough: type === 'qemu' ? `give ${vmid} mapped devices` : `remove the devices of ${vmid}`,
   };
   return { why: BOUND_REASONS[bound], remedy: `${fixes[bound]}, or remove it from HA` };
 }

@@ -7,12 +7,22 @@ import type { GuestConfig } from '../../responses/guest-responses.ts';
  * The ways in which a guest can depend on its node:
  *
  * - `Device`: a host device is passed through, so the guest cannot move;
+ * - `DeviceAccess` and `DeviceHook`: a container may use a host device, and a hook creates device files in
+ *   it. Only both together pass a device through;
  * - `Volume`: the target needs the storage, or a copy or replica of the volume;
  * - `Hardware`: the target needs a suitable CPU, NUMA layout, memory or QEMU version;
  * - `HaRule`: Proxmox HA limits the guest's nodes;
  * - any kind of `NodeTie`: a dependency that Proxmox does not check.
  */
-type Dependency = 'None' | 'Device' | 'Volume' | 'Hardware' | 'HaRule' | NodeTie['kind'];
+export type Dependency =
+  | 'None'
+  | 'Device'
+  | 'DeviceAccess'
+  | 'DeviceHook'
+  | 'Volume'
+  | 'Hardware'
+  | 'HaRule'
+  | NodeTie['kind'];
 
 /** A dependency, the space-separated option names that cause it, and an optional filter on their values. */
 type Row = readonly [dependency: Dependency, names: string, applies?: (value: string) => boolean];
@@ -23,6 +33,11 @@ const except = (pattern: RegExp) => (value: string) => !pattern.test(value);
 /** Devices that the kernel of every node provides, by path and by major and minor number. */
 const COMMON_PATH = '/dev/(?:net(?:/tun)?|fuse|null|zero|full|u?random|kmsg)';
 const COMMON_NUMBER = '(?:10:(?:200|229)|1:(?:[35789]|11))';
+/** Directories that every node has, and that guides for Docker and Kubernetes mount into containers. */
+const COMMON_DIRECTORY =
+  '(?:(?:/usr)?/lib/modules|/boot|/proc|/sys/kernel/\\w+|/sys/fs/(?:bpf|cgroup|fuse))/?';
+/** File systems that the kernel creates anew for each mount. */
+const VIRTUAL_FILE_SYSTEM = '(?:tmpfs|proc|sysfs|mqueue|devpts|cgroup2?|bpf|securityfs|binfmt_misc)';
 const isPluggedIn = except(/(?:^|,)link_down=1(?:,|$)/);
 
 /**
@@ -85,13 +100,14 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     [
       'Device',
       'lxc.mount.entry',
-      except(new RegExp(`^(?:${COMMON_PATH}\\s|\\S+\\s+\\S+\\s+(?:tmpfs|proc|sysfs|mqueue)\\s)`)),
+      except(new RegExp(`^(?:${COMMON_PATH}|${COMMON_DIRECTORY}|\\S+\\s+\\S+\\s+${VIRTUAL_FILE_SYSTEM})\\s`)),
     ],
     [
-      'Device',
+      'DeviceAccess',
       'lxc.cgroup.devices.allow lxc.cgroup2.devices.allow',
       except(new RegExp(`^c ${COMMON_NUMBER}\\b`)),
     ],
+    ['DeviceHook', 'lxc.hook.autodev lxc.hook.mount', matching(/./)],
     // These keys name files on the node. Packaged files and /etc/pve are exempt, because every node has them.
     [
       'HostResource',
@@ -165,4 +181,13 @@ export function optionsOf(type: GuestType, config: GuestConfig, wanted: Dependen
 /** Returns the distinct keys of `optionsOf`. */
 export function keysOf(type: GuestType, config: GuestConfig, wanted: Dependency): readonly string[] {
   return [...new Set(optionsOf(type, config, wanted).map(({ key }) => key))];
+}
+
+/** Returns the keys of the options that give a container a device of its node. */
+export function containerDevices(config: GuestConfig): readonly string[] {
+  const isAllowedDevices = keysOf('lxc', config, 'DeviceAccess').length > 0;
+  return [
+    ...keysOf('lxc', config, 'Device'),
+    ...(isAllowedDevices ? keysOf('lxc', config, 'DeviceHook') : []),
+  ];
 }

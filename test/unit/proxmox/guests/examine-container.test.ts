@@ -98,11 +98,7 @@ describe('examination of a container', () => {
         ['lxc.apparmor.profile', 'unconfined'],
       ],
     };
-    expect((await examinedOf(ofContainer({ config }))).devices).to.deep.equal([
-      'dev0',
-      'lxc.cgroup2.devices.allow',
-      'lxc.mount.entry',
-    ]);
+    expect((await examinedOf(ofContainer({ config }))).devices).to.deep.equal(['dev0', 'lxc.mount.entry']);
   });
 
   it('sees that it has snapshots', async () => {
