@@ -27,8 +27,9 @@ import { readText } from './files/manifest-file.ts';
 import { parsePolicy } from './files/policy-file.ts';
 import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
 import { canRedraw } from './terminal/live-screen.ts';
-import { styleFor } from './terminal/style.ts';
-import { printable } from './terminal/table.ts';
+import { tableViewOf } from './terminal/plan-lines.ts';
+import { plainStyle, styleFor } from './terminal/style.ts';
+import { printable, wrapText } from './terminal/table.ts';
 import { createTerminalLogger } from './terminal/terminal-logger.ts';
 
 export const balance: Command = {
@@ -118,12 +119,16 @@ async function balanceOnce(
   io: CommandIo,
 ): Promise<ExitCode> {
   const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
-  const screen = showsLiveTable(options, io)
-    ? createBalanceScreen(record, io, styleFor(io, options.run['no-color']))
-    : undefined;
+  const style = styleFor(io, options.run['no-color']);
+  const screen = showsLiveTable(options, io) ? createBalanceScreen(record, io, style) : undefined;
   const progressOutput = screen?.stdout ?? progressSink(options, io);
   const warnings = screen?.stderr ?? io.stderr;
-  const output = { info: progressOutput, steps: screen ? undefined : progressOutput, warnings };
+  const output = {
+    info: progressOutput,
+    steps: screen ? undefined : progressOutput,
+    warnings,
+    view: tableViewOf(io, screen ? style : plainStyle),
+  };
   const progress = createBalanceProgress(output, logger);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
@@ -182,7 +187,9 @@ async function balanceOnce(
   if (options.run.output === 'json') {
     io.stdout.write(`${JSON.stringify(balanceReport(record, progress, result), undefined, 2)}\n`);
   } else {
-    (result.isGood ? progressOutput : io.stderr).write(`${result.message}\n`);
+    // A log keeps the result on one line, where grep finds it.
+    const lines = io.isTerminal ? wrapText(result.message, io.screenSize().columns - 1) : [result.message];
+    (result.isGood ? progressOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;
 }

@@ -24,6 +24,7 @@ import {
 } from './plan/plan-preview.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { previewMarkdown, previewReport, previewTable } from './plan/preview-output.ts';
+import { tableViewOf } from './terminal/plan-lines.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines } from './terminal/table.ts';
 
@@ -82,7 +83,7 @@ Examples:
       const cluster = readingOnce(loaded);
       if (output === 'html') return writePage(cluster, request, io, signal);
       const found = await previewPlan(cluster, request, signal);
-      if (output === 'table') io.stdout.write(previewTable(found, styleFor(io)));
+      if (output === 'table') io.stdout.write(previewTable(found, tableViewOf(io, styleFor(io))));
       else if (output === 'markdown') io.stdout.write(previewMarkdown(found));
       else {
         const notes = [...found.explained.notes, ...maintenanceNotes(found.maintenances)];

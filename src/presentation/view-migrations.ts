@@ -1,5 +1,8 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { PlannedMigration } from '../balancing/model/plan.ts';
+import { formatBytes } from '../lib/bytes.ts';
 import { countOf, present } from '../lib/text/listing.ts';
+import { movedBytes } from '../migrations/record/companions.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
@@ -34,6 +37,21 @@ export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined
     maintenances.find((each) => each.status?.node !== undefined);
   const plan = maintenance && !status.migrations?.length ? maintenancePlan(maintenance) : policyPlan(status);
   return plan.steps.length === 0 ? undefined : plan;
+}
+
+/** Returns the migrations of a policy's plan that have not started. */
+export function waitingSteps(status: BalancePolicyStatus): readonly StepView[] {
+  return policyPlan(status).steps.filter(({ state }) => state === 'Waiting');
+}
+
+/** Returns the steps of a plan that was just made, with their reasons in full. */
+export function plannedSteps(migrations: readonly PlannedMigration[]): readonly StepView[] {
+  return migrations.map((each) => ({
+    ...each,
+    companions: [...each.companions],
+    memory: formatBytes(movedBytes(each)),
+    state: 'Waiting',
+  }));
 }
 
 function policyPlan({ plan, migrations = [], history = [], imbalance }: BalancePolicyStatus): PlanView {

@@ -153,7 +153,7 @@ describe('the web UI, in a real browser,', () => {
       const { page, faults } = await openAs('editor');
       await headline(page, 'lab has a plan for you: 1 migration.');
       const step = page.getByRole('listitem').filter({ hasText: 'guest-101' });
-      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 weighs/);
+      expect(await step.textContent()).to.match(/pve1 → pve2.*planned.*pve1 is busier.*It weighs/);
       expect(await accessibilityViolations(page)).to.deep.equal([]);
 
       await page.getByRole('button', { name: 'Approve the plan' }).press('Enter');

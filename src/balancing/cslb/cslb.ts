@@ -11,7 +11,7 @@ import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { imbalanceOf, isBalanced } from './imbalance.ts';
-import { describeMove, describeNoMoves } from './messages.ts';
+import { describeMove, describeNoMoves, describeWeights } from './messages.ts';
 import {
   type CslbContext,
   type CslbMove,
@@ -84,7 +84,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
       target: target.node.name,
       memoryBytes: guest.memoryBytes,
       companions: [],
-      purpose: `Relieves ${source.node.name}, which is ${source.overloaded ? 'overloaded' : 'busier than the rest'}.`,
+      purpose: `${source.node.name} is ${source.overloaded ? 'overloaded' : 'busier than the rest'}.`,
+      evidence: describeWeights({ guest, source, target }),
       reason: describeMove({ guest, source, target }, imbalance),
     })),
     predicted,

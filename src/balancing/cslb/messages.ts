@@ -15,6 +15,13 @@ export function describeMove({ source, target }: CslbMove, imbalance: WeightImba
   );
 }
 
+/** Compares source and target in a short sentence. An overloaded node has no weight. */
+export function describeWeights({ source, target }: CslbMove): string {
+  return source.overloaded
+    ? `It has ${describeOverload(source)}.`
+    : `It weighs ${source.weight}, and ${target.node.name} ${target.weight}.`;
+}
+
 function describeExcess(source: Participant, imbalance: WeightImbalance): string {
   const { name } = source.node;
   if (source.overloaded) return `${name} is overloaded (${describeOverload(source)})`;

@@ -144,8 +144,15 @@ export interface PlannedMigration {
   readonly companions: readonly Companion[];
   /** What the migration is for, in a sentence. A plan that an older operator has stored lacks it. */
   readonly purpose?: string;
-  /** A message that explains the choice of guest and target. */
+  /** The one figure that best supports the purpose, in a sentence. A stored plan lacks it. */
+  readonly evidence?: string;
+  /** A message that explains the choice of guest and target, with all its numbers. */
   readonly reason: string;
+}
+
+/** Returns the reason that a status stores. It is short, because `kubectl describe` prints up to 50 of them. */
+export function storedReason({ purpose, evidence, reason }: PlannedMigration): string {
+  return purpose === undefined || evidence === undefined ? reason : `${purpose} ${evidence}`;
 }
 
 /** Returns the final target of each migrated guest by VMID, including companions. */

@@ -13,7 +13,9 @@ import {
   type PolicyAnnouncer,
 } from '../../policy/policy-announcer.ts';
 import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
+import { plannedSteps } from '../../presentation/view-migrations.ts';
 import type { TextSink } from '../command.ts';
+import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { printable } from '../terminal/table.ts';
 
 /**
@@ -38,13 +40,14 @@ export interface ProgressOutput {
   /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */
   readonly steps: TextSink | undefined;
   readonly warnings: TextSink;
+  readonly view: TableView;
 }
 
 /**
  * Prints the progress of `cslb balance`, and collects the plan and the finished migrations for the final
  * summary.
  */
-export function createBalanceProgress({ info, steps, warnings }: ProgressOutput, logger: Logger) {
+export function createBalanceProgress({ info, steps, warnings, view }: ProgressOutput, logger: Logger) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
   let plan: Plan | undefined;
@@ -59,9 +62,7 @@ export function createBalanceProgress({ info, steps, warnings }: ProgressOutput,
       for (const message of describeSpecWarnings(newPlan, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
       const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
       print(info, `Plan, imbalance ${change}:`);
-      for (const { type, vmid, name, source, target, reason } of newPlan.migrations) {
-        print(info, `  ${type}/${vmid} '${name}' ${source} → ${target}: ${reason}`);
-      }
+      for (const line of planLines(plannedSteps(newPlan.migrations), view)) info.write(`${line}\n`);
       if (newPlan.evensOut === 'InPart') print(info, 'More follow in the next run.');
     },
     ended(entry, end) {

@@ -1,4 +1,7 @@
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
+import type { StepView } from '../../presentation/cluster-view.ts';
+import { plannedSteps } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { nodeTable } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';
@@ -18,31 +21,27 @@ export function createBalanceScreen(
   let observation = observe(undefined, record.policy, io.clock.now());
   const now = () => io.clock.now();
 
-  function refresh(waiting: readonly { readonly vmid: number }[]): void {
+  function refresh(): void {
     const { status } = record;
     const history = (status.history ?? []).filter(({ id }) => !earlierIds.has(id));
     const policy = { ...record.policy, status: { ...status, history } };
-    observation = {
-      ...observe(observation, policy, now()),
-      waiting: (status.plan?.migrations ?? []).filter(({ vmid }) =>
-        waiting.some((each) => each.vmid === vmid),
-      ),
-    };
+    observation = observe(observation, policy, now());
   }
 
   return {
     stdout: screen.above(io.stdout),
     stderr: screen.above(io.stderr),
     /** Redraws the table from the current policy status. */
-    update(waiting: readonly { readonly vmid: number }[]): void {
-      refresh(waiting);
-      screen.show((size) => renderScreen(observation, { ...size, now: now(), style }));
+    update(remaining: readonly PlannedMigration[]): void {
+      refresh();
+      const waiting = plannedSteps(remaining);
+      screen.show((size) => renderScreen(observation, waiting, { ...size, now: now(), style }));
     },
     /** Stops redrawing, and prints the final table without truncating it. */
     end(): void {
-      refresh([]);
+      refresh();
       // The node loads are omitted, because they were measured before the run.
-      screen.end((size) => withGap(migrationTable(observation, { ...size, now: now(), style })));
+      screen.end((size) => withGap(migrationTable(observation, [], { ...size, now: now(), style })));
     },
   };
 }
@@ -55,14 +54,18 @@ function withGap(lines: readonly string[]): readonly string[] {
  * Renders the migration table. If the screen is large enough, the loads of the source and target nodes are
  * shown above the table.
  */
-function renderScreen(observation: StatusObservation, view: View): readonly string[] {
-  const { policy, waiting, maxWeight } = observation;
+function renderScreen(
+  observation: StatusObservation,
+  waiting: readonly StepView[],
+  view: View,
+): readonly string[] {
+  const { policy, maxWeight } = observation;
   const { status = {} } = policy;
   const moves = [...(status.migrations ?? []), ...waiting, ...(status.history ?? [])];
   const nodes = (status.nodes ?? []).filter(({ name }) =>
     moves.some(({ source, target }) => name === source || name === target),
   );
-  const migrations = migrationTable(observation, { ...view, rows: view.rows - 2 });
+  const migrations = migrationTable(observation, waiting, { ...view, rows: view.rows - 2 });
   const loads = nodeTable({ ...status, nodes }, maxWeight, view);
   const loadsFit =
     nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && fitsWidth(loads, view.columns);

@@ -24,7 +24,7 @@ export interface ValueScripts {
 /** The options that `runCommandLine` adds to every command. */
 const COMMON_OPTIONS: OptionTable = {
   help: { short: 'h', help: 'describe the command' },
-  verbose: { short: 'v', help: 'print all requests, and where an error comes from' },
+  verbose: { short: 'v', help: 'print details, all requests, and where an error comes from' },
 };
 
 /** Loads all commands of a program, with the options and operands that a shell can complete. */

@@ -4,10 +4,8 @@ import type { PastMigration } from '../../presentation/cluster-view.ts';
 import { DAY_MS, durationOf } from '../../presentation/relative-time.ts';
 import { clusterHistory } from '../../presentation/view-migrations.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
 import { outcomeOf } from '../terminal/migration-table.ts';
-import type { Style } from '../terminal/style.ts';
-import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
+import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { unreadableNotes } from './shared/cluster-reader.ts';
 import { joinSections, policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
@@ -27,7 +25,7 @@ Times are those of the Proxmox VE cluster, in UTC.`,
       reportOf(object, { history: (object.status?.history ?? []).filter(isWanted) });
     const sections = all.map((facts) => ({
       title: facts.policy ? titleOf(facts.policy) : `PveCluster ${facts.name}`,
-      lines: historyLines(clusterHistory(facts).filter(isWanted), style),
+      lines: historyLines(clusterHistory(facts).filter(isWanted), tableViewOf(io, style)),
     }));
     return {
       lines: [...joinSections(sections, style), ...unreadableNotes(all)],
@@ -41,28 +39,26 @@ Times are those of the Proxmox VE cluster, in UTC.`,
  * Formats the history table, oldest first.
  * @param ended Finished migrations, newest first.
  */
-function historyLines(ended: readonly PastMigration[], style: Style): readonly string[] {
+function historyLines(ended: readonly PastMigration[], view: TableView): readonly string[] {
   if (ended.length === 0) return ['No migration has ended in this time.'];
-  const columns: readonly (ItemColumn<PastMigration> | false)[] = [
-    { title: 'ENDED', cell: ({ endTime }) => endTime.slice(0, 16).replace('T', ' ') },
-    GUEST,
-    NAME,
-    MIGRATION,
-    { title: 'TOOK', align: 'right', cell: durationOf },
-    { title: 'OUTCOME', cell: (entry) => outcomeOf(entry, style) },
-    ended.some(({ downtime }) => downtime) && {
-      title: 'DOWNTIME',
-      align: 'right',
-      cell: ({ downtime = '-' }) => downtime,
-    },
-    ended.some(({ maintenance }) => maintenance) && {
-      title: 'MAINTENANCE',
-      cell: ({ maintenance = '-' }) => maintenance,
-    },
-  ];
-  return tableOf(ended.toReversed(), columns, style, ({ outcome, message }) =>
-    outcome === 'Succeeded' || message === undefined ? [] : [style('dim', `    ${printable(message)}`)],
-  );
+  const entries = ended.toReversed().map((entry) => ({
+    ...entry,
+    ...(entry.outcome !== 'Succeeded' && entry.message !== undefined && { error: entry.message }),
+  }));
+  return explainedLines(entries, view, {
+    before: [{ title: 'ENDED', cell: ({ endTime }) => endTime.slice(0, 16).replace('T', ' ') }],
+    after: [
+      { title: 'TOOK', align: 'right', isOptional: true, cell: durationOf },
+      { title: 'OUTCOME', cell: (entry) => outcomeOf(entry, view.style) },
+      ended.some(({ downtime }) => downtime) && {
+        title: 'DOWNTIME',
+        align: 'right',
+        isOptional: true,
+        cell: ({ downtime = '-' }) => downtime,
+      },
+    ],
+    remark: ({ maintenance }) => maintenance && `Requested by NodeMaintenance ${maintenance}.`,
+  });
 }
 
 /** Parses a Go duration into milliseconds. Unlike Go, it also accepts days. */

@@ -4,14 +4,13 @@ import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-polic
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
-import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
+import type { PlanView } from '../../presentation/cluster-view.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import type { OptionTable } from '../option-table.ts';
-import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
-import type { Style } from '../terminal/style.ts';
-import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
+import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
+import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
 
 const MAX_MIGRATIONS = 12;
@@ -29,25 +28,25 @@ export const currentPlan = policyCommand({
       lines: [
         ...clusters
           .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))
-          .flatMap((facts) => maintenanceLines(facts, request.style)),
-        ...planLines(policy, request),
+          .flatMap((facts) => maintenanceLines(facts, tableViewOf(request.io, request.style))),
+        ...policyLines(policy, request),
       ],
       report: { plan: policy.status?.plan ?? null },
     }));
   },
 });
 
-function maintenanceLines(facts: ClusterFacts, style: Style): readonly string[] {
+function maintenanceLines(facts: ClusterFacts, table: TableView): readonly string[] {
   const view = viewPlan(facts);
   if (view?.maintenance === undefined) return [];
   return [
     `Maintenance ${view.maintenance}: ${view.summary}. The policy waits until it is done.`,
-    ...migrationLines(view, style),
+    ...migrationLines(view, table),
     '',
   ];
 }
 
-function planLines(
+function policyLines(
   policy: StoredPolicy,
   { io, style, wrap, commandFor }: PolicyRequest<OptionTable>,
 ): readonly string[] {
@@ -61,7 +60,7 @@ function planLines(
   const view = viewPlan({ policy, maintenances: [] });
   return [
     ...wrap(headline(policy, plan, view, io.clock.now())),
-    ...(view ? migrationLines(view, style) : []),
+    ...(view ? migrationLines(view, tableViewOf(io, style)) : []),
     ...(activity === 'AwaitingApproval'
       ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : []),
@@ -87,22 +86,11 @@ function headline(
   return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
 }
 
-function migrationLines({ steps, count }: PlanView, style: Style): readonly string[] {
-  const shown = steps.slice(0, MAX_MIGRATIONS);
+function migrationLines({ steps, count }: PlanView, table: TableView): readonly string[] {
+  const shown = table.isVerbose ? steps : steps.slice(0, MAX_MIGRATIONS);
   const hidden = count - shown.length;
-  const columns: readonly (ItemColumn<StepView> | false)[] = [
-    GUEST,
-    NAME,
-    MIGRATION,
-    { title: 'MEMORY', align: 'right', cell: ({ memory = '' }) => memory },
-    steps.some(({ state }) => state !== 'Waiting') && { title: 'STATE', cell: ({ state }) => state },
-  ];
-  return [
-    ...tableOf(shown, columns, style, ({ error }) =>
-      error ? [style('dim', `    ${printable(error)}`)] : [],
-    ),
-    ...(hidden > 0 ? [`and ${hidden} more`] : []),
-  ];
+  const advice = shown.length < steps.length ? ' (see --verbose)' : '';
+  return [...planLines(shown, table), ...(hidden > 0 ? [`and ${hidden} more${advice}`] : [])];
 }
 
 function blockedLines({ reason, count, examples = [] }: BlockedEntry, columns: number): readonly string[] {

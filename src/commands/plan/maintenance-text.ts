@@ -1,5 +1,5 @@
 import { countOf, present } from '../../lib/text/listing.ts';
-import type { Style } from '../terminal/style.ts';
+import type { TableView } from '../terminal/plan-lines.ts';
 import { noteLines, printable, wrapWithPrefix } from '../terminal/table.ts';
 import { type DrainPreview, drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
 import { migrationLines } from './plan-table.ts';
@@ -27,18 +27,18 @@ export function maintenanceNotes(maintenances: readonly MaintenancePreview[]): r
 }
 
 /** Lists each drain's migrations, and the guests that cannot leave. */
-export function drainLines(maintenances: readonly MaintenancePreview[], style: Style): readonly string[] {
+export function drainLines(maintenances: readonly MaintenancePreview[], view: TableView): readonly string[] {
   return drainsIn(maintenances)
     .filter(({ migrations, staying }) => migrations.length + staying.length > 0)
-    .flatMap((drain, index) => [...(index > 0 ? [''] : []), ...linesOf(drain, style)]);
+    .flatMap((drain, index) => [...(index > 0 ? [''] : []), ...linesOf(drain, view)]);
 }
 
-function linesOf({ node, migrations, staying }: DrainPreview, style: Style): readonly string[] {
+function linesOf({ node, migrations, staying }: DrainPreview, view: TableView): readonly string[] {
   return [
     ...noteLines([`The drain of ${node}:`]),
     ...staying.flatMap(({ vmid, name, reason }) =>
       wrapWithPrefix('  ', printable(`${vmid} ${printable(name, 40)} cannot leave: ${reason}`)),
     ),
-    ...(migrations.length > 0 ? migrationLines(migrations, style) : []),
+    ...(migrations.length > 0 ? migrationLines(migrations, view) : []),
   ];
 }

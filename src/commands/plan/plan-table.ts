@@ -1,9 +1,10 @@
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
-import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import { GUEST, LOADS, NAME } from '../terminal/guest-columns.ts';
+import { plannedSteps } from '../../presentation/view-migrations.ts';
+import { LOADS } from '../terminal/guest-columns.ts';
+import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import {
   type ItemColumn,
@@ -14,22 +15,25 @@ import {
   wrapWithPrefix,
 } from '../terminal/table.ts';
 
+const MAX_NAMED_GUESTS = 3;
+
 /**
  * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
  * the cluster is balanced and what the migrations would change.
  */
-export function formatPlan(plan: Plan, notes: readonly string[], style: Style): string {
+export function formatPlan(plan: Plan, notes: readonly string[], view: TableView): string {
+  const { style } = view;
   return paragraphs([
     nodeLines(plan.nodes, style),
-    plan.migrations.length > 0 ? migrationLines(plan.migrations, style) : [],
-    plan.skipped.length > 0 ? skippedLines(plan) : [],
+    plan.migrations.length > 0 ? migrationLines(plan.migrations, view) : [],
+    plan.skipped.length > 0 ? skippedLines(plan, view) : [],
     notes,
     wrapText(verdict(plan, style)),
   ]);
 }
 
 export function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
-  const columns: readonly ItemColumn<NodeAssessment>[] = [
+  const columns: readonly (ItemColumn<NodeAssessment> | false)[] = [
     { title: 'NODE', cell: ({ name }) => printable(name, 63) },
     {
       title: 'ROLE',
@@ -38,48 +42,34 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
         return format === undefined ? role : style(format, role);
       },
     },
-    { title: 'WEIGHT', align: 'right', cell: ({ weight }) => String(weight ?? '-') },
+    nodes.some(({ weight }) => weight !== undefined) && {
+      title: 'WEIGHT',
+      align: 'right',
+      cell: ({ weight }) => String(weight ?? '-'),
+    },
     ...LOADS,
     { title: 'GUESTS', align: 'right', cell: ({ guests }) => String(guests) },
   ];
   return tableOf(nodes, columns, style);
 }
 
-/** Formats each migration, with its reason on the next line. */
-export function migrationLines(migrations: readonly PlannedMigration[], style: Style): string[] {
-  const columns: readonly ItemColumn<PlannedMigration>[] = [
-    { title: '#', align: 'right', cell: (_, index) => String(index + 1) },
-    GUEST,
-    NAME,
-    { title: 'FROM', cell: ({ source }) => source },
-    { title: 'TO', cell: ({ target }) => target },
-    {
-      title: 'MEMORY',
-      align: 'right',
-      cell: (guest) =>
-        formatBytes([guest, ...guest.companions].reduce((sum, each) => sum + each.memoryBytes, 0)),
-    },
-  ];
-  const indent = ' '.repeat(String(migrations.length).length + 2);
-  return tableOf(migrations, columns, style, (migration) =>
-    wrapWithPrefix(indent, explanation(migration)).map((line) => style('dim', line)),
+export function migrationLines(migrations: readonly PlannedMigration[], view: TableView): readonly string[] {
+  return planLines(plannedSteps(migrations), view);
+}
+
+/** Groups the guests that stay by their reason, and names the first of each group, or all in a verbose view. */
+export function skippedLines({ skipped }: Plan, { isVerbose }: TableView): string[] {
+  const groups = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
+    ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
   );
-}
-
-function explanation({ companions, reason }: PlannedMigration): string {
-  if (companions.length === 0) return reason;
-  const named = companions.map((guest) => `${GUEST.cell(guest)} ${NAME.cell(guest)}`);
-  return `${reason}; HA moves ${abbreviateList(named)} along`;
-}
-
-export function skippedLines({ skipped }: Plan): string[] {
-  const rows = [...Map.groupBy(skipped, ({ reason }) => reason)]
-    .map(([reason, guests]) => ({ reason, count: String(guests.length) }))
-    .sort((left, right) => Number(right.count) - Number(left.count) || (left.reason < right.reason ? -1 : 1));
-  const width = Math.max(...rows.map(({ count }) => count.length));
+  const width = String(groups[0]?.[1].length).length;
   return [
-    `${countOf(skipped.length, 'guest')} may not move (which ones: --output json):`,
-    ...rows.flatMap(({ reason, count }) => wrapWithPrefix(`  ${count.padStart(width)}  `, printable(reason))),
+    `${countOf(skipped.length, 'guest')} may not move:`,
+    ...groups.flatMap(([reason, guests]) => {
+      const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
+      const text = `${abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS)}: ${reason}`;
+      return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
+    }),
   ];
 }
 

@@ -1,5 +1,6 @@
 import { countOf } from '../../lib/text/listing.ts';
-import { plainStyle, type Style } from '../terminal/style.ts';
+import type { TableView } from '../terminal/plan-lines.ts';
+import { plainStyle } from '../terminal/style.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
 import {
   comparisonSections,
@@ -15,19 +16,21 @@ import { isConclusive, type PlanPreview, warningsOf } from './plan-preview.ts';
 import { migrationReport, planReport } from './plan-report.ts';
 import { formatPlan, migrationLines, nodeLines, skippedLines, verdict } from './plan-table.ts';
 
+const PLAIN_VIEW: TableView = { columns: 80, style: plainStyle, isVerbose: false };
+
 /** Formats the plan and its drains for the terminal, or the comparison if there is one. */
-export function previewTable(preview: PlanPreview, style: Style): string {
+export function previewTable(preview: PlanPreview, view: TableView): string {
   const { explained, maintenances, comparison } = preview;
   const aboutMaintenances = noteLines(maintenanceNotes(maintenances));
   if (comparison === undefined) {
-    const plan = formatPlan(explained.made, noteLines(explained.notes), style);
+    const plan = formatPlan(explained.made, noteLines(explained.notes), view);
     if (maintenances.length === 0) return plan;
-    return `${plan}\n${paragraphs([drainLines(maintenances, style), aboutMaintenances])}`;
+    return `${plan}\n${paragraphs([drainLines(maintenances, view), aboutMaintenances])}`;
   }
   const sections = comparisonSections(comparison).filter(({ lines }) => lines.length > 0);
   return paragraphs([
-    ...sections.map(({ title, lines }) => [style('bold', `${title}:`), ...lines]),
-    drainLines(maintenances, style),
+    ...sections.map(({ title, lines }) => [view.style('bold', `${title}:`), ...lines]),
+    drainLines(maintenances, view),
     noteLines([...new Set([...explained.notes, ...explained.doubts])]),
     aboutMaintenances,
     noteLines([`${summarizeComparison(comparison, isConclusive(preview))}.`]),
@@ -55,10 +58,10 @@ export function previewMarkdown(preview: PlanPreview): string {
     ...(comparison
       ? comparisonSections(comparison)
       : [textSection('Whether the plan runs', [describeExecution(executionOf(policy))])]),
-    block('Drains', drainLines(maintenances, plainStyle)),
+    block('Drains', drainLines(maintenances, PLAIN_VIEW)),
     textSection("The policy's plan", [verdict(made, plainStyle)]),
-    block('Its migrations', made.migrations.length > 0 ? migrationLines(made.migrations, plainStyle) : []),
-    block('Guests that stay', made.skipped.length > 0 ? skippedLines(made) : []),
+    block('Its migrations', made.migrations.length > 0 ? migrationLines(made.migrations, PLAIN_VIEW) : []),
+    block('Guests that stay', made.skipped.length > 0 ? skippedLines(made, PLAIN_VIEW) : []),
     block('Nodes', nodeLines(made.nodes, plainStyle)),
     textSection('Notes', [
       `The cluster was read at ${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC.`,

@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, NodeEntry } from '../../api/generated/balance-policy.ts';
+import { waitingSteps } from '../../presentation/view-migrations.ts';
 import { bar, markedBar } from './bar.ts';
 import type { View } from './live-screen.ts';
 import { migrationTable } from './migration-table.ts';
@@ -25,7 +26,8 @@ export function dashboard(observation: Observation, view: View): readonly string
   const { policy, imbalances, maxWeight } = observation;
   const status: BalancePolicyStatus = policy.status ?? {};
   const above = [...nodeTable(status, maxWeight, view), '', ...imbalanceLines(status, imbalances, view)];
-  return [...above, ...migrationTable(observation, { ...view, rows: view.rows - above.length })];
+  const waiting = status.activity === 'Migrating' ? waitingSteps(status) : [];
+  return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
 }
 
 /** Renders each node's load at the last evaluation. */

@@ -1,5 +1,3 @@
-import type { PlanEntry } from '../../api/generated/balance-policy.ts';
-import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 
 /** A policy's latest state, plus values accumulated from its earlier states. */
@@ -12,8 +10,6 @@ export interface Observation<P = StoredPolicy> {
    * bars.
    */
   readonly maxWeight: number;
-  /** Planned migrations that have not started. */
-  readonly waiting: readonly PlanEntry[];
   /** The start time of each in-flight migration, by ID. */
   readonly startTimes: ReadonlyMap<string, number>;
 }
@@ -33,9 +29,7 @@ export function observe<P extends Pick<StoredPolicy, 'status'>>(
   now: number,
 ): Observation<P> {
   const { status = {} } = policy;
-  const { migrations = [], nodes = [], history = [], plan } = status;
-  const startedEntries = [...migrations, ...history].filter((entry) => plan && belongsToPlan(entry, plan.id));
-  const waiting = status.activity === 'Migrating' ? (plan?.migrations ?? []) : [];
+  const { migrations = [], nodes = [] } = status;
   const weights = nodes.map(({ weight }) => weight ?? 0);
   const evaluated = status.lastEvaluationTime !== before?.policy.status?.lastEvaluationTime;
   const value = evaluated ? status.imbalance?.value : undefined;
@@ -48,7 +42,6 @@ export function observe<P extends Pick<StoredPolicy, 'status'>>(
     policy,
     imbalances: value === undefined ? imbalances : [...imbalances, value],
     maxWeight: Math.max(1, before?.maxWeight ?? 0, ...weights),
-    waiting: waiting.filter(({ vmid }) => !startedEntries.some((entry) => entry.vmid === vmid)),
     startTimes: new Map(started),
   };
 }

@@ -6,6 +6,7 @@ import type {
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { storedReason } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -86,7 +87,7 @@ export interface Intent extends ClusterIdentity {
 }
 
 export function withIntent<S extends MigrationRecord>(status: S, intent: Intent): S {
-  const { vmid, type, name, source, target, companions, purpose, reason } = intent.migration;
+  const { vmid, type, name, source, target, companions, purpose } = intent.migration;
   const entry: MigrationEntry = {
     id: intent.id,
     vmid,
@@ -95,7 +96,7 @@ export function withIntent<S extends MigrationRecord>(status: S, intent: Intent)
     source,
     target,
     ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
-    reason: shorten(reason, MAX_REASON_LENGTH),
+    reason: shorten(storedReason(intent.migration), MAX_REASON_LENGTH),
     memory: formatBytes(movedBytes(intent.migration)),
     ...companionsField(companions),
     state: 'Pending',

@@ -13,6 +13,7 @@ import type {
   PlannedMigration,
   SkippedGuest,
 } from '../../balancing/model/plan.ts';
+import { storedReason } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent, oneDecimal } from '../../lib/percent.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -114,7 +115,7 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
 }
 
 function planEntry(migration: PlannedMigration): PlanEntry {
-  const { vmid, type, name, source, target, companions, purpose, reason } = migration;
+  const { vmid, type, name, source, target, companions, purpose } = migration;
   return {
     vmid,
     type,
@@ -124,7 +125,7 @@ function planEntry(migration: PlannedMigration): PlanEntry {
     memory: formatBytes(movedBytes(migration)),
     ...companionsField(companions),
     ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
-    reason: shorten(reason, MAX_REASON_LENGTH),
+    reason: shorten(storedReason(migration), MAX_REASON_LENGTH),
   };
 }
 

@@ -46,7 +46,7 @@ describe('cslb balance on a terminal', () => {
     );
     expect(running).to.have.length.greaterThan(1);
     for (const screen of running) {
-      expect(screen.match(/^GUEST/gm)).to.have.lengthOf(1);
+      expect(screen.match(/^GUEST .* STATE/gm)).to.have.lengthOf(1);
       expect(screen)
         .to.match(/^pve1 +Source +█/m)
         .and.to.match(/^pve3 +Target/m);
@@ -90,7 +90,10 @@ describe('cslb balance on a terminal', () => {
     ]) {
       const terminal = openTerminal(size);
       await run(await labs.start(), terminal, ARGS, async () => {
-        const table = (await terminal.lines()).filter((line) => /^(GUEST|qemu\/101 +(db-1|pve1))/.test(line));
+        // The plan's own table has no states, and is printed once above the live one.
+        const table = (await terminal.lines()).filter((line) =>
+          /^(GUEST .* STATE|qemu\/101 .*(\d+%|Waiting|Pending|Running|Succeeded))/.test(line),
+        );
         expect(table).to.have.lengthOf.at.most(2);
       });
       expect((await terminal.lines()).at(-2)).to.match(/^qemu\/101 .*pve1 → pve3 .*Succeeded +\S+s$/);

@@ -4,6 +4,7 @@ import { type BalanceResult, balanceResult } from '../../../src/commands/balance
 import { balanceSpec } from '../../../src/commands/balance/balance-spec.ts';
 import { runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
+import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createKillableCalls, type KillableCalls } from '../policies/killable-calls.ts';
@@ -68,6 +69,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
     const output = {
       info: { write: () => undefined },
       steps: undefined,
+      view: { columns: 80, style: plainStyle, isVerbose: false },
       warnings: { write: (text: string) => warnings.push(text) },
     };
     const progress = createBalanceProgress(output, silentLogger);

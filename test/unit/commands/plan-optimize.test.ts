@@ -37,7 +37,7 @@ describe('cslb plan', () => {
     it('shows spreads instead of weights in its table', async () => {
       const { code, stdout } = await optimized('20%', {});
       expect(code).to.equal(0);
-      expect(stdout).to.match(/^pve01 +Source +- +77\.3% +71\.8% +8$/m);
+      expect(stdout).to.match(/^NODE +ROLE +CPU +MEMORY +GUESTS\npve01 +Source +77\.3% +71\.8% +8$/m);
       expect(stdout.split('\n').every((line) => line.length <= 80)).to.equal(true);
       expect(unwrapped(stdout)).to.match(
         / Not balanced: spread cpu 6\d\.\d%, memory 4\d\.\d%, tolerance 20%; \d migrations? would bring it to cpu \d+\.\d%, memory \d+\.\d%, and more would follow in the next run\. $/,
@@ -82,7 +82,7 @@ describe('cslb plan', () => {
       const migration = json.migrations.find(({ vmid }: { vmid: number }) => vmid === lead.vmid);
       expect(migration.companions.map(({ vmid }: { vmid: number }) => vmid)).to.deep.equal([companion.vmid]);
       const memory = formatBytes(migration.memoryBytes + migration.companions[0].memoryBytes);
-      expect(stdout).to.match(new RegExp(`qemu/${lead.vmid} .* ${memory}\n`));
+      expect(stdout).to.match(new RegExp(`qemu/${lead.vmid} .* ${memory}  [a-zA-Z]`));
     });
 
     it('blames no even load for a node that the cluster does not have', async () => {

@@ -23,16 +23,15 @@ pve01  Source     416  77.3%   71.8%       8
 pve02  Target     125  11.5%   24.3%       6
 pve03  Target     147  21.2%   37.8%       6
 
-#  GUEST     NAME    FROM   TO      MEMORY
-1  qemu/104  vm-104  pve01  pve02  793.8Mi
-   pve01 weighs 416, 25 above the limit of mean 229 + deviation 162; this is its
-   lightest guest worth moving, and pve02 (125) the lightest node with room
+GUEST     NAME    MIGRATION       MEMORY  REASON
+qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
 
-9 guests may not move (which ones: --output json):
-  7  it is a container and would have to restart, which the policy forbids
-     (migration.containers: Never)
-  1  excluded by VMID
-  1  is a template
+9 guests may not move:
+  7  ct-103 (103), ct-105 (105), ct-106 (106) and 4 more: it is a container and
+     would have to restart, which the policy forbids (migration.containers:
+     Never)
+  1  vm-107 (107): excluded by VMID
+  1  vm-119 (119): is a template
 
 Not in the snapshot and assumed to be harmless: /cluster/replication.
 Each guest's own configuration and preconditions were not examined and are

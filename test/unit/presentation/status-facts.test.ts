@@ -68,17 +68,34 @@ describe('a broken required rule under Cslb', () => {
 
 describe("a migration's purpose", () => {
   for (const [strategy, purpose] of [
-    ['Cslb', /^Relieves pve\d, which is busier than the rest\.$/],
+    ['Cslb', /^pve\d is busier than the rest\.$/],
     ['Optimize', /^Evens out the load\.$/],
   ] as const) {
-    it(`is stored beside its reason under ${strategy}, from the plan to the history`, async () => {
+    it(`is stored beside a short reason under ${strategy}, from the plan to the history`, async () => {
       const world = createPolicyWorld();
       world.apply('lab', { spec: { strategy } });
       await world.run(60 * MINUTE, () => viewOf(world).history?.entries[0] !== undefined);
       const { plan, history } = viewOf(world);
       expect(plan?.steps[0]?.purpose).to.match(purpose);
       expect(history?.entries[0]?.purpose).to.match(purpose);
-      expect(history?.entries[0]?.reason).to.match(/\d/);
+      for (const reason of [plan?.steps[0]?.reason, history?.entries[0]?.reason])
+        expect(reason)
+          .to.match(/\. .*\d/)
+          .and.have.length.below(70);
+    });
+
+    it(`is listed by kubectl cslb history in 80 columns under ${strategy}`, async () => {
+      const world = createPolicyWorld();
+      world.apply('lab', { spec: { strategy } });
+      await world.run(60 * MINUTE, () => viewOf(world).history?.entries[0] !== undefined);
+      const server = await startPolicyServer();
+      server.put(world.policy());
+      const { stdout } = await runKubectlCslb(server, ['history', '--namespace', 'lab']).finally(() =>
+        server.close(),
+      );
+      const lines = stdout.split('\n');
+      expect(lines[2]?.trim()).to.match(purpose);
+      expect(lines.filter((line) => line.length >= 80)).to.deep.equal([]);
     });
   }
 });

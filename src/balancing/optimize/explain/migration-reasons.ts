@@ -20,7 +20,7 @@ import { spreadOf, utilizationOf } from '../state/spread.ts';
 export function describeMigrations(
   problem: Problem,
   migrations: readonly Migration[],
-): readonly Pick<PlannedMigration, 'purpose' | 'reason'>[] {
+): readonly Pick<PlannedMigration, 'purpose' | 'evidence' | 'reason'>[] {
   const before = currentAssignment(problem);
   const after = currentAssignment(problem);
   const end = reachedBy(problem, migrations);
@@ -36,9 +36,10 @@ export function describeMigrations(
       (narrowsGap(before, after, migration) ? 'evens out the load' : undefined) ??
       describePreparation(problem, migration, migrations.slice(position + 1));
     const reason = `${purpose}: ${describeEffect(before, after, migration)}`;
+    const evidence = describeMainEffect(before, after, migration);
     moveUnit(before, unit, target);
     // A phrase about a drain starts with the node's name, whose case must not change.
-    return { purpose: `${isDrain ? purpose : capitalize(purpose)}.`, reason };
+    return { purpose: `${isDrain ? purpose : capitalize(purpose)}.`, evidence, reason };
   });
 }
 
@@ -107,6 +108,27 @@ function describePreparation({ nodes }: Problem, { source }: Migration, later: r
   return later.some(({ target }) => target === source)
     ? `makes room on ${nodes[source]?.name} for another guest`
     : 'helps together with later migrations';
+}
+
+/**
+ * Describes how the migration changes one resource of its source: the one that it relieves, or else the one in which
+ * the source exceeds the target the most.
+ */
+function describeMainEffect(
+  before: Assignment,
+  after: Assignment,
+  { source, target, purpose }: Migration,
+): string {
+  const { resources, nodes } = before.problem;
+  const [here, there] = [utilizationOf(before, source), utilizationOf(before, target)];
+  const gaps = here.map((fraction, resource) => fraction - (there[resource] ?? 0));
+  const full = fullNodes(before).find(({ name }) => name === nodes[source]?.name);
+  // Only the migrations for CPU load bring their own purpose.
+  const relieved = full?.resource ?? (purpose && 'cpu');
+  const position = resources.findIndex(({ name }) => name === relieved);
+  const main = position < 0 ? gaps.indexOf(Math.max(...gaps)) : position;
+  const change = changeText(here[main] ?? 0, utilizationOf(after, source)[main] ?? 0);
+  return `${capitalize(RESOURCE_NAMES[resources[main]?.name ?? 'memory'])} of ${nodes[source]?.name}: ${change}.`;
 }
 
 function describeEffect(before: Assignment, after: Assignment, { source, target }: Migration): string {

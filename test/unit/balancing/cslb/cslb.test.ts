@@ -74,7 +74,8 @@ describe('planCslb', () => {
       target: 'pve2',
       memoryBytes: gib(1),
       companions: [],
-      purpose: 'Relieves pve1, which is busier than the rest.',
+      purpose: 'pve1 is busier than the rest.',
+      evidence: 'It weighs 460, and pve2 121.',
       reason:
         'pve1 weighs 460, 79 above the limit of mean 222 + deviation 160; ' +
         'this is its lightest guest worth moving, and pve2 (121) the lightest node with room',

@@ -85,7 +85,7 @@ describe('kubectl cslb during a maintenance', () => {
   it('merges the histories by time, and keeps them apart in JSON', async () => {
     server.put(policyWith({ history: [endedEntry(101, { endTime: minutesAgo(10) })] }));
     expect((await run('history')).stdout).to.match(
-      /qemu\/200 .*kernel\n.*qemu\/101 .*-\n.*qemu\/201 .*kernel\n/,
+      /qemu\/200 .*\n +Requested by NodeMaintenance kernel\.\n.*qemu\/101 .*\n.*qemu\/201 .*\n +Requested by NodeMaintenance kernel\.\n/,
     );
     const { policies, maintenances } = JSON.parse(await output('history', '-o', 'json'));
     expect([policies[0].history.length, maintenances[0].history.length]).to.deep.equal([1, 2]);

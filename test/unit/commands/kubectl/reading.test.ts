@@ -242,7 +242,9 @@ describe('kubectl cslb', () => {
     const { stdout } = await run('plan');
 
     expect(stdout).to.include('Plan 1-31fe5a8bf287 was made 3m ago. Migrations: 1.');
-    expect(stdout).to.match(/qemu\/104 +db +pve1 → pve2 +8Gi +Waiting\n/);
+    expect(stdout).to.match(
+      /qemu\/104 +db +pve1 → pve2 +8Gi +Waiting +pve1 uses the most memory\. HA\n +moves qemu\/105 db-log along\.\n/,
+    );
     expect(stdout).to.include('kubectl cslb approve lab --namespace proxmox').and.to.include('--plan 1-31fe');
     expect(stdout).to.include('  Locked (110 and 2 more): It is locked');
   });

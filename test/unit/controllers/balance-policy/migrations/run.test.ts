@@ -40,7 +40,8 @@ describe('a policy', () => {
       '102 Succeeded',
       '202 Succeeded',
     ]);
-    for (const { reason } of history(world)) expect(reason).to.match(/^pve\d weighs .+/);
+    for (const { reason } of history(world))
+      expect(reason).to.match(/^pve\d is busier than the rest\. It weighs \d+, and pve\d \d+\.$/);
     expect(world.policy().status).to.deep.include({
       inFlight: 0,
       migrations: [],
