@@ -23,6 +23,7 @@ It waits ten seconds for the operator to confirm. If the API server does not res
 Exit code: 1 when something could not be suspended.`,
   options: OPTIONS,
   examples: ['stop --all'],
+  spansNamespaces: () => true,
   async execute(request) {
     if (!request.values.all) {
       throw usageError('give --all to suspend everything, or use `kubectl cslb suspend POLICY`.');

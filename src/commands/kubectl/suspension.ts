@@ -65,6 +65,7 @@ Exit code: 1 if anything stays suspended.`,
     all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
   },
   examples: ['resume', 'resume --maintenance kernel', 'resume --all'],
+  spansNamespaces: ({ all }) => all === true,
   async execute(request) {
     if (request.values.all) return resumeAll(request);
     const { found, client } = await select(request);

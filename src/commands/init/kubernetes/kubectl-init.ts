@@ -34,7 +34,11 @@ const OPTIONS = {
     help: 'how long to wait for each object to be Ready; default 5m',
   },
   'skip-operator-check': { help: "do not look for the Deployment of the operator's chart" },
-  namespace: { ...KUBERNETES_OPTIONS.namespace, form: DNS_LABEL },
+  namespace: {
+    ...KUBERNETES_OPTIONS.namespace,
+    form: DNS_LABEL,
+    help: 'the namespace of the new objects; default: that of the context',
+  },
   context: KUBERNETES_OPTIONS.context,
   kubeconfig: KUBERNETES_OPTIONS.kubeconfig,
 } as const;

@@ -19,7 +19,7 @@ export const KUBERNETES_OPTIONS = {
   namespace: {
     value: 'NAME',
     short: 'n',
-    help: 'the namespace of the policies; default: that of the context',
+    help: 'the namespace of the policies; default: that of the context, or else the only one with a policy',
   },
   'all-namespaces': { short: 'A', help: 'look in all namespaces' },
   context: { value: 'NAME', help: 'a context of the kubeconfig; default: its current one' },

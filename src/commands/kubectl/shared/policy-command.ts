@@ -18,6 +18,7 @@ import {
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
 import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
+import { findNamespace } from './find-namespace.ts';
 import { KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
 import {
   createObjectClient,
@@ -45,7 +46,7 @@ export interface PolicyRequest<T extends OptionTable> {
   readonly policyName: string | undefined;
   readonly clusters: ClusterReader;
   /**
-   * Accesses the objects of a kind. `Here` is the context's namespace and `Everywhere` is all namespaces.
+   * Accesses the objects of a kind. `Here` is the namespace of the policies and `Everywhere` is all namespaces.
    * `--namespace` overrides both.
    */
   objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): ObjectClient<O>;
@@ -93,6 +94,8 @@ interface Definition<T extends OptionTable> {
   readonly about: string;
   readonly options?: T;
   readonly examples: readonly string[];
+  /** Whether these options make the command act on every namespace, so that it needs none of its own. */
+  spansNamespaces?(values: OptionValues<T>): boolean;
   execute(request: PolicyRequest<T>): Promise<CommandOutput>;
 }
 
@@ -116,7 +119,11 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
       throw usageError(`the usage is: ${usage}`);
     }
     const policyName = given[words.indexOf('[POLICY]')];
-    const result = await withKubernetes(access, io, (client, namespace) => {
+    const result = await withKubernetes(access, io, async (client, preferred) => {
+      const isSettled =
+        access.namespace !== undefined || access['all-namespaces'] || definition.spansNamespaces?.(values);
+      const namespace = isSettled ? preferred : await findNamespace(client, preferred, policyName);
+      if (namespace !== preferred) io.stderr.write(`Using namespace ${printable(namespace)}.\n`);
       const { signal } = new AbortController();
       const scope = access['all-namespaces'] ? undefined : namespace;
       return definition.execute({
