@@ -67,7 +67,7 @@ Examples:
     const { policy: file, 'shared-state': mountPoint } = mergeOptions(BALANCE_OPTIONS, ...options.sources);
     const location = stateLocation(options.run.state, mountPoint);
     const source = file === undefined ? undefined : { file, text: await readText(file, io, YAML_FILE) };
-    const policy = source && parsePolicy(source.file, source.text);
+    const policy = source && parsePolicy(source.file, source.text, io);
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
     const spec = balanceSpec(options, policy?.spec);

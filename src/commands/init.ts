@@ -3,6 +3,7 @@ import { invalidInput, isOperatorError, OperatorError } from '../lib/errors.ts';
 import { commandLine } from '../proxmox/pvesh/node-shell.ts';
 import { balance } from './balance.ts';
 import type { Command, CommandIo } from './command.ts';
+import { CONFIG_FILE_NAME } from './files/config-directory.ts';
 import { openConfigFile } from './init/config-destination.ts';
 import type { ClusterAccess } from './init/destination.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from './init/init-options.ts';
@@ -47,7 +48,7 @@ Examples:
       printDryRun(options, io, 'cslb', given ? ['--config-file', given] : []);
       return 0;
     }
-    const file = resolve(given || defaultFile(io.env, 'config.yaml', '--config-file'));
+    const file = resolve(given || defaultFile(io.env, CONFIG_FILE_NAME, '--config-file'));
     await runInit(options, io, async (cluster) => ({
       ...(await openConfigFile(file, cluster)),
       finish: (access) => showFirstPlan(file, access, io),

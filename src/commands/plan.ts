@@ -36,7 +36,7 @@ const OPTIONS = {
     value: 'FILE',
     help:
       'a file or directory with one BalancePolicy and any NodeMaintenances; its PveCluster need not exist. Default: the ' +
-      'policy in the snapshot, or else one that sets nothing: strategy Cslb, tolerance 20 %, nothing excluded',
+      'policy of the configuration file or the snapshot, or else one that sets nothing',
   },
   compare: {
     value: 'FILE',
@@ -55,7 +55,7 @@ const OPTIONS = {
 } as const;
 
 export const plan: Command = {
-  help: `Usage: cslb plan --proxmox-node HOST --token-id ID [OPTIONS]
+  help: `Usage: cslb plan [OPTIONS]
        cslb plan --snapshot FILE [OPTIONS]
 
 Plans migrations for a Proxmox VE cluster, live or recorded, and explains them; nothing is migrated.
@@ -67,6 +67,7 @@ Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are propo
 1 anything else.
 
 Examples:
+  cslb plan
   cslb plan --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
   cslb plan --proxmox-backend ssh --proxmox-node pve1.example
   cslb plan --snapshot lab.json --policy policy.yaml
@@ -76,7 +77,7 @@ Examples:
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-    const source = clusterSource('plan', values, io);
+    const source = await clusterSource('plan', values, io);
     const output = outputFormat(values.output, OUTPUT_FORMATS);
     const request = await readRequest(values, io);
     const preview = await withLoadedCluster(source, io, async (loaded, signal) => {

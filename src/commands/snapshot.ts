@@ -3,16 +3,17 @@ import { orInvalidInput, usageError } from '../lib/errors.ts';
 import { WITHOUT_VM_MIGRATE } from '../proxmox/access/read-only-user.ts';
 import { recordSnapshot } from '../proxmox/snapshots/record-snapshot.ts';
 import type { Command } from './command.ts';
-import { CONNECTION_OPTIONS, connectionSettings } from './connection/connection-options.ts';
-import { withLiveCluster } from './connection/live-cluster.ts';
+import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { anonymiseWithPolicy } from './files/anonymise-policy.ts';
 import { readPolicyFile } from './files/policy-file.ts';
+import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
 
 const OPTIONS = {
+  ...SET_UP_OPTION,
   policy: {
     value: 'FILE',
-    help: 'YAML or JSON with one BalancePolicy to record with the cluster; `cslb plan` then uses it',
+    help: 'YAML or JSON with one BalancePolicy to record with the cluster, for `cslb plan`; default: that of the configuration file',
   },
   anonymise: {
     help:
@@ -24,7 +25,7 @@ const OPTIONS = {
 const ALL_OPTIONS = { ...OPTIONS, ...CONNECTION_OPTIONS } as const;
 
 export const snapshot: Command = {
-  help: `Usage: cslb snapshot --proxmox-node HOST --token-id ID [OPTIONS] [FILE]
+  help: `Usage: cslb snapshot [OPTIONS] [FILE]
 
 Records everything about a Proxmox VE cluster that a plan needs. \`cslb plan --snapshot FILE\` then makes the same plans as
 on the live cluster. Without FILE, or with -, it goes to standard output.
@@ -49,8 +50,10 @@ Examples:
     const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });
     const [file = '-', ...more] = positionals;
     if (more.length > 0) throw usageError(`snapshot writes one FILE, not ${positionals.length}.`);
-    const policy = values.policy === undefined ? undefined : await readPolicyFile(values.policy, io);
-    const recorded = await withLiveCluster(connectionSettings(values, io), io, ({ client }, signal) =>
+    const setUp = await readSetUp(values, io);
+    const policy =
+      values.policy === undefined ? setUp.configuredPolicy : await readPolicyFile(values.policy, io);
+    const recorded = await withSetUpCluster(setUp, io, ({ client }, signal) =>
       recordSnapshot(client, signal),
     );
     const errors = Object.entries(recorded.errors ?? {});

@@ -2,7 +2,8 @@ import { basename } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
 import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
+import type { LiveCluster } from './connection/live-cluster.ts';
+import { type SetUp, withSetUpCluster } from './files/set-up.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
 import type { LoadedCluster } from './plan/cluster-source.ts';
 import {
@@ -10,6 +11,7 @@ import {
   PLANNED_CLUSTER_OPTIONS,
   readLiveCluster,
   readSnapshot,
+  withSetUp,
 } from './plan/cluster-source.ts';
 import { type PlanOptions, readPlanOptions } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
@@ -19,7 +21,7 @@ import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...UI_OPTIONS } as const;
 
 export const ui: Command = {
-  help: `Usage: cslb ui --proxmox-node HOST --token-id ID [OPTIONS]
+  help: `Usage: cslb ui [OPTIONS]
        cslb ui --snapshot FILE [OPTIONS]
 
 Shows a cluster in a browser: the load of each node, which migrations a policy asks for, and why every other guest stays. The
@@ -32,20 +34,22 @@ A live cluster, which is read every 30 seconds:
 ${describeOptions(CONNECTION_OPTIONS)}
 
 Examples:
+  cslb ui
   cslb ui --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
   cslb ui --snapshot lab.json --strategy Optimize
 `,
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-    const { snapshot, connection } = clusterSource('ui', values, io);
+    const source = await clusterSource('ui', values, io);
+    const { snapshot } = source;
     const page = { ...values, port: portOf(values) };
     const planOptions = await readPlanOptions(values, io);
     if (snapshot === undefined) {
-      await withLiveCluster(connection, io, (cluster) => showLive(cluster, planOptions, page, io));
+      await withSetUpCluster(source, io, (cluster) => showLive(cluster, source, planOptions, page, io));
     } else {
       const never = new AbortController().signal;
-      const recorded = await readSnapshot(snapshot, io);
+      const recorded = withSetUp(await readSnapshot(snapshot, io), source);
       const plan = await explainForUi(recorded, planOptions, never, await examineRecorded(recorded));
       await serveUi(createPlanFeed(`Recorded in ${basename(snapshot)}`, plan), page, io);
     }
@@ -56,6 +60,7 @@ Examples:
 /** Serves the web UI for a live cluster, and refreshes the plan until the command ends. */
 async function showLive(
   cluster: LiveCluster,
+  setUp: SetUp,
   planOptions: PlanOptions,
   page: UiOptionValues,
   io: CommandIo,
@@ -64,7 +69,7 @@ async function showLive(
   const first = await readLiveCluster(cluster, lifetime.signal);
   const examinationsOf = examineInBackground(first);
   const explain = (loaded: LoadedCluster) =>
-    explainForUi(loaded, planOptions, lifetime.signal, examinationsOf(loaded));
+    explainForUi(withSetUp(loaded, setUp), planOptions, lifetime.signal, examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
   cluster.endProgress();
   const follow = async () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { CONNECTION_OPTIONS } from '../../../src/commands/connection/connection-options.ts';
+import { SET_UP_OPTION } from '../../../src/commands/files/set-up.ts';
 import { INIT_OPTIONS } from '../../../src/commands/init/init-options.ts';
 import { KUBECTL_COMMANDS } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import { SHARED_OPTIONS } from '../../../src/commands/kubectl/shared/policy-command.ts';
@@ -48,10 +49,10 @@ function connectionTable(): string {
 function commandTable(options: OptionTable): string {
   return table(
     ['Option', 'Meaning'],
-    Object.entries(without(options, CONNECTION_OPTIONS)).map(([name, option]) => [
-      code(usageOf(name, option)),
-      option.help,
-    ]),
+    Object.entries(without(options, CONNECTION_OPTIONS))
+      // The section on connecting explains this option once for all commands that only read.
+      .filter(([, option]) => option !== SET_UP_OPTION['config-file'])
+      .map(([name, option]) => [code(usageOf(name, option)), option.help]),
   );
 }
 

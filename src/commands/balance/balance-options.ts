@@ -1,10 +1,13 @@
+import { existsSync } from 'node:fs';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { CommandIo } from '../command.ts';
 import {
   CONNECTION_OPTIONS,
   type ConnectionSettings,
   connectionSettings,
 } from '../connection/connection-options.ts';
+import { defaultConfigFiles } from '../files/config-directory.ts';
 import {
   mergeOptions,
   type OptionFormat,
@@ -143,18 +146,31 @@ export type BalanceValues = OptionValues<typeof BALANCE_OPTIONS>;
 export type BalanceOptions = Awaited<ReturnType<typeof readBalanceOptions>>;
 
 /** The default connection, which is the same as pve-cslb's. */
-const DEFAULT_CONNECTION: ConnectionSettings = { 'proxmox-node': ['localhost'], 'proxmox-user': 'root@pam' };
+export const DEFAULT_CONNECTION: ConnectionSettings = {
+  'proxmox-node': ['localhost'],
+  'proxmox-user': 'root@pam',
+};
+
+const SETTINGS = { ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS };
+
+/**
+ * Reads a configuration file.
+ * @throws OperatorError `Usage` or `InvalidInput`
+ */
+export function readConfigFile(file: string, io: CommandIo): Promise<OptionValues<typeof SETTINGS>> {
+  return optionsInFile(SETTINGS, file, io);
+}
 
 /**
  * Reads the options from the configuration file, the environment and the command line.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
 export async function readBalanceOptions(args: readonly string[], io: CommandIo) {
-  const table = { ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS };
-  const { values } = parseOptions(args, { ...RUN_OPTIONS, ...table });
+  const { values } = parseOptions(args, { ...RUN_OPTIONS, ...SETTINGS });
   const run = mergeOptions(RUN_OPTIONS, values);
   const configFile = run['config-file'] ?? (io.env.CSLB_CONFIG_FILE || undefined);
-  const file = configFile === undefined ? {} : await optionsInFile(table, configFile, io);
+  const file = configFile === undefined ? {} : await readConfigFile(configFile, io);
+  if (configFile === undefined) mentionUnreadFile(values, io);
   const sources: readonly BalanceValues[] = [file, optionsInEnvironment(BALANCE_OPTIONS, io.env), values];
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
@@ -162,4 +178,17 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
     /** The balancing options of the file, the environment and the command line. Later sources win. */
     sources,
   };
+}
+
+/**
+ * Points to an existing set-up if no connection is given at all. The command never reads that file by
+ * itself, because an existing cron job could then start to migrate.
+ */
+function mentionUnreadFile(commandLine: ConnectionSettings, { env, stderr }: CommandIo): void {
+  const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
+  const file = Object.keys(given).length === 0 ? defaultConfigFiles(env).find(existsSync) : undefined;
+  if (file === undefined) return;
+  stderr.write(
+    `cslb: This connects to localhost. To use your set-up, add --config-file ${shellQuote(file)}\n`,
+  );
 }

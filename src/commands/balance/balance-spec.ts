@@ -1,4 +1,4 @@
-import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicy, BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import { validatePolicy } from '../../api/validation/validate-manifest.ts';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
@@ -19,15 +19,15 @@ const PVE_CSLB_DEFAULTS = {
 const INTERVAL = '168h';
 
 /**
- * Converts the options of `cslb balance` to a BalancePolicy spec.
+ * Converts the options of `cslb balance` to a BalancePolicy.
  * @param policy The spec from `--policy`, which the options override. If undefined, pve-cslb's defaults
  *   apply.
  * @throws OperatorError `Usage`
  */
-export function balanceSpec(
+export function balancePolicy(
   { sources }: Pick<BalanceOptions, 'sources'>,
   policy: BalancePolicySpec | undefined,
-): BalancePolicySpec {
+): BalancePolicy {
   const options = mergeOptions(BALANCE_OPTIONS, ...sources);
   const { strategy, tolerance, containers, 'max-migrations': maxMigrations } = options;
   // If the policy, the file, the environment or the command line requests a dry run, nothing can override
@@ -67,9 +67,14 @@ export function balanceSpec(
   };
   const manifest = { apiVersion: API_VERSION, kind: 'BalancePolicy', metadata: { name: 'cslb' }, spec };
   const validation = validatePolicy(manifest);
-  if (validation.kind === 'Valid') return validation.object.spec;
+  if (validation.kind === 'Valid') return validation.object;
   const problems = validation.problems.map(({ path, message }) => `${path} ${message}`).join('; ');
   throw usageError(`The options result in an invalid BalancePolicy: ${problems}.`);
+}
+
+/** Returns the spec of `balancePolicy`. */
+export function balanceSpec(...input: Parameters<typeof balancePolicy>): BalancePolicySpec {
+  return balancePolicy(...input).spec;
 }
 
 /**

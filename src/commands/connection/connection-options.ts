@@ -1,6 +1,12 @@
 import { usageError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
-import { mergeOptions, type OptionValues, optionsInEnvironment, variableOf } from '../option-table.ts';
+import {
+  type Environment,
+  mergeOptions,
+  type OptionValues,
+  optionsInEnvironment,
+  variableOf,
+} from '../option-table.ts';
 
 /**
  * The options for connecting to a Proxmox cluster, shared by all commands. Each option has an environment
@@ -123,6 +129,12 @@ export function connectionSettings(
     io.stderr.write(`cslb: warning: all users of this machine can see --${name}; ${advice}.\n`);
   }
   return settings;
+}
+
+/** Whether the command line or the environment selects a cluster. */
+export function namesCluster(commandLine: ConnectionSettings, env: Environment): boolean {
+  const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
+  return given['proxmox-node'] !== undefined || backendOf(given) === 'local';
 }
 
 /**

@@ -22,6 +22,7 @@ import { backendOf, type ConnectionSettings } from './connection-options.ts';
 
 /** A reachable cluster on which the credentials have all privileges that the command needs. */
 export interface LiveCluster {
+  readonly name: string;
   readonly client: ProxmoxClient;
   /** The cluster's state at the time of connecting. */
   readonly probe: ClusterProbe;
@@ -72,7 +73,8 @@ export async function withLiveCluster<T>(
       (name) => purpose === 'Migrate' || !name.startsWith('VM.Migrate '),
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
-    return await use({ client, probe: probed, endProgress: progress.end }, signal);
+    const [name = ''] = probed.identity.split('/');
+    return await use({ name, client, probe: probed, endProgress: progress.end }, signal);
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;

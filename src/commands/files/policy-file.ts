@@ -6,10 +6,11 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Exclusions } from '../../balancing/model/plan.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
-import { type ManifestDocument, nameOf, parseManifests, readManifestFile } from './manifest-file.ts';
+import { type ManifestDocument, nameOf, parseManifests, readText } from './manifest-file.ts';
 
 /**
  * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents, with a note on
@@ -18,16 +19,16 @@ import { type ManifestDocument, nameOf, parseManifests, readManifestFile } from 
  *   valid
  */
 export async function readPolicyFile(file: string, io: CommandIo): Promise<BalancePolicy> {
-  const documents = await readManifestFile(file, io);
-  const policy = onlyPolicy(file, documents);
-  if (documents.some(({ value }) => fieldsOf(value).kind === 'NodeMaintenance'))
-    io.stderr.write('NodeMaintenances in --policy are ignored here: `cslb plan` shows them.\n');
-  return policy;
+  return parsePolicy(file, await readText(file, io, YAML_FILE), io);
 }
 
-/** Does what `readPolicyFile` does, without the note, for a file whose text has already been read. */
-export function parsePolicy(file: string, text: string): BalancePolicy {
-  return onlyPolicy(file, parseManifests(file, text));
+/** Does what `readPolicyFile` does for a file whose text has already been read. */
+export function parsePolicy(file: string, text: string, io: Pick<CommandIo, 'stderr'>): BalancePolicy {
+  const documents = parseManifests(file, text);
+  const policy = onlyPolicy(file, documents);
+  if (documents.some(({ value }) => fieldsOf(value).kind === 'NodeMaintenance'))
+    io.stderr.write('NodeMaintenances in --policy are ignored here: `cslb plan --policy` shows them.\n');
+  return policy;
 }
 
 function onlyPolicy(file: string, documents: readonly ManifestDocument[]): BalancePolicy {

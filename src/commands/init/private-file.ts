@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { realpath, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname, isAbsolute, join } from 'node:path';
+import { dirname } from 'node:path';
 import type { Document } from 'yaml';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { editableYaml } from '../../lib/limited-yaml.ts';
+import { userFile } from '../files/config-directory.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { Environment } from '../option-table.ts';
 
@@ -12,13 +13,9 @@ import type { Environment } from '../option-table.ts';
  * Returns the path of a file in the user's configuration directory.
  * @param flag The option that selects another file, for error messages.
  */
-export function defaultFile(
-  { XDG_CONFIG_HOME: config = '', HOME }: Environment,
-  name: string,
-  flag: string,
-): string {
-  if (isAbsolute(config)) return join(config, 'cslb', name);
-  if (HOME) return join(HOME, '.config', 'cslb', name);
+export function defaultFile(env: Environment, name: string, flag: string): string {
+  const file = userFile(env, name);
+  if (file !== undefined) return file;
   throw usageError(`HOME is not set: choose a file with ${flag}.`);
 }
 

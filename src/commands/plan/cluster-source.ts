@@ -18,13 +18,8 @@ import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-respo
 import { bind, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
-import {
-  backendOf,
-  CONNECTION_OPTIONS,
-  type ConnectionSettings,
-  connectionSettings,
-} from '../connection/connection-options.ts';
-import { type LiveCluster, withLiveCluster } from '../connection/live-cluster.ts';
+import { CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
+import type { LiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import {
   checkPolicy,
@@ -32,6 +27,13 @@ import {
   readPolicyFile,
   rejectMisspelledExclusions,
 } from '../files/policy-file.ts';
+import {
+  readSetUp,
+  SET_UP_OPTION,
+  type SetUp,
+  type SetUpOptions,
+  withSetUpCluster,
+} from '../files/set-up.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
 import { PROXLB_OPTION } from '../proxlb-option.ts';
@@ -49,12 +51,13 @@ export const PLAN_TERMS: SettingTerms = {
 
 /** The options that select the cluster, the policy and the strategy. */
 export const PLANNED_CLUSTER_OPTIONS = {
+  ...SET_UP_OPTION,
   snapshot: { value: 'FILE', help: 'plan for a cluster that `cslb snapshot` has recorded' },
   policy: {
     value: 'FILE',
     help:
       'YAML or JSON with one BalancePolicy; other documents in it are ignored, and its PveCluster need not exist. Default: ' +
-      'the one in the snapshot, or else a BalancePolicy that sets nothing: strategy Cslb, tolerance 20 %, nothing excluded',
+      'that of the configuration file or the snapshot, or else one that sets nothing',
   },
   strategy: {
     value: 'NAME',
@@ -69,8 +72,9 @@ export const PLANNED_CLUSTER_OPTIONS = {
  * @param parts The parts of the policy that the command uses, for the help text.
  */
 export function inspectionOptions(parts: string) {
-  const source = 'Default: the one in the snapshot, or else a BalancePolicy that sets nothing';
+  const source = 'Default: that of the configuration file or the snapshot';
   return {
+    ...SET_UP_OPTION,
     snapshot: { value: 'FILE', help: 'use a cluster that `cslb snapshot` has recorded' },
     policy: { value: 'FILE', help: `YAML or JSON with one BalancePolicy, whose ${parts} count. ${source}` },
     ...PROXLB_OPTION,
@@ -93,17 +97,17 @@ Each option of a live cluster can be set in the environment, --token-id as CSLB_
  * @param command The command's name, for error messages.
  * @throws OperatorError `Usage` unless the options select exactly one cluster
  */
-export function clusterSource(
+export async function clusterSource(
   command: string,
-  options: OptionValues<Pick<typeof PLANNED_CLUSTER_OPTIONS, 'snapshot' | 'policy' | 'proxlb-tags'>> &
-    ConnectionSettings,
-  io: Pick<CommandIo, 'env' | 'stderr'>,
+  options: SetUpOptions & OptionValues<typeof PROXLB_OPTION>,
+  io: CommandIo,
 ) {
   const { snapshot, policy } = options;
-  const connection = connectionSettings(options, io);
-  const isNamed = connection['proxmox-node'] !== undefined || backendOf(connection) === 'local';
-  if (snapshot === undefined && !isNamed) {
-    throw usageError(`${command} needs a cluster: --proxmox-node HOST or --snapshot FILE; see --help.`);
+  const setUp = await readSetUp(options, io);
+  if (snapshot === undefined && setUp.configFile === undefined && !namesCluster(options, io.env)) {
+    throw usageError(
+      `${command} needs a cluster: run \`cslb init HOST\` once, or give --proxmox-node HOST or --snapshot FILE.`,
+    );
   }
   const live = (['proxmox-node', 'proxmox-backend'] as const).find((name) => options[name] !== undefined);
   if (snapshot !== undefined && live !== undefined) {
@@ -112,7 +116,7 @@ export function clusterSource(
   if (snapshot === '-' && policy === '-') {
     throw usageError('only one of --snapshot and --policy can be read from standard input.');
   }
-  return { snapshot, connection, policy };
+  return { ...setUp, snapshot, policy };
 }
 
 /** A cluster as a command has read it, live or from a snapshot. */
@@ -120,7 +124,7 @@ export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   readonly inventory: Inventory;
-  /** The policy in the snapshot, or else the default policy. */
+  /** The policy of the configuration file or the snapshot, or else the default policy. */
   readonly policy: BalancePolicy;
   /** Whether the guest's configuration and migration preconditions are available. */
   hasExamination(guest: GuestOnNode): boolean;
@@ -154,14 +158,25 @@ export interface LoadedCluster {
  *   cluster
  */
 export async function withLoadedCluster<T>(
-  { snapshot, connection }: Pick<ReturnType<typeof clusterSource>, 'snapshot' | 'connection'>,
+  source: SetUp & { readonly snapshot: string | undefined },
   io: CommandIo,
   use: (cluster: LoadedCluster, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  if (snapshot !== undefined) return use(await readSnapshot(snapshot, io), new AbortController().signal);
-  return withLiveCluster(connection, io, async (cluster, signal) =>
-    use(await readLiveCluster(cluster, signal), signal),
+  if (source.snapshot !== undefined)
+    return use(withSetUp(await readSnapshot(source.snapshot, io), source), new AbortController().signal);
+  return withSetUpCluster(source, io, async (cluster, signal) =>
+    use(withSetUp(await readLiveCluster(cluster, signal), source), signal),
   );
+}
+
+/**
+ * Gives the cluster the policy of the configuration file, if there is one.
+ * @throws OperatorError `InvalidInput` for misspelled exclusions
+ */
+export function withSetUp(cluster: LoadedCluster, { configuredPolicy: policy }: SetUp): LoadedCluster {
+  if (policy === undefined) return cluster;
+  rejectMisspelledExclusions(cluster.inventory.cluster, policy.spec.exclusions);
+  return { ...cluster, policy };
 }
 
 /** Loads the cluster and the policy that the options select, and passes them to `use`. */
@@ -171,7 +186,7 @@ export async function withClusterAndSettings<T>(
   io: CommandIo,
   use: (cluster: LoadedCluster, settings: BalanceSettings) => Promise<T>,
 ): Promise<T> {
-  const source = clusterSource(command, options, io);
+  const source = await clusterSource(command, options, io);
   const policy = source.policy === undefined ? undefined : await readPolicyFile(source.policy, io);
   return withLoadedCluster(source, io, (cluster) => {
     const settings = settingsFor(cluster, policy, options['proxlb-tags']);
@@ -202,12 +217,12 @@ export function settingsFor(
 }
 
 export async function readLiveCluster(
-  { client, probe }: LiveCluster,
+  { name, client }: LiveCluster,
   signal: AbortSignal,
 ): Promise<LoadedCluster> {
   const inventory = await readInventoryOnce(client, signal);
   return {
-    name: probe.identity.split('/')[0] ?? probe.identity,
+    name,
     inventory,
     policy: defaultPolicy(),
     hasExamination: () => true,

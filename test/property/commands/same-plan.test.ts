@@ -8,6 +8,7 @@ import { silentLogger } from '../../../src/lib/logger.ts';
 import { evaluatePolicy } from '../../../src/policy/evaluation/evaluate-policy.ts';
 import { createPolicyAnnouncer } from '../../../src/policy/policy-announcer.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { recordedIo } from '../../support/commands/command-io.ts';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { testClient } from '../../support/proxmox-api/proxmox-client.ts';
@@ -74,7 +75,11 @@ async function operatorPlan({ simulator }: LiveLab, policy: string) {
   try {
     const { identity } = await proxmox.probe(signal);
     const store = { name: 'status', read: async () => undefined, write: async () => undefined };
-    const record = await createRunRecord({ store, spec: parsePolicy('policy', policy).spec, identity });
+    const record = await createRunRecord({
+      store,
+      spec: parsePolicy('policy', policy, recordedIo()).spec,
+      identity,
+    });
     const announce = createPolicyAnnouncer(() => undefined, silentLogger);
     const { clock } = simulator;
     await evaluatePolicy(

@@ -99,7 +99,7 @@ describe('a preview that cannot show everything', () => {
 
   it('notes on stderr that `cslb check` ignores a NodeMaintenance', async () => {
     const plain = await run('check', EXAMPLE, 'default');
-    const stderr = 'NodeMaintenances in --policy are ignored here: `cslb plan` shows them.\n';
+    const stderr = 'NodeMaintenances in --policy are ignored here: `cslb plan --policy` shows them.\n';
     expect(plain.stderr).to.equal('');
     expect(await run('check', EXAMPLE, 'reboot')).to.deep.equal({ ...plain, stderr });
   });

@@ -29,7 +29,11 @@ describe('cslb plan', () => {
       return folder.save('figures.json', { responses });
     };
     const cases: readonly (readonly [string, () => readonly string[], RegExp])[] = [
-      ['no arguments', () => [], /needs a cluster: --proxmox-node HOST or --snapshot FILE/],
+      [
+        'no arguments',
+        () => [],
+        /needs a cluster: run `cslb init HOST` once, or give --proxmox-node HOST or --snapshot FILE/,
+      ],
       [
         'a snapshot and a live cluster',
         () => ['--snapshot', good(), '--proxmox-node', 'pve1'],

@@ -72,7 +72,8 @@ describe('a web UI that cannot start', () => {
     const { code, stderr } = await runCslb(['ui']);
     expect({ code, stderr }).to.deep.equal({
       code: 2,
-      stderr: 'cslb: ui needs a cluster: --proxmox-node HOST or --snapshot FILE; see --help.\n',
+      stderr:
+        'cslb: ui needs a cluster: run `cslb init HOST` once, or give --proxmox-node HOST or --snapshot FILE.\n',
     });
   });
 });

@@ -1,0 +1,24 @@
+import { isAbsolute, join } from 'node:path';
+import type { Environment } from '../option-table.ts';
+
+/** The name of the file that `cslb init` writes by default. */
+export const CONFIG_FILE_NAME = 'config.yaml';
+const PACKAGE_CONFIG_FILE = '/etc/cslb/cslb.yaml';
+
+/** Returns the path of a file in the user's configuration directory, or undefined if there is none. */
+export function userFile(
+  { XDG_CONFIG_HOME: config = '', HOME }: Environment,
+  name: string,
+): string | undefined {
+  if (isAbsolute(config)) return join(config, 'cslb', name);
+  return HOME ? join(HOME, '.config', 'cslb', name) : undefined;
+}
+
+/**
+ * Returns where `cslb init` and the Debian package put their configuration files, in order of precedence. A
+ * process without a home directory, such as a service, has to name its file.
+ */
+export function defaultConfigFiles(env: Environment): readonly string[] {
+  const own = userFile(env, CONFIG_FILE_NAME);
+  return own === undefined ? [] : [own, PACKAGE_CONFIG_FILE];
+}

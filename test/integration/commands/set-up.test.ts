@@ -1,0 +1,85 @@
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { ADMIN_PASSWORD, type InitCluster, initClusters } from '../../support/commands/init-cluster.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+
+describe('the commands after cslb init', () => {
+  const start = initClusters();
+  const files = liveLabs();
+  const configFile = () => join(files.folder, '.config/cslb/config.yaml');
+  const run = (args: readonly string[], env: Readonly<Record<string, string>> = {}) =>
+    runCslb(args, { env: { HOME: files.folder, ...env } });
+  const planOf = async (args: readonly string[], env?: Readonly<Record<string, string>>) =>
+    JSON.parse((await run([...args, '--output', 'json'], env)).stdout);
+  let cluster: InitCluster;
+
+  beforeEach(async () => {
+    cluster = await start();
+    const args = ['init', cluster.host, '--fingerprint', cluster.fingerprint, '--yes'];
+    expect((await run(args, { CSLB_PROXMOX_PASS: ADMIN_PASSWORD })).code).to.equal(0);
+  });
+
+  it('read the cluster without a flag, and name it and the file', async () => {
+    for (const args of [['plan'], ['check'], ['place', '--memory', '1Gi', '--cpus', '1'], ['snapshot']]) {
+      const { code, stderr } = await run(args);
+      expect(stderr, args[0]).to.equal(`Using cluster lab from ${configFile()}.\n`);
+      expect(code, args[0]).to.be.oneOf([0, 3]);
+    }
+  });
+
+  it("plan as `balance` does with the file's strategy and exclusions, also from a snapshot", async () => {
+    const [{ vmid }] = (await planOf(['plan'])).migrations;
+    appendFileSync(configFile(), `exclude_vmids: [${vmid}]\n`);
+    const { plan } = await planOf(['balance', '--config-file', configFile()]);
+    const snapshot = files.save('lab.json', (await run(['snapshot'])).stdout);
+    const moves = ({ migrations }: { migrations: { vmid: number; target: string }[] }) =>
+      migrations.map((each) => `${each.vmid} ${each.target}`);
+
+    expect(moves(plan).join()).to.not.include(`${vmid} `);
+    for (const args of [['plan'], ['plan', '--snapshot', snapshot]]) {
+      const report = await planOf(args);
+      expect(report.strategy).to.equal('Optimize');
+      expect(moves(report)).to.deep.equal(moves(plan));
+    }
+    expect((await planOf(['plan', '--strategy', 'Cslb'])).strategy).to.equal('Cslb');
+  });
+
+  it('take another file from --config-file or CSLB_CONFIG_FILE', async () => {
+    const other = files.save('other.yaml', readFileSync(configFile(), 'utf8').replace('Optimize', 'Cslb'));
+    expect((await planOf(['plan', '-c', other])).strategy).to.equal('Cslb');
+    expect((await planOf(['plan'], { CSLB_CONFIG_FILE: other })).strategy).to.equal('Cslb');
+  });
+
+  it('note a NodeMaintenance in the policy file, which `balance` does not carry out', async () => {
+    const manifest = (kind: string, spec: object) =>
+      JSON.stringify({ apiVersion: 'pve-cslb.io/v1alpha1', kind, metadata: { name: 'lab' }, spec });
+    const clusterRef = { name: 'lab' };
+    const drain = manifest('NodeMaintenance', { clusterRef, nodes: ['pve1'], action: 'Drain' });
+    const policy = files.save('policy.yaml', `${manifest('BalancePolicy', { clusterRef })}\n---\n${drain}`);
+    const { stderr } = await run(['balance', '--config-file', configFile(), '--policy', policy]);
+    expect(stderr).to.include('NodeMaintenances in --policy are ignored here');
+  });
+
+  it('ignore the file if variables name a cluster', async () => {
+    const { env } = await files.start();
+    const { stdout, stderr } = await run(['plan', '-o', 'json'], { ...env, CSLB_CONFIG_FILE: configFile() });
+    expect(JSON.parse(stdout).strategy).to.equal('Cslb');
+    expect(stderr).to.not.include(configFile());
+  });
+
+  it("ask for the secret of another --token-id instead of sending the file's, and name the file", async () => {
+    expect((await run(['plan', '--token-id', 'other@pve!mine'])).stderr)
+      .to.include('Secret of other@pve!mine is missing')
+      .and.include(`Using the connection from ${configFile()}.`);
+  });
+
+  it('leave a bare `balance` unconnected, but say how it would use the file', async () => {
+    const before = cluster.simulator.requests().length;
+    const { code, stderr } = await run(['balance']);
+    expect(code).to.equal(2);
+    expect(stderr).to.include(`add --config-file ${configFile()}`);
+    expect(cluster.simulator.requests()).to.have.length(before);
+  });
+});
