@@ -2,7 +2,7 @@
 //
 //   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [FILE ...] [MOCHA OPTION ...]
 //
-// `core` and `extended` select a tier (test/tiers.ts). By default both run. Files run whole, whatever the tier and suites.
+// `core` and `extended` select a tier (test/README.md). By default both run. Files run whole, whatever the tier and suites.
 //
 // Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
 // when the part ends. With a mocha option such as --grep, the suites run one after the other and print

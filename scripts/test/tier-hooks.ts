@@ -1,4 +1,3 @@
-import { relative } from 'node:path';
 import { tierOf } from './tiers.ts';
 
 /**
@@ -14,7 +13,7 @@ export const mochaHooks = {
 
 function prune(suite: Mocha.Suite): void {
   suite.tests = suite.tests.filter(
-    (test) => tierOf(relative('.', test.file ?? ''), test.fullTitle()) === process.env.TEST_TIER,
+    (test) => tierOf(test.file ?? '', test.fullTitle()) === process.env.TEST_TIER,
   );
   suite.suites.forEach(prune);
 }

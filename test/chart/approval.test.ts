@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { BalancePolicyStatus, PlanStatus } from '../../src/api/generated/balance-policy.ts';
 import { runCommandLine } from '../../src/commands/command-line.ts';

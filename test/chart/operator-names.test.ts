@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { kubeconformProblems } from '../support/chart/kubeconform.ts';
 import { helmTemplate, renderChart } from '../support/chart/render-chart.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';

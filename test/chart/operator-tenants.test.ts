@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';

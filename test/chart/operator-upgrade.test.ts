@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Ajv } from 'ajv';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { ciValues } from '../support/chart/ci-values.ts';
 import { type RenderedObject, renderChart } from '../support/chart/render-chart.ts';

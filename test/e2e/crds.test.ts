@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { API_VERSION } from '../../src/api/resource.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { CONFIG_MAPS, NODE_MAINTENANCES, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { expect } from 'chai';
 import { isRecord } from '../../src/lib/is-record.ts';
 import { ciValues } from '../support/chart/ci-values.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { createReflector, type Reflector } from '../../src/kubernetes/runtime/reflector.ts';
 import { systemClock } from '../../src/lib/clock.ts';

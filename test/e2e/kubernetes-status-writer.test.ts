@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { persistStatusChange, writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
 import { systemClock } from '../../src/lib/clock.ts';

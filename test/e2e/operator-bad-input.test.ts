@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { BALANCE_POLICIES, CONFIG_MAPS, PVE_CLUSTERS, SECRETS } from '../../src/resources/kinds.ts';
 import { BAD_INPUTS, type BadInput, type BadInputContext } from '../support/crds/bad-inputs.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { writeStatus } from '../../src/kubernetes/runtime/status-writer.ts';
 import { isOperatorError } from '../../src/lib/errors.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';

@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { burstyTrace } from '../../bench/time/bursty-trace.ts';
 import { compareWithOperator } from '../../bench/time/operator-replay.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';

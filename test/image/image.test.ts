@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { expect } from 'chai';
 import type { OperatorProcess } from '../support/commands/operator-process.ts';
 import { containerProgram } from '../support/image/container.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { withExaminations } from '../../../src/balancing/model/cluster.ts';
 import { assessOutage } from '../../../src/balancing/outage/assess-outage.ts';

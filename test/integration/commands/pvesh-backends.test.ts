@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';

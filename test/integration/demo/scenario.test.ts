@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';

@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { soakReboots } from '../../support/maintenance/reboot-soak.ts';
 

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import type { FaultEffect } from '../../../simulator/http/faults.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';

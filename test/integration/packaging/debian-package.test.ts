@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,

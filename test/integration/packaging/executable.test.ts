@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { createAdditiveCluster } from '../../../bench/planner/oracle/additive-cluster.ts';
 import { type KnownPlan, readKnownPlans } from '../../../bench/planner/shared-cases.ts';

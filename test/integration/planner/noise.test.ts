@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { findFamily } from '../../../bench/planner/families.ts';
 import { generateCase } from '../../../bench/planner/generator.ts';

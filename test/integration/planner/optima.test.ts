@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { PlannerCase } from '../../../bench/planner/case.ts';
 import { type Optimum, optimumOf, readOptima, solvedCases } from '../../../bench/planner/exact/optima.ts';

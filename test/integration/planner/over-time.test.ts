@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { dailyRhythm, noise } from '../../../bench/time/load-profile.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';

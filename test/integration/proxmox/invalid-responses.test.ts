@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { assessOutage } from '../../../src/balancing/outage/assess-outage.ts';

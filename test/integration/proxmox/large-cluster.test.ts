@@ -1,3 +1,5 @@
+// @extended: It is a soak test or a long replay.
+
 import { expect } from 'chai';
 import { startSimulator } from '../../../simulator/simulator.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';

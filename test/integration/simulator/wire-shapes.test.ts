@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { Agent } from 'node:https';
 import { expect } from 'chai';
 import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { PlannerCase } from '../../../bench/planner/case.ts';
 import { leastCostProblem } from '../../../bench/planner/exact/least-cost-problem.ts';

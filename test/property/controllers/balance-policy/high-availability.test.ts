@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { createHaWorld, runToTheEnd } from '../../../support/policies/ha-worlds.ts';
 import { expectConsistentRecord, isBalanced, outcomes } from '../../../support/policies/policy-assertions.ts';

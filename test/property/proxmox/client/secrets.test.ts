@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { inspect } from 'node:util';
 import { expect } from 'chai';

@@ -1,18 +1,9 @@
-import {
-  closeSync,
-  existsSync,
-  globSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, globSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { runMochaSuite } from '../../../../scripts/test/mocha-suite.ts';
-import { EXTENDED_FILES, EXTENDED_TAG, filesOfTier, type Tier } from '../../../../scripts/test/tiers.ts';
+import { EXTENDED_TAG, filesOfTier, type Tier } from '../../../../scripts/test/tiers.ts';
 
 const SAMPLE = `
 describe('mixed', () => {
@@ -56,8 +47,8 @@ describe('the test tiers', () => {
     expect(await runSample(undefined, '--grep', 'mixed')).to.deep.equal(['quick', 'slow']);
   });
 
-  it('list only files that exist', () => {
-    expect(EXTENDED_FILES.filter((file) => !existsSync(file))).to.deep.equal([]);
+  it('have the tag of a file on its first line, where it counts', () => {
+    expect(core.filter((file) => /^\/\/ @extended/m.test(readFileSync(file, 'utf8')))).to.deep.equal([]);
   });
 
   it('keep the compatibility guard in `npm test`', () => {
@@ -67,6 +58,6 @@ describe('the test tiers', () => {
 
   it("keep the build of Argo CD's diff engine out of `npm test`", () => {
     expect(importing('third-party/argo-cd-diff')).to.not.have.length(0);
-    expect(EXTENDED_FILES).to.include.members(importing('third-party/argo-cd-diff'));
+    expect(importing('third-party/argo-cd-diff').filter((file) => core.includes(file))).to.deep.equal([]);
   });
 });
