@@ -16,7 +16,6 @@ import { createTargetChecks } from './guests/target-checks.ts';
 import { readVirtualMachines, type VirtualMachine } from './guests/virtual-machines.ts';
 import { createHostMemory } from './inventory/host-memory.ts';
 import { type Inventory, readInventory } from './inventory/inventory.ts';
-import { createUnusedFeatureCache } from './inventory/unused-features.ts';
 import { createLoadStore } from './loads/load-store.ts';
 import { withNodeHistories } from './loads/node-history.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
@@ -142,7 +141,6 @@ export function createProxmoxCluster(
   const targetChecks = createTargetChecks(client, cacheAccounts?.open);
   const loads = createLoadStore(client, cacheAccounts?.open);
   const hostMemory = createHostMemory();
-  const skipUnused = createUnusedFeatureCache();
   const closed = new AbortController();
   const background = serialReader(client);
   const cache = createExaminationCache(
@@ -185,7 +183,7 @@ export function createProxmoxCluster(
     },
     async readInventory(signal, until) {
       const inventory = await withSharedAccount(
-        (reader) => readInventory(skipUnused(reader), signal, targets, hostMemory),
+        (reader) => readInventory(reader, signal, targets, hostMemory),
         until,
       );
       targetChecks.setCluster(inventory.cluster);

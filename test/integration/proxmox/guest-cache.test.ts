@@ -128,22 +128,9 @@ describe('evaluations with cached guests', () => {
   it('make as many requests as docs/benchmarks.md states', async () => {
     const { evaluate } = await connect();
     expect((await evaluate(60)).paths.filter((path) => path === '/cluster/backup')).to.have.lengthOf(1);
-    expect((await evaluate(30, STRICT)).paths).to.have.lengthOf(5 + 3);
+    expect((await evaluate(30, STRICT)).paths).to.have.lengthOf(8 + 3);
     expect((await evaluate(300)).paths).to.have.lengthOf(8 + 3);
     expect((await evaluate(300, STRICT)).paths).to.have.lengthOf(8 + 3 + 1 + 3);
-  });
-
-  it('read the rules and options again as soon as HA manages a guest', async () => {
-    const { evaluate, replaced } = await connect();
-    await evaluate(60);
-    replaced.set('/cluster/ha/resources', async () => [{ sid: 'vm:100' }]);
-    expect((await evaluate(10)).paths).to.include.members(['/cluster/ha/rules', '/cluster/options']);
-  });
-
-  it('always read the replication jobs of a cluster with ZFS', async () => {
-    const { evaluate } = await connect({ storages: [{ name: 'tank', type: 'zfspool', content: 'images' }] });
-    await evaluate(60);
-    expect((await evaluate(10)).paths).to.include('/cluster/replication');
   });
 
   it("reuse the host's view of memory on Proxmox VE 8, and leave out a node that withholds it", async () => {
