@@ -108,7 +108,7 @@ export function parseOptions<const T extends OptionTable>(
  * Wraps Node's `parseArgs` to report invalid arguments as a `Usage` error. Also accepts `--verbose`, which
  * `runCommandLine` reads.
  */
-export function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
+function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
   const options = { verbose: { type: 'boolean', short: 'v' }, ...config.options } as const;
   try {
     return parseArgs({ ...config, options }) as ReturnType<typeof parseArgs<T>>;
@@ -182,7 +182,11 @@ export function parseOptionValue(
   throw usageError(`${variable} must be true or false, not '${text}'.`);
 }
 
-function checkedValue(text: string, variable: string, form: OptionFormat | undefined): string {
+/**
+ * Returns the text in its canonical spelling.
+ * @throws OperatorError `Usage` if it does not have the form
+ */
+export function checkedValue(text: string, variable: string, form: OptionFormat | undefined): string {
   if (form === undefined) return text;
   if (form.matches(text)) return form.normalize?.(text) ?? text;
   const likely = form.suggest?.(text);

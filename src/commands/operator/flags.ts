@@ -1,10 +1,17 @@
 import { readFileSync } from 'node:fs';
-import { type NamespacedName, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
-import { type NodeLabels, ZONES } from '../../kubernetes-nodes/model/node-labels.ts';
+import { ZONES } from '../../kubernetes-nodes/model/node-labels.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
-import { type Environment, type Option, parseArguments } from '../option-table.ts';
+import {
+  checkedValue,
+  type Environment,
+  type OptionFormat,
+  type OptionTable,
+  optionsInEnvironment,
+  parseOptions,
+} from '../option-table.ts';
 import { type ListenAddress, parseAddress } from './http-server.ts';
 
 /** Kubernetes writes the pod's namespace here. */
@@ -12,9 +19,24 @@ const IN_CLUSTER_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
-/**
- * The operator's flags and their defaults. Each has an environment variable: `LOG_LEVEL` for `--log-level`.
- */
+const ADDRESS: OptionFormat = {
+  name: 'an address such as :8081 or 127.0.0.1:8081, or 0 for none',
+  matches: (text) => text === '0' || parseAddress(text) !== undefined,
+};
+const CONFIG_MAP: OptionFormat = {
+  name: 'the namespace and name of a ConfigMap, such as pve-cslb-system/checkpoints',
+  matches: (text) => /^([a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9.]{0,252})?$/.test(text),
+};
+const LEASE_NAME: OptionFormat = {
+  name: 'the name of a Lease',
+  matches: (text) => /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(text),
+};
+const DURATION: OptionFormat = {
+  name: 'a duration such as 15s',
+  matches: (text) => parseDuration(text) !== undefined,
+};
+
+/** The operator's flags. Each has an environment variable: `LOG_LEVEL` for `--log-level`. */
 export const FLAGS = {
   kubeconfig: {
     value: 'FILE',
@@ -32,7 +54,10 @@ export const FLAGS = {
   'log-level': {
     value: 'LEVEL',
     choices: LOG_LEVELS,
-    fallback: 'info',
+    form: {
+      name: `one of ${LOG_LEVELS.join(', ')}`,
+      matches: (text) => LOG_LEVELS.some((each) => each === text),
+    },
     help: 'debug, info, warn or error; default info',
   },
   'label-nodes': {
@@ -44,26 +69,27 @@ export const FLAGS = {
     help: 'NodeMaintenances in these namespaces may drain such nodes and shut them down; default: none',
   },
   'zone-label': {
-    value: 'WHAT',
+    value: 'SOURCE',
     choices: ZONES,
-    help: 'set their label topology.kubernetes.io/zone, too: to the Host or the Domain; default: leave it alone',
+    form: { name: ZONES.join(' or '), matches: (text) => ['', ...ZONES].includes(text) },
+    help: 'set topology.kubernetes.io/zone on labelled Nodes from their Host or Domain; default: leave it alone',
   },
   'checkpoint-configmap': {
     value: 'NAMESPACE/NAME',
+    form: CONFIG_MAP,
     help: 'an existing ConfigMap that records what deleted NodeMaintenances have left to clean up; default: memory only',
   },
   'health-address': {
     value: 'ADDRESS',
-    fallback: ':8081',
+    form: ADDRESS,
     help: 'where /healthz and /readyz are served, 0 to disable; default :8081',
   },
   'metrics-address': {
     value: 'ADDRESS',
-    fallback: ':8080',
+    form: ADDRESS,
     help: 'where /metrics is served, 0 to disable; default :8080',
   },
   'leader-elect': {
-    fallback: 'true',
     help: 'use leader election (the default); set --leader-elect=false only for a single replica',
   },
   'leader-election-namespace': {
@@ -72,7 +98,6 @@ export const FLAGS = {
   },
   'leader-election-id': {
     value: 'NAME',
-    fallback: 'pve-cslb-operator',
     help: 'the name of the Lease; default pve-cslb-operator. Operators that watch different namespaces need different ones',
   },
   'leader-election-lease-duration': {
@@ -87,10 +112,9 @@ export const FLAGS = {
     value: 'DURATION',
     help: 'the interval between attempts to acquire or renew the Lease; default 2s',
   },
-} as const;
+} as const satisfies OptionTable;
 
-type FlagName = keyof typeof FLAGS;
-type Values = Readonly<Record<FlagName, string | undefined>>;
+type Values = Readonly<Partial<Record<keyof typeof FLAGS, string>>>;
 export type OperatorFlags = ReturnType<typeof readFlags>;
 
 /**
@@ -99,24 +123,40 @@ export type OperatorFlags = ReturnType<typeof readFlags>;
  */
 export function readFlags(args: readonly string[], env: Environment) {
   const values = readValues(args, env);
-  const logLevel = LOG_LEVELS.find((known) => known === values['log-level']);
-  if (!logLevel) {
-    throw usageError(`The log level must be one of ${LOG_LEVELS.join(', ')}, not '${values['log-level']}'.`);
-  }
+  const { kubeconfig, context, 'evict-pods': evictPods, 'checkpoint-configmap': configMap } = values;
+  const labelled = namesIn(values['label-nodes']);
+  const zone = ZONES.find((known) => known === values['zone-label']);
   return {
-    ...(values.kubeconfig ? { kubeconfig: values.kubeconfig } : {}),
-    ...(values.context ? { context: values.context } : {}),
+    ...(kubeconfig ? { kubeconfig } : {}),
+    ...(context ? { context } : {}),
     namespaces: namesIn(values['watch-namespaces']),
-    logLevel,
-    ...nodeLabels(values),
-    ...(values['evict-pods'] && { evictsPodsFor: namesIn(values['evict-pods']) }),
-    ...checkpointConfigMap(values),
+    logLevel: LOG_LEVELS.find((known) => known === values['log-level']) ?? 'info',
+    ...(labelled.length > 0 && { nodeLabels: { namespaces: labelled, zone } }),
+    ...(evictPods && { evictsPodsFor: namesIn(evictPods) }),
+    ...(configMap && { checkpointConfigMap: parseKey(configMap) }),
     /** The leader election settings. Undefined if leader election is disabled. */
-    leaderElection: leaderElection(values, env),
+    leaderElection: values['leader-elect'] === 'false' ? undefined : leaderElection(values, env),
     /** The listen addresses. Each is undefined if its server is disabled. */
-    healthAddress: addressIn(values, 'health-address'),
-    metricsAddress: addressIn(values, 'metrics-address'),
+    healthAddress: addressIn(values['health-address'] ?? ':8081'),
+    metricsAddress: addressIn(values['metrics-address'] ?? ':8080'),
   };
+}
+
+function readValues(args: readonly string[], env: Environment): Values {
+  // As in Go, a boolean flag may have a value.
+  const form = { name: 'true or false', matches: (text: string) => text === 'true' || text === 'false' };
+  const table: OptionTable = {
+    ...FLAGS,
+    'leader-elect': { ...FLAGS['leader-elect'], value: 'BOOLEAN', form },
+  };
+  const { values } = parseOptions(
+    args.map((arg) => (arg === '--leader-elect' ? '--leader-elect=true' : arg)),
+    table,
+  );
+  const unset = Object.entries(table)
+    .filter(([name]) => values[name] === undefined)
+    .map(([name, option]) => [name, { variables: [name.toUpperCase().replaceAll('-', '_')], ...option }]);
+  return { ...optionsInEnvironment(Object.fromEntries(unset), env), ...values };
 }
 
 function namesIn(text = ''): readonly string[] {
@@ -126,76 +166,26 @@ function namesIn(text = ''): readonly string[] {
     .filter((name) => name !== '');
 }
 
-function nodeLabels(values: Values): { readonly nodeLabels?: NodeLabels } {
-  const namespaces = namesIn(values['label-nodes']);
-  const given = values['zone-label'] || undefined;
-  const zone = ZONES.find((known) => known === given);
-  if (zone !== given) rejectFlag('zone-label', given, ZONES.join(' or '));
-  return namespaces.length === 0 ? {} : { nodeLabels: { namespaces, zone } };
+function addressIn(text: string): ListenAddress | undefined {
+  return text === '0' ? undefined : parseAddress(text);
 }
 
-function checkpointConfigMap(values: Values): { readonly checkpointConfigMap?: NamespacedName } {
-  const text = values['checkpoint-configmap'];
-  if (!text) return {};
-  if (!/^[a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9.]{0,252}$/.test(text))
-    rejectFlag(
-      'checkpoint-configmap',
-      text,
-      'the namespace and name of a ConfigMap, such as pve-cslb-system/checkpoints',
-    );
-  return { checkpointConfigMap: parseKey(text) };
-}
-
-function readValues(args: readonly string[], env: Environment): Values {
-  const { values } = parseArguments({
-    // As in Go, a boolean flag needs no value.
-    args: args.map((arg) => (arg === '--leader-elect' ? '--leader-elect=true' : arg)),
-    options: Object.fromEntries(Object.keys(FLAGS).map((name) => [name, { type: 'string' as const }])),
-  });
-  const flags = Object.entries<Option & { readonly fallback?: string }>(FLAGS);
-  const read = flags.map(([name, { variables = [], fallback }]) => {
-    const [variable = name.toUpperCase().replaceAll('-', '_')] = variables;
-    return [name, values[name] ?? (env[variable] || fallback)] as const;
-  });
-  return Object.fromEntries(read) as Values;
-}
-
+/** The flags that this reads have no `form`, because any value is harmless without leader election. */
 function leaderElection(values: Values, env: Environment) {
-  const { 'leader-elect': elect, 'leader-election-id': name = '' } = values;
-  if (elect === 'false') return undefined;
-  if (elect !== 'true') rejectFlag('leader-elect', elect, 'true or false');
-  if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name)) {
-    rejectFlag('leader-election-id', name, 'the name of a Lease');
-  }
-  const duration = (flag: FlagName, fallbackMs: number) => {
+  const checked = (flag: keyof Values, form: OptionFormat) => {
     const text = values[flag];
-    if (text === undefined) return fallbackMs;
-    return parseDuration(text) ?? rejectFlag(flag, text, 'a duration such as 15s');
+    return text === undefined ? undefined : checkedValue(text, `--${flag}`, form);
   };
+  const duration = (flag: keyof Values) => parseDuration(checked(flag, DURATION) ?? '');
+  const name = checked('leader-election-id', LEASE_NAME) ?? 'pve-cslb-operator';
   return {
     lease: { namespace: leaseNamespace(values['leader-election-namespace'], env), name },
     timing: {
-      leaseDurationMs: duration('leader-election-lease-duration', DEFAULT_LEASE_TIMING.leaseDurationMs),
-      renewDeadlineMs: duration('leader-election-renew-deadline', DEFAULT_LEASE_TIMING.renewDeadlineMs),
-      retryPeriodMs: duration('leader-election-retry-period', DEFAULT_LEASE_TIMING.retryPeriodMs),
+      leaseDurationMs: duration('leader-election-lease-duration') ?? DEFAULT_LEASE_TIMING.leaseDurationMs,
+      renewDeadlineMs: duration('leader-election-renew-deadline') ?? DEFAULT_LEASE_TIMING.renewDeadlineMs,
+      retryPeriodMs: duration('leader-election-retry-period') ?? DEFAULT_LEASE_TIMING.retryPeriodMs,
     },
   };
-}
-
-function addressIn(values: Values, flag: FlagName): ListenAddress | undefined {
-  const { [flag]: text = '0' } = values;
-  if (text === '0') return undefined;
-  return (
-    parseAddress(text) ?? rejectFlag(flag, text, 'an address such as :8081 or 127.0.0.1:8081, or 0 for none')
-  );
-}
-
-/**
- * Rejects a flag's value and names the expected form.
- * @throws OperatorError Usage
- */
-function rejectFlag(flag: FlagName, text: string | undefined, form: string): never {
-  throw usageError(`--${flag} must be ${form}, not '${text}'.`);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { FLAGS } from '../../../src/commands/operator/flags.ts';
+import { readFlags } from '../../../src/commands/operator/flags.ts';
 import { healthRoutes } from '../../../src/commands/operator/health.ts';
 import { DEFAULT_LEASE_TIMING } from '../../../src/kubernetes/leader/lease-timing.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
@@ -44,8 +44,9 @@ describe('docs/operations/operator.md', () => {
   });
 
   it('has the ports', () => {
-    expect(`:${said(/port (\d+) \(`--health-address`/)}`).to.equal(FLAGS['health-address'].fallback);
-    expect(`:${said(/port (\d+) \(`--metrics-address`/)}`).to.equal(FLAGS['metrics-address'].fallback);
+    const defaults = readFlags(['--leader-elect=false'], {});
+    expect(`:${said(/port (\d+) \(`--health-address`/)}`).to.equal(`:${defaults.healthAddress?.port}`);
+    expect(`:${said(/port (\d+) \(`--metrics-address`/)}`).to.equal(`:${defaults.metricsAddress?.port}`);
   });
 
   it('reports when /healthz fails', async () => {

@@ -89,6 +89,18 @@ describe('the flags of cslb operator', () => {
   }
 });
 
+describe('an invalid variable of the operator', () => {
+  const env = { ...IN_POD, LOG_LEVEL: 'loud' };
+
+  it('is named in the error', () => {
+    expect(() => readFlags([], env)).to.throw('LOG_LEVEL must be one of');
+  });
+
+  it('does not matter if a flag overrides it', () => {
+    expect(readFlags(['--log-level=warn'], env).logLevel).to.equal('warn');
+  });
+});
+
 describe('the namespace of the lease', () => {
   it('is the one given, else the one of the pod', () => {
     const inCluster = () => 'from-file';
