@@ -1,4 +1,5 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory } from '../migration-memory.ts';
@@ -37,8 +38,8 @@ export async function watchContainers(context: MigrationContext): Promise<number
   let watching = false;
   for (const { key, entry } of stillWatched) {
     // Allow one final poll after the watch period.
-    const isRecent = Math.abs(proxmoxTime - Date.parse(entry.endTime)) < WATCH_PERIOD_MS + POLL_MS;
-    if (isRecent && (await isStillWatched(context, entry))) watching = true;
+    const hasJustEnded = isRecent(Date.parse(entry.endTime), proxmoxTime, WATCH_PERIOD_MS + POLL_MS);
+    if (hasJustEnded && (await isStillWatched(context, entry))) watching = true;
     else memory.watched.set(key, undefined);
   }
   return watching ? POLL_MS : undefined;

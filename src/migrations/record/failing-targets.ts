@@ -2,6 +2,7 @@ import type { FailingTarget } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 
@@ -71,7 +72,7 @@ export function stillFailing(
   };
   return targets.filter((target) => {
     if (target.downGuest !== undefined) return !hasStarted(target);
-    return Math.abs(proxmoxTime - Date.parse(target.since)) < FAILURE_RETENTION_MS;
+    return isRecent(Date.parse(target.since), proxmoxTime, FAILURE_RETENTION_MS);
   });
 }
 

@@ -1,4 +1,5 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { isRecent } from '../../lib/clock.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,
@@ -129,7 +130,7 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
 function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
   const recent = tasks.filter(({ type, endtime }) => {
     if (endtime === undefined || !isMigrateTask(type)) return false;
-    return Math.abs(proxmoxTime / 1_000 - endtime) < SETTLE_SECONDS;
+    return isRecent(endtime * 1_000, proxmoxTime, SETTLE_SECONDS * 1_000);
   });
   return new Set(recent.flatMap(({ id }) => parseVmid(id) ?? []));
 }

@@ -1,3 +1,4 @@
+import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { guestResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
@@ -58,10 +59,10 @@ export function createHostMemory() {
 
       async function read(node: string): Promise<void> {
         const [vms = [], known] = [vmsByNode.get(node), byNode.get(node)];
-        const ageMs = Math.abs(now - (known?.time ?? 0));
+        const isFresh = known !== undefined && isRecent(known.time, now, MAX_AGE_MS);
         const isCurrent = vms.every(
           ({ vmid, uptime = 0 }) =>
-            known?.bytes.get(vmid) !== undefined && ageMs < MAX_AGE_MS && uptime >= MIN_UPTIME_SECONDS,
+            known?.bytes.get(vmid) !== undefined && isFresh && uptime >= MIN_UPTIME_SECONDS,
         );
         if (isCurrent) return;
         try {
