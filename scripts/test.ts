@@ -2,7 +2,8 @@
 //
 //   node scripts/test.ts [core|extended] [lint] [unit] [property] [integration] [chart] [e2e] [image] [FILE ...] [MOCHA OPTION ...]
 //
-// `core` and `extended` select a tier (test/README.md). By default both run. Files run whole, whatever the tier and suites.
+// `core` and `extended` select a tier (test/README.md). By default both run. A named file runs whole, and so does a
+// suite that is named after `core`, as in `npm test -- property`.
 //
 // Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
 // when the part ends. With a mocha option such as --grep, the suites run one after the other and print
@@ -85,7 +86,7 @@ const firstOption = args.findIndex((arg) => arg.startsWith('-'));
 const operands = firstOption === -1 ? args : args.slice(0, firstOption);
 const mochaOptions = args.slice(operands.length);
 const chosen = operands.filter((operand) => operand.endsWith('.ts')).map((file) => relative('.', file));
-const tier = chosen.length === 0 ? namedTier : undefined;
+const tier = chosen.length > 0 || (namedTier === 'core' && operands.length > 0) ? undefined : namedTier;
 const suiteOf = (file: string) => MOCHA_SUITES.find((suite) => testFiles(suite).includes(file))?.name ?? file;
 const named = chosen.length === 0 ? operands : chosen.map(suiteOf);
 const unknown = named.find((name) => !SUITES.includes(name));

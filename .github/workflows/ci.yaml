@@ -36,8 +36,8 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends buildah busybox-static cron openssh-server
-          sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm run test:image
-          sudo env "PATH=$PATH" npm run test:integration -- --grep 'over SSH'
+          sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- image
+          sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- integration --grep 'over SSH'
 
   image:
     runs-on: ubuntu-24.04
