@@ -106,6 +106,7 @@ async function run({ flags, io, logger, kubeConfig, servers, scaleV8, ended }: R
     policies: () => (isLeader() ? operator.policies() : []),
     clusters: () => (isLeader() ? operator.clusters() : []),
     maintenances: () => (isLeader() ? operator.maintenances() : []),
+    unsavedCheckpoints: () => operator.unsavedCheckpoints(),
   });
   const access = { userAgent: 'pve-cslb-operator', requestTimeoutMs: API_TIMEOUT_MS, clock, logger };
   const client = createApiClient({ kubeConfig, ...access, observer: metrics.kubernetesClient });

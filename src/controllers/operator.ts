@@ -128,5 +128,6 @@ export function createOperator(options: OperatorOptions) {
     clusters: clusters.list,
     /** Lists the cached maintenances, and the deleted ones that the operator cannot clean up after. */
     maintenances: () => withStalledOrphans(maintenances.list(), checkpoints.list(), clock.now()),
+    unsavedCheckpoints: checkpoints.countUnsaved,
   };
 }

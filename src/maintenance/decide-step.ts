@@ -1,22 +1,22 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { ACTIONS } from '../api/maintenance-actions.ts';
 import { maintenancePeer } from '../physical-cluster/peers.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
+import { isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
-import { needsHold } from './drain/release-hold.ts';
+import { whyUndone } from './drain/stuck-drain.ts';
+import { needsHold } from './state/hold.ts';
 import type { MaintenanceContext } from './state/maintenance-context.ts';
-import { nextStep, type Step } from './state/next-step.ts';
+import { finalStep, isDisruptive, needsLock, nextStep, type Step } from './state/next-step.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { awaitPolicies } from './state/policy-grace.ts';
 import { holdLock } from './state/reboot-lock.ts';
 
 export interface Decision {
-  /** The next step. `Claim` stops policies from starting migrations, and waits for those in flight. */
-  readonly step: Step | { readonly kind: 'Claim'; readonly why: WaitReason };
+  readonly step: Step;
   readonly facts: NodeReading;
   readonly inventory: Inventory;
-  /** When the reboot lock was last written, by Proxmox's clock. Absent if the lock is not held. */
-  readonly lockTime?: number;
+  /** When the reboot lock was last written, by Proxmox's clock. Undefined if the lock is not held. */
+  readonly lockTime: number | undefined;
 }
 
 /** Decides the next step. Before a drain or a reboot, it pauses BalancePolicies and takes the reboot lock. */
@@ -28,19 +28,18 @@ export async function decide(
   const { record, clock } = context;
   const facts = await readPreRebootFacts(context, node, inventory);
   const wanted = nextStep(node, facts, clock.now());
-  const isDisruptive = wanted.kind === 'Drain' || wanted.kind === 'Reboot';
-  const claim = isDisruptive ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
-  const step: Decision['step'] = claim ? { kind: 'Claim', why: claim } : wanted;
-  const isWaiting = step.kind === 'Claim' || (step.kind === 'Wait' && !facts.pause);
-  if (!(isWaiting ? needsHold(record.object) : isDisruptive)) return { step, facts, inventory };
-  const lock = await holdLock(context, node.name, inventory);
-  if (lock.kind === 'Taken') return { step, facts, inventory, lockTime: lock.time };
-  if (lock.kind === 'Forbidden') return { step, facts, inventory };
-  // If another maintenance holds the lock, put this node back into service. The other maintenance may be
-  // waiting for this node, which would be a deadlock.
-  const yields =
-    lock.kind === 'Held' && node.state !== 'Waiting' && !ACTIONS[facts.action].keepsNodeWhilePaused;
-  return { step: { kind: yields ? 'GiveBack' : 'Wait', why: lock.why }, facts, inventory };
+  const claim = isDisruptive(wanted) ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
+  const claimed: Step = claim ? { kind: 'Claim', why: claim } : wanted;
+  const lock = needsLock(claimed, facts, needsHold(record.object))
+    ? await holdLock(context, node.name, inventory)
+    : undefined;
+  const step = finalStep(node, claimed, {
+    action: facts.action,
+    lock,
+    undone: whyUndone(context, node.name, facts.guests),
+    isKubernetesDrainLate: isKubernetesDrainLate(context),
+  });
+  return { step, facts, inventory, lockTime: lock?.kind === 'Taken' ? lock.time : undefined };
 }
 
 /** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */

@@ -3,41 +3,38 @@ import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts
 import { REBOOT } from '../api/resource.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
-import { present } from '../lib/text/listing.ts';
-import { maintenancePeer, peerKeyOf } from '../physical-cluster/peers.ts';
+import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
-import { releaseKubernetesNodes } from './drain/kubernetes-drain.ts';
-import { isReleaseOverdue, releaseHold } from './drain/release-hold.ts';
+import { cleanUp, requeueOf } from './clean-up.ts';
+import { isReleaseOverdue, type ReleaseFailure } from './drain/release-hold.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
-import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
+import { hasOpenReboot, needsCleanup } from './state/hold.ts';
 import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
 import { activeNode, inState, isRebooting, withNode } from './state/node-entries.ts';
-import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
-import { howToStart } from './status/maintenance-conditions.ts';
+import { IMMEDIATE_REQUEUE_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 
-/** Releases a deleted maintenance's reboot lock and Kubernetes cordons, and then removes its finalizer. */
+/** Cleans up after a maintenance that its finalizer keeps, and then removes the finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
-  context.clusterLocks.release(maintenancePeer(record.object).key);
-  const releaseFailure = await releaseForDeletion(context);
-  if (releaseFailure) {
-    const { reason, stalled = false } = releaseFailure;
-    const message = present([
-      hasOpenReboot(record.status) && howToStart(record.status.reboot),
-      releaseFailure.message,
-      `To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`,
-    ]).join(' ');
+  const step = await cleanUp(context, 'Deleting');
+  if (step.kind === 'Following') return requeueOf(step);
+  if (step.kind === 'Blocked' && !givesUpLock(context, step.release)) {
+    const { reason, stalled = false } = step.why;
+    const message = `${step.why.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
-    // Clear `status.node`, so that BalancePolicies can migrate guests while the cleanup is pending.
+    // Clear `status.node` unless it reboots, so that BalancePolicies can migrate guests in the meantime.
     await record.storeConditions(conditions, ({ node: _, migrations: __, ...status }) => {
       const node = activeNode(status);
-      return node && !isRebooting(node) ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
+      if (node && isRebooting(node)) return { ...status, node: node.name };
+      return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
-    return { kind: 'RequeueAfter', milliseconds: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
+    return requeueOf(step);
   }
+  if (step.kind === 'Blocked')
+    context.logger.warn({ detail: step.why.message }, 'Could not release the lock of a deleted maintenance');
   // Another tool's finalizer may keep the object alive. Clear the status fields that block BalancePolicies.
   const isKept = finalizers.some((finalizer) => finalizer !== REBOOT);
   if (isKept) await record.store(withoutWork);
@@ -55,19 +52,18 @@ function withoutWork(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
     : rest;
 }
 
-async function releaseForDeletion(context: BaseMaintenanceContext) {
-  const { record, clusters, signal, logger } = context;
-  const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
-  const releaseFailure = await releaseHold(context, proxmox);
-  if (!releaseFailure) return undefined;
+/**
+ * Whether only the lock is left, and can never be released, because the PveCluster is gone or points to
+ * another cluster. Waiting for it would make a deletion together with the PveCluster hang.
+ */
+function givesUpLock(context: BaseMaintenanceContext, release: ReleaseFailure | undefined): boolean {
+  const { record, clusters } = context;
+  if (release?.isLockOnly === false) return false;
   const key = clusterKeyOf(record.object);
-  const isOtherCluster = !proxmox && clusters.directory.get(key)?.kind === 'Ready';
-  const isGone = clusters.cluster(key) === undefined && (!proxmox || isReleaseOverdue(context));
-  if (!isOtherCluster && !isGone) return releaseFailure;
-  // The PveCluster is gone or points to another cluster, so the reboot lock can never be released. Give up on
-  // the lock, or deleting a maintenance together with its PveCluster would hang.
-  logger.warn({ detail: releaseFailure.message }, 'Could not release the lock of a deleted maintenance');
-  return (await releaseKubernetesNodes(context, record.object, signal)) && releaseFailure;
+  const isGone = clusters.cluster(key) === undefined;
+  if (clusterOfReboot(record.object, clusters))
+    return isGone && release !== undefined && isReleaseOverdue(context);
+  return isGone || clusters.directory.get(key)?.kind === 'Ready';
 }
 
 /** Drops the in-memory state of a deleted maintenance. */

@@ -4,13 +4,11 @@ import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
-import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
-import { releaseHold } from './drain/release-hold.ts';
-import { describeLeftovers, orphanContext } from './follow-orphan.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
-import { hasOpenReboot, needsCleanup } from './state/checkpoint.ts';
-import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
+import { cleanUp } from './clean-up.ts';
+import { orphanContext } from './follow-orphan.ts';
+import { needsCleanup } from './state/hold.ts';
+import type { MaintenanceServices } from './state/maintenance-context.ts';
 
 /**
  * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods
@@ -48,11 +46,9 @@ async function handOver(
 ): Promise<void> {
   const key = objectKey(maintenance);
   const context = orphanContext(maintenance, options, { signal, logger });
-  if (!(await leaveToNextOperator(context))) {
-    logger.warn(
-      { maintenance: key, detail: describeLeftovers(context) },
-      'Could not hand over a maintenance',
-    );
+  const cleanup = await cleanUp(context, 'HandedOver');
+  if (cleanup.kind === 'Blocked') {
+    logger.warn({ maintenance: key, detail: cleanup.why.message }, 'Could not hand over a maintenance');
     return;
   }
   const { namespace, name } = maintenance.metadata;
@@ -63,25 +59,4 @@ async function handOver(
     await options.client.patch(NODE_MAINTENANCES, { namespace, name }, { metadata }, signal);
   }
   logger.info({ maintenance: key }, 'Handed over a maintenance, because its namespace is being deleted');
-}
-
-/**
- * Releases what a drain holds, or marks a reboot's lock as ownerless so that the next operator finishes the
- * reboot. Returns false if the maintenance's status remains the only record of something to clean up.
- */
-async function leaveToNextOperator(context: BaseMaintenanceContext): Promise<boolean> {
-  const { record, clusters, signal, leadership } = context;
-  const proxmox = clusterOfReboot(record.object, clusters)?.proxmox;
-  if (!hasOpenReboot(record.status)) return (await releaseHold(context, proxmox)) === undefined;
-  const {
-    object,
-    status: { hold, reboot },
-  } = record;
-  if (!proxmox || !reboot) return false;
-  // A failed node has released its lock, so this request may create a new one.
-  const { node, intentTime: time, guests = [] } = reboot;
-  const id = hold?.lockId ?? object.metadata.uid;
-  const holder = { id, name: objectKey(object), cluster: NO_CLUSTER, node, time, guests };
-  const { kind } = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
-  return kind === 'Taken' || (kind === 'Forbidden' && guests.length === 0);
 }

@@ -6,8 +6,8 @@ import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts
 import { createStatusRecord } from '../resources/status-record.ts';
 import { withSuspension } from '../resources/suspension-status.ts';
 import { checkpointOf, isStalledDeletion } from './state/checkpoint.ts';
+import { recoverHold } from './state/hold.ts';
 import type { MaintenanceRecord, MaintenanceServices } from './state/maintenance-context.ts';
-import { isRebooting, withNode } from './state/node-entries.ts';
 
 /** Returns a record that restores what a user removed from the status, and checkpoints each write. */
 export function createMaintenanceRecord(
@@ -17,7 +17,6 @@ export function createMaintenanceRecord(
 ): MaintenanceRecord {
   const key = objectKey(object);
   const memory = maintenanceMemories.of(key);
-  const { uid } = object.metadata;
   return createStatusRecord({
     ...{ client, clock, random, logger, signal: stopSignal, graceSignal },
     kind: NODE_MAINTENANCES,
@@ -26,7 +25,10 @@ export function createMaintenanceRecord(
     memory: {
       restore: (status: NodeMaintenanceStatus) =>
         restoreRemovedEntries(
-          withReboot(withRecordedCordons(status, memory.last), memory.last, uid),
+          recoverHold(
+            { ...object, status },
+            { remembered: memory.last, checkpoint: checkpoints.get(key)?.maintenance },
+          ),
           memory.last?.status?.migrations ?? [],
         ),
       remember(status: NodeMaintenanceStatus) {
@@ -38,36 +40,4 @@ export function createMaintenanceRecord(
       await checkpoints.save(key, maintenance && { maintenance }, graceSignal);
     },
   });
-}
-
-/**
- * Copies an unfinished reboot from memory back into the status. This is needed if a user has removed the
- * status or recreated the object.
- */
-function withReboot(
-  status: NodeMaintenanceStatus,
-  last: StoredMaintenance | undefined,
-  uid: string,
-): NodeMaintenanceStatus {
-  const { nodes = [], reboot, lastHandledRetry } = last?.status ?? {};
-  const node = nodes.find(({ name }) => name === reboot?.node);
-  if (status.nodes !== undefined || !node || !reboot) return status;
-  if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
-  // Restore a failed node's entry too. A recreated object inherits it only if guests may still be down.
-  if (node.state !== 'Failed' || (last?.metadata.uid !== uid && !reboot.guests?.length)) return status;
-  // Restore `lastHandledRetry`, or an old retry annotation would look like a new retry request.
-  const handled = lastHandledRetry === undefined ? {} : { lastHandledRetry };
-  return withNode({ ...status, ...handled, reboot }, node);
-}
-
-/**
- * Copies the record of cordons in other Kubernetes clusters from memory back into an empty status, so that
- * they are still reported if the operator has lost its access to them.
- */
-function withRecordedCordons(
-  status: NodeMaintenanceStatus,
-  last: StoredMaintenance | undefined,
-): NodeMaintenanceStatus {
-  const { hold } = last?.status ?? {};
-  return status.nodes === undefined && hold?.cordoned ? { hold, ...status } : status;
 }

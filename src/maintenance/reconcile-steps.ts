@@ -1,41 +1,32 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import { specInForce } from '../api/suspension.ts';
-import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { watchContainers } from '../migrations/outcome/watch-containers.ts';
-import { notQuorate } from '../migrations/quorum.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type Decision, decide } from './decide-step.ts';
-import { drainKubernetesNodes, isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
+import { drainKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
-import { needsHold, releaseHold } from './drain/release-hold.ts';
+import { releaseHold } from './drain/release-hold.ts';
 import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
-import { countDepartures, whyNotEvicted, whyStuck, whyUndone } from './drain/stuck-drain.ts';
+import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { failNode, followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
-import { resumeReboot, unknownReboot } from './reboot/restored-reboot.ts';
-import { findCandidates, isAllowedOffline } from './state/candidates.ts';
+import { findCandidates } from './state/candidates.ts';
+import { needsHold } from './state/hold.ts';
 import { type MaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
+import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './state/maintenance-step.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
-import {
-  activeNode,
-  awaitsGuests,
-  guestsOf,
-  inState,
-  isRebooting,
-  withDrainTime,
-  withNode,
-} from './state/node-entries.ts';
+import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
-import { holdLock, isRenewalDue, whyUnfinished } from './state/reboot-lock.ts';
+import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './state/reboot-lock.ts';
 import { report } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
@@ -48,62 +39,83 @@ const IDLE_POLL_MS = 600_000;
 /** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(context: MaintenanceContext): Promise<number> {
   const wasHolding = needsHold(context.record.object);
-  const requeueMs = await takeStep(context);
+  const requeueMs = await takeStep(context, await chooseStep(context));
   if (!wasHolding || needsHold(context.record.object)) return requeueMs;
   // Release the cluster-wide reboot lock and the cordons of Kubernetes nodes. If that fails, the next
   // reconcile retries the release and reports the failure.
   return (await releaseHold(context, context.proxmox)) ? IMMEDIATE_REQUEUE_MS : requeueMs;
 }
 
-async function takeStep(context: MaintenanceContext): Promise<number> {
-  const { record, migrations, notReady } = context;
-  const node = activeNode(record.status);
-  if (node && isRebooting(node)) return await followReboot(context, node);
-  if (isBusy(migrations)) {
-    const { history = [] } = record.status;
-    if (node && !notReady) await renewLock(context, node);
-    await followMigrations(migrations, notReady);
-    if (node) countDepartures(context, node.name, history);
-    if (isBusy(migrations)) return await awaitMigrations(context, node);
+/** Makes the observations that the state machine asks for, until it chooses a step. */
+async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep> {
+  const { record, migrations, notReady, proxmox } = context;
+  let seen: Observations = { notReady, migrations: isBusy(migrations) ? 'Unchecked' : 'None' };
+  for (;;) {
+    const step = nextMaintenanceStep(record.object, seen);
+    switch (step.kind) {
+      case 'FollowMigrations': {
+        const { history = [] } = record.status;
+        if (step.node && !notReady) await renewLock(context, step.node);
+        await followMigrations(migrations, notReady);
+        if (step.node) countDepartures(context, step.node.name, history);
+        seen = { ...seen, migrations: isBusy(migrations) ? 'InFlight' : 'None' };
+        break;
+      }
+      case 'ReadCluster':
+        seen = { ...seen, inventory: await migrations.readInventory(context.signal, context.ended) };
+        await recoverFromLock(context, seen.inventory);
+        break;
+      case 'ReleaseHold': {
+        // Keep the cordons if the lock records an unfinished reboot. The reboot may belong to this
+        // maintenance, if the object was restored from a backup without its status.
+        const isKept = !record.status.hold && (await whyUnfinished(context, step.inventory));
+        const failure = isKept ? undefined : await releaseHold(context, proxmox, step.inventory);
+        seen = { ...seen, release: { failure } };
+        break;
+      }
+      case 'CheckRecovery':
+        seen = { ...seen, recovery: { change: await recoveryOf(context, step.node, step.inventory) } };
+        break;
+      default:
+        return step;
+    }
   }
-  const failed = record.status.nodes?.find(({ state }) => state === 'Failed');
-  if (notReady && failed) return await awaitRecovery(context, failed);
-  if (notReady) throw notReady;
-  const inventory = await migrations.readInventory(context.signal, context.ended);
-  if (await resumeReboot(context, inventory)) return IMMEDIATE_REQUEUE_MS;
-  const releaseFailure = await releaseIfIdle(context, inventory);
-  // Wait for a pending release, unless a node failed during its reboot. That node has to recover first,
-  // because its guests may be Kubernetes nodes, which stay cordoned until they run again.
-  if (releaseFailure && !(failed && record.status.reboot?.node === failed.name))
-    return await awaitRelease(context, releaseFailure);
-  if (!inventory.quorate && failed) return await awaitRecovery(context, failed, releaseFailure);
-  if (!inventory.quorate) throw notQuorate();
-  const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
-  const started = node ?? failed;
-  // Abandon an offline node that `nodesThatMayBeOff` lists. Its guests are not restarted, because they may be
-  // running elsewhere by now.
-  if (
-    started &&
-    isAllowedOffline(record.object.spec, started.name, inventory) &&
-    !awaitsGuests(record.status, started)
-  )
-    return await abandonNode(context, (status) =>
-      withNode(status, inState(started, 'Waiting', context.clock.now())),
-    );
-  if (failed && isMember(failed)) {
-    const recovery = await recoveryOf(context, failed, inventory);
-    if (!recovery) return await awaitRecovery(context, failed, releaseFailure);
-    context.memory.releasingSince = undefined;
-    await record.store(recovery);
-    return IMMEDIATE_REQUEUE_MS;
+}
+
+async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Promise<number> {
+  const { record, clock } = context;
+  switch (step.kind) {
+    case 'FollowReboot':
+      return await followReboot(context, step.node);
+    case 'AwaitMigrations':
+      return await awaitMigrations(context, step.node);
+    case 'AwaitRelease':
+      // BalancePolicies wait too, unless the release needs user action.
+      if (step.why.stalled) return await report(context, { why: step.why, requeueMs: WAITING_POLL_MS });
+      return await report(context, { why: step.why, node: record.status.node, requeueMs: REBOOT_POLL_MS });
+    case 'AwaitRecovery':
+      return await report(context, { why: step.why, requeueMs: FAILED_POLL_MS });
+    case 'Recover':
+      context.memory.releasingSince = undefined;
+      await record.store(step.change);
+      return IMMEDIATE_REQUEUE_MS;
+    case 'Abort':
+      throw step.error;
+    case 'SkipOffline':
+      return await abandonNode(context, (status) =>
+        withNode(status, inState(step.node, 'Waiting', clock.now())),
+      );
+    case 'Forget':
+      return await release(context, step.node);
+    case 'StartNextNode':
+      return await startNextNode(context, step.inventory);
+    case 'ContinueNode':
+      return await executeStep(context, step.node, await decide(context, step.node, step.inventory));
+    case 'ReturnGuests':
+      // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
+      await holdLock(context, step.node.name, step.inventory);
+      return await returnGuests(context, step.node, step.inventory);
   }
-  if (started && !isMember(started)) return await release(context, started);
-  if (!node) return await startNextNode(context, inventory);
-  if (node.state !== 'Returning')
-    return await executeStep(context, node, await decide(context, node, inventory));
-  // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
-  await holdLock(context, node.name, inventory);
-  return await returnGuests(context, node, inventory);
 }
 
 /**
@@ -114,31 +126,10 @@ async function renewLock(context: MaintenanceContext, { name }: MaintainedNode):
   const inventory = await context.proxmox.readInventory(context.signal, context.ended);
   // Do not overwrite a lock that records a reboot unknown to the status. This can happen if the status was
   // restored from a backup that was taken during the drain.
-  if (await unknownReboot(context, inventory)) return;
+  await recoverFromLock(context, inventory);
+  if (rebootingNode(context.record.status)) return dropRun(context.migrations, `${name} reboots`);
   const lock = await holdLock(context, name, inventory);
   if (lock.kind === 'Held') dropRun(context.migrations, lock.why.message);
-}
-
-/** Releases the lock and the cordons if no node is in progress. Returns the reason if that fails. */
-async function releaseIfIdle(
-  context: MaintenanceContext,
-  inventory: Inventory,
-): Promise<WaitReason | undefined> {
-  const { record, proxmox } = context;
-  if (needsHold(record.object)) return undefined;
-  // Keep the cordons if the lock records an unfinished reboot. The reboot may belong to this maintenance, if
-  // the object was restored from a backup without its status.
-  if (!record.status.hold && (await whyUnfinished(context, inventory))) return undefined;
-  return await releaseHold(context, proxmox, inventory);
-}
-
-/**
- * Delays the next node until the lock and the cordons are released. BalancePolicies wait too, unless the
- * release needs user action.
- */
-async function awaitRelease(context: MaintenanceContext, why: WaitReason): Promise<number> {
-  if (why.stalled) return await report(context, { why, requeueMs: WAITING_POLL_MS });
-  return await report(context, { why, node: context.record.status.node, requeueMs: REBOOT_POLL_MS });
 }
 
 /** Removes a node's entry from the status, once the maintenance no longer needs the node. */
@@ -157,19 +148,6 @@ async function abandonNode(
   context.clusterLocks.release(context.ownKey);
   await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));
   return IMMEDIATE_REQUEUE_MS;
-}
-
-/** Waits for a failed node to recover. */
-async function awaitRecovery(
-  context: MaintenanceContext,
-  failed: MaintainedNode,
-  why?: WaitReason,
-): Promise<number> {
-  const { spec, status } = context.record.object;
-  // Keep a node that failed during its reboot in `status.nodes`, because its guests may still be down.
-  const mayBeRemoved = status?.reboot?.node !== failed.name;
-  if (mayBeRemoved && !matchesAnyGlob(spec.nodes, failed.name)) return await release(context, failed);
-  return await report(context, { why, requeueMs: FAILED_POLL_MS });
 }
 
 /** Waits for in-flight migrations, and fails the node if its drain has timed out. */
@@ -259,7 +237,6 @@ async function executeStep(
   switch (step.kind) {
     case 'Wait': {
       const { why } = step;
-      if (state === 'Drained' && isKubernetesDrainLate(context)) return await failNode(context, node, why);
       // The drain timeout keeps running while the node does not respond.
       const timed = withDrainTime(node, facts.unreadable !== undefined && state === 'Draining', now);
       const wasRead = facts.unreadable === undefined && facts.pause === undefined;
@@ -282,8 +259,6 @@ async function executeStep(
       return await report(context, { node: name, why, entry, requeueMs: CLAIM_POLL_MS });
     }
     case 'Drain': {
-      const undone = whyUndone(context, name, guests);
-      if (undone) return await failNode(context, node, undone);
       const starts = state !== 'Draining';
       if (starts) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...reset } = node;

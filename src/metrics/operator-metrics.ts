@@ -11,7 +11,7 @@ import { registerMigrationMetrics } from './migration-metrics.ts';
 import { POLICY_GAUGES } from './policy-metrics.ts';
 import { registerProcessMetrics } from './process-metrics.ts';
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
-import { registerStatusGauges } from './read-gauge.ts';
+import { registerGauges, registerStatusGauges } from './read-gauge.ts';
 import { registerReconcileMetrics } from './reconcile-metrics.ts';
 import { registerWorkQueueMetrics } from './work-queue-metrics.ts';
 
@@ -31,6 +31,8 @@ export interface OperatorMetricsOptions {
   readonly policies: () => readonly StoredPolicy[];
   readonly clusters: () => readonly StoredCluster[];
   readonly maintenances: () => readonly StoredMaintenance[];
+  /** Counts the maintenances whose checkpoint is not stored. */
+  readonly unsavedCheckpoints?: () => number;
 }
 
 /** The metrics of the operator, and the observers that update them. docs/reference/metrics.md lists them. */
@@ -44,6 +46,12 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
   registerStatusGauges(registry, 'policy', policies, clock, POLICY_GAUGES);
   registerStatusGauges(registry, 'cluster', options.clusters, clock, clusterGauges());
   registerStatusGauges(registry, 'maintenance', options.maintenances, clock, MAINTENANCE_GAUGES);
+  registerGauges(registry, {
+    pve_cslb_maintenance_unsaved_checkpoints: {
+      help: 'Maintenances whose checkpoint could not be written to the ConfigMap. The log says why.',
+      read: () => options.unsavedCheckpoints?.(),
+    },
+  });
   const controllers = registerReconcileMetrics(registry, CONTROLLERS, WORKERS);
   const queue = registerWorkQueueMetrics(registry, CONTROLLERS, clock);
   const leader = registerLeaderMetrics(registry, options.lease);

@@ -6,13 +6,12 @@ import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { finishDeletion, forget } from '../../maintenance/delete-maintenance.ts';
 import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
-import { needsHold } from '../../maintenance/drain/release-hold.ts';
 import { followOrphan } from '../../maintenance/follow-orphan.ts';
 import { createMaintenanceRecord } from '../../maintenance/maintenance-record.ts';
 import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
 import { retryIfRequested } from '../../maintenance/retry-node.ts';
-import { hasOpenReboot } from '../../maintenance/state/checkpoint.ts';
+import { hasOpenReboot, latestCopy, needsHold } from '../../maintenance/state/hold.ts';
 import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
 import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
@@ -42,10 +41,12 @@ export async function reconcileMaintenance(
   const { clock, maintenanceMemories, checkpoints } = options;
   const memory = maintenanceMemories.of(key);
   const { object, refusal } = await readMaintenance(key, options, signal);
-  const checkpoint = checkpoints.get(key)?.maintenance;
-  if (checkpoint?.metadata.uid !== object?.metadata.uid) memory.last ??= checkpoint;
   memory.forbiddenSince = refusal && (memory.forbiddenSince ?? clock.monotonic());
   if (!object) {
+    memory.last = latestCopy(undefined, {
+      remembered: memory.last,
+      checkpoint: checkpoints.get(key)?.maintenance,
+    });
     const result = awaitsPermission(memory, clock.monotonic())
       ? undefined
       : await followOrphan(key, context, options);
@@ -56,14 +57,12 @@ export async function reconcileMaintenance(
   memory.stalledSince = undefined;
   const { uid } = object.metadata;
   const record = createMaintenanceRecord(object, options, context);
-  const isDeleted = object.metadata.deletionTimestamp !== undefined;
   const reboots = rebootingNode(record.status) !== undefined;
   const announce = createMaintenanceAnnouncer(object, options.events, logger);
   const shared = { ...options, record, memory, announce, logger, signal };
-  if (isDeleted && !reboots) return await finishDeletion(shared);
+  if (object.metadata.deletionTimestamp !== undefined) return await finishDeletion(shared);
   const isHolding = reboots || record.status.hold !== undefined;
-  // The API server accepts no new finalizer for a deleted object.
-  if (!isDeleted) await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
+  await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
   const own = peerKeyOf('NodeMaintenance', key);
   const runMemory = options.memories.of(own, uid);
   return await runReconcile(context, record, {
@@ -74,9 +73,8 @@ export async function reconcileMaintenance(
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
       const cluster =
-        (reboots && (isDeleted || isClusterGone)
-          ? clusterOfReboot(record.object, options.clusters)
-          : undefined) ?? findCluster(record.object, options.clusters);
+        (reboots && isClusterGone ? clusterOfReboot(record.object, options.clusters) : undefined) ??
+        findCluster(record.object, options.clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       rejectOtherCluster(record.object, cluster.identity);
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
@@ -87,13 +85,7 @@ export async function reconcileMaintenance(
       memory.failingSince = undefined;
       return { kind: 'RequeueAfter', milliseconds };
     },
-    async fail(error) {
-      // Finish the deletion even without a cluster, so that deleting a maintenance together with its
-      // PveCluster does not hang.
-      if (isDeleted && isOperatorError(error, 'ClusterNotFound', 'ClusterChanged'))
-        return await finishDeletion(shared);
-      return await storeFailedReconcile(shared, error);
-    },
+    fail: (error) => storeFailedReconcile(shared, error),
   });
 }
 

@@ -1,15 +1,12 @@
-import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isAllowedOffline } from '../state/candidates.ts';
 import { unlockCommands } from '../state/foreign-lock.ts';
 import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
-import { activeNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
 import { withoutCordons } from './cordon-record.ts';
@@ -23,14 +20,9 @@ import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
 
-/**
- * Whether the maintenance still needs the reboot lock and its cordons. A paused or complete drain gives them
- * up, so that it does not block other operators.
- */
-export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
-  const node = activeNode(status);
-  if (!node || node.state === ACTIONS[spec.action].finalState) return false;
-  return node.reason !== 'Suspended' && node.reason !== 'OutsideWindow';
+export interface ReleaseFailure extends WaitReason {
+  /** Whether all cordons are released, and only the lock is left. */
+  readonly isLockOnly: boolean;
 }
 
 /**
@@ -44,7 +36,7 @@ export async function releaseHold(
   context: BaseMaintenanceContext,
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
-): Promise<WaitReason | undefined> {
+): Promise<ReleaseFailure | undefined> {
   const { record, signal } = context;
   const { hold } = record.status;
   const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
@@ -56,7 +48,8 @@ export async function releaseHold(
   const [first] = failures;
   if (first) {
     const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
-    return { reason: first.reason, message: failures.map(({ message }) => message).join(' '), stalled };
+    const message = failures.map((why) => why.message).join(' ');
+    return { reason: first.reason, message, stalled, isLockOnly: !cordons };
   }
   context.memory.releasingSince = undefined;
   await record.store(({ hold: _, ...status }) => status);

@@ -9,15 +9,15 @@ import { type RebootStep, whileRebooting, whileSettling } from '../state/next-st
 import { AWAITS_GUESTS, inState, isRebooting } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../state/poll-intervals.ts';
+import { recoverFromLock } from '../state/reboot-lock.ts';
 import { report } from '../status/report.ts';
 import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
-import { recordHold } from './restored-reboot.ts';
 
 /** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
 export async function followReboot(context: MaintenanceContext, node: MaintainedNode): Promise<number> {
   const { record, proxmox, signal, clock } = context;
-  await recordHold(context, node.name);
+  await recoverFromLock(context);
   const { reboot } = record.status;
   if (node.state === 'Rebooting' && reboot) {
     const facts = await readRebooting(context, node, reboot);

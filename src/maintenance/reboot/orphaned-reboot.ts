@@ -7,8 +7,8 @@ import { NO_CLUSTER, parseLock } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { checkpointOf, parseCheckpoint } from '../state/checkpoint.ts';
+import { recoverHold } from '../state/hold.ts';
 import type { MaintenanceServices } from '../state/maintenance-context.ts';
-import { withLock } from './restored-reboot.ts';
 
 /** Finds the cluster and the state of a reboot whose NodeMaintenance or PveCluster was deleted. */
 
@@ -58,11 +58,10 @@ export async function adoptOrphan(
     spec: { clusterRef: { name: cluster.name }, nodes: [lock.node], action: 'Reboot' },
   });
   if (manifest.kind === 'Invalid' || manifest.object.kind !== 'NodeMaintenance') return undefined;
-  memory.last = {
-    ...manifest.object,
-    metadata: { namespace, name, uid: lock.id, resourceVersion: '' },
-    status: withLock({}, lock, identity, clock.now()),
-  };
+  const metadata = { namespace, name, uid: lock.id, resourceVersion: '' };
+  const copy = { id: lock.id, holder: lock, identity, readAt: clock.now() };
+  const status = { hold: { node: lock.node, lockId: lock.id }, ...recoverHold({ metadata }, { lock: copy }) };
+  memory.last = { ...manifest.object, metadata, status };
   // The lock's comment is foreign data, so store only a checkpoint that can be read back.
   const maintenance = parseCheckpoint(JSON.stringify(checkpointOf(memory.last)));
   await checkpoints.save(key, maintenance && { maintenance }, signal);

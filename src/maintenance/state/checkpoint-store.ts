@@ -47,6 +47,8 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
   let foreign: ReadonlySet<string> | undefined;
   /** The ConfigMap's data as last read or written. */
   let stored: Fields = {};
+  /** The maintenances whose latest checkpoint exceeds the size limit. */
+  const oversized = new Set<string>();
   let lastWarning: string | undefined;
   let lastSync: Promise<unknown> = Promise.resolve();
 
@@ -86,8 +88,8 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
 
   async function mirror({ namespace, name }: NamespacedName, signal: AbortSignal): Promise<void> {
     const object = await client.get<KubernetesObject & Fields>(CONFIG_MAPS, namespace, name, signal);
+    stored = fieldsOf(object?.data);
     if (!object) return warn(`Create the ConfigMap: \`kubectl create configmap ${name} -n ${namespace}\`.`);
-    stored = fieldsOf(object.data);
     foreign ??= load();
     const wanted = new Map([...checkpoints.values()].flatMap(entriesOf));
     for (const [key, checkpoint] of [...checkpoints].filter(([, each]) => isDismissed(each))) {
@@ -130,6 +132,7 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
     );
     const text = JSON.stringify([checkpoint, ...others.map(([, each]) => each)].map(entriesOf));
     if (Buffer.byteLength(text) <= MAX_NAMESPACE_BYTES) return true;
+    oversized.add(key);
     warn(`The checkpoints of the namespace '${namespace}' exceed ${MAX_NAMESPACE_BYTES / 1024} KiB.`);
     return false;
   }
@@ -140,6 +143,14 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
     sync,
     /** Whether a user has taken over the cleanup, as of the last `sync`. */
     isDismissed,
+
+    /** Counts the maintenances whose latest checkpoint is not in the ConfigMap. */
+    countUnsaved(): number {
+      const isUnsaved = (each: Checkpoint) =>
+        entriesOf(each).some(([entry, value]) => stored[entry] !== value);
+      const keys = [...checkpoints].filter(([, each]) => isUnsaved(each)).map(([key]) => key);
+      return new Set([...keys, ...oversized]).size;
+    },
 
     /** Calls `handler` with the key of each known checkpoint, and of each that is later read or dismissed. */
     onChange(handler: (key: string) => void): void {
@@ -152,6 +163,7 @@ export function createCheckpointStore({ client, checkpointConfigMap: configMap, 
       const [before, after] = [checkpoints.get(key), checkpoint].map(
         (each) => each && entriesOf(each).join(),
       );
+      oversized.delete(key);
       if (before === after || (checkpoint && !fits(key, checkpoint))) return;
       if (checkpoint) checkpoints.set(key, checkpoint);
       else checkpoints.delete(key);

@@ -1,10 +1,9 @@
 import { findCondition, withConditions } from '../../api/condition-updates.ts';
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { readStatus, validateManifest } from '../../api/validation/validate-manifest.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { fieldsOf, parseFields } from '../../lib/fields.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { isRebooting } from './node-entries.ts';
+import { hasOpenReboot, needsCleanup } from './hold.ts';
 
 /**
  * A checkpoint is the part of a NodeMaintenance that the operator needs to clean up after the object is
@@ -15,17 +14,6 @@ export interface Checkpoint {
   readonly maintenance: StoredMaintenance;
   /** What a user has to clean up. It is set only if the maintenance is deleted and the operator is stuck. */
   readonly problem?: string | undefined;
-}
-
-/** Whether the maintenance has a lock or cordons to release, a reboot to track, or guests to start. */
-export function needsCleanup(status: NodeMaintenanceStatus = {}): boolean {
-  return status.hold !== undefined || hasOpenReboot(status);
-}
-
-/** Whether a node is rebooting, or has failed during a reboot that shuts guests down. */
-export function hasOpenReboot({ nodes = [], reboot }: NodeMaintenanceStatus): boolean {
-  const hasFailed = nodes.some(({ name, state }) => name === reboot?.node && state === 'Failed');
-  return nodes.some(isRebooting) || (hasFailed && (reboot?.guests ?? []).length > 0);
 }
 
 /**

@@ -13,6 +13,8 @@ import type { WaitReason } from './obstacles.ts';
 export type Step =
   /** Nothing happens to the node. Policies may migrate guests in the meantime. */
   | { readonly kind: 'Wait'; readonly why: WaitReason }
+  /** Policies start no more migrations, and the node waits for those in flight. */
+  | { readonly kind: 'Claim'; readonly why: WaitReason }
   /** The node's guests are migrated away. */
   | { readonly kind: 'Drain' }
   | { readonly kind: 'Drained' }
@@ -132,6 +134,45 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
       return why ? { kind: 'Wait', why } : { kind: 'Reboot' };
     }
   }
+}
+
+export type LockResult =
+  /** `time` is when the lock was last written, in Proxmox time. */
+  | { readonly kind: 'Taken'; readonly time: number }
+  | { readonly kind: 'Forbidden' }
+  | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
+
+/** Whether a step affects guests, so that policies have to stand back first. */
+export function isDisruptive({ kind }: Step): boolean {
+  return kind === 'Drain' || kind === 'Reboot';
+}
+
+/** Whether to take or renew the lock before a step. A node that waits keeps the lock, unless it is paused. */
+export function needsLock(step: Step, { pause }: PreRebootFacts, isHolding: boolean): boolean {
+  return step.kind === 'Claim' || (step.kind === 'Wait' && !pause) ? isHolding : isDisruptive(step);
+}
+
+/** The facts that may overrule the step that a node wants to take. */
+export interface TurnFacts {
+  readonly action: MaintenanceAction;
+  /** Undefined if the step needs no lock. */
+  readonly lock: LockResult | undefined;
+  /** Set if guests keep coming back to the node. */
+  readonly undone: WaitReason | undefined;
+  readonly isKubernetesDrainLate: boolean;
+}
+
+/** Returns the step to execute, once the lock has been asked for. */
+export function finalStep({ state }: MaintainedNode, wanted: Step, facts: TurnFacts): Step {
+  const { action, lock, undone } = facts;
+  // If another maintenance holds the lock, put this node back into service. The other maintenance may be
+  // waiting for this node, which would be a deadlock.
+  if (lock?.kind === 'Held' && state !== 'Waiting' && !ACTIONS[action].keepsNodeWhilePaused)
+    return { kind: 'GiveBack', why: lock.why };
+  const step: Step = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
+  if (step.kind === 'Wait' && state === 'Drained' && facts.isKubernetesDrainLate)
+    return { kind: 'Fail', why: step.why };
+  return step.kind === 'Drain' && undone ? { kind: 'Fail', why: undone } : step;
 }
 
 /** Decides the next step of a running drain. `facts.obstacle` is ignored once a drain has started. */

@@ -7,7 +7,10 @@ import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
 import { isLockOf, parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
+import { recoverHold } from './hold.ts';
 import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
+import type { LockResult } from './next-step.ts';
+import { rebootingNode } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**
@@ -20,12 +23,6 @@ const RENEW_INTERVAL_MS = 5 * 60_000;
 
 export const WITHOUT_LOCK =
   'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/guides/maintenance.md.';
-
-export type LockResult =
-  /** `time` is when the lock was last written, in Proxmox time. */
-  | { readonly kind: 'Taken'; readonly time: number }
-  | { readonly kind: 'Forbidden' }
-  | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
 
 type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
 
@@ -52,6 +49,27 @@ export function ownLockId({ record, clusters }: Owner, comment: string): string 
   return isRestored || (holder.name === objectKey(object) && (isSameReboot || isRecreated))
     ? holder.id
     : undefined;
+}
+
+/**
+ * Reads the lock, and stores what it adds to the status.
+ *
+ * @param inventory Saves a request if it shows that there is no lock.
+ */
+export async function recoverFromLock(context: MaintenanceContext, inventory?: Inventory): Promise<void> {
+  const { record, proxmox, signal, memory, identity, clock } = context;
+  const rebooting = rebootingNode(record.status);
+  if (
+    rebooting ? record.status.hold?.node === rebooting.name : inventory?.pools.includes(REBOOT_POOL) === false
+  )
+    return;
+  const comment = (await proxmox.readRebootLock(signal)) ?? '';
+  const id = ownLockId(context, comment);
+  const found = id === undefined ? undefined : parseLock(comment);
+  const holder = found?.time === memory.unsentIntentTime ? undefined : found;
+  const lock = { id: id ?? record.object.metadata.uid, holder, identity, readAt: clock.now() };
+  const status = recoverHold(record.object, { lock });
+  if (status.hold !== record.status.hold) await record.store(() => status);
 }
 
 /**

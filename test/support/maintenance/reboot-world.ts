@@ -2,6 +2,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { createMaintenanceObjects, type MaintenanceObjects } from '../policies/maintenance-objects.ts';
+import { CHECKPOINTS, setCheckpoints } from '../policies/own-namespace.ts';
 import { putConnection } from '../soak/soak-objects.ts';
 import { createSoakOperators, type SoakOperators } from '../soak/soak-operators.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
@@ -23,10 +24,16 @@ export interface RebootWorld extends MaintenanceObjects {
   close(): Promise<void>;
 }
 
-/** @param spec Overrides for a maintenance that reboots all nodes for a newer kernel. */
+interface RebootWorldOptions {
+  readonly seed?: number;
+  /** Overrides for a maintenance that reboots all nodes for a newer kernel. */
+  readonly spec?: object;
+  readonly hasCheckpoints?: boolean;
+}
+
 export async function openRebootWorld(
   scenario: ScenarioDocument,
-  { seed = 1, spec = {} }: { readonly seed?: number; readonly spec?: object } = {},
+  { seed = 1, spec = {}, hasCheckpoints = false }: RebootWorldOptions = {},
 ): Promise<RebootWorld> {
   const clock = createVirtualClock();
   const traffic = createTraffic();
@@ -35,7 +42,9 @@ export async function openRebootWorld(
   putConnection(api, simulator, new Date(clock.now()).toISOString());
   const objects = createMaintenanceObjects(api, clock, () => undefined);
   objects.maintain({ clusterRef: { name: 'soak' }, ...spec });
-  const operators = createSoakOperators({ client: api, clock, traffic, seed });
+  if (hasCheckpoints) setCheckpoints(api, {});
+  const checkpointConfigMap = hasCheckpoints ? CHECKPOINTS : undefined;
+  const operators = createSoakOperators({ client: api, clock, traffic, seed, checkpointConfigMap });
   return {
     ...objects,
     clock,

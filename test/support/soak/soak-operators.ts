@@ -1,4 +1,5 @@
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
+import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
@@ -26,6 +27,7 @@ export interface SoakOperatorsOptions {
   readonly clock: VirtualClock;
   readonly traffic: Traffic;
   readonly seed: number;
+  readonly checkpointConfigMap?: NamespacedName | undefined;
 }
 
 const REPLICAS = 2;

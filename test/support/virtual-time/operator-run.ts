@@ -26,6 +26,7 @@ export interface OperatorRun {
   resume(): void;
   /** Whether this run is the leader. Always true without leader election. */
   leads(): boolean;
+  unsavedCheckpoints(): number;
 }
 
 export interface OperatorRunOptions {
@@ -36,6 +37,7 @@ export interface OperatorRunOptions {
   readonly random: () => number;
   /** Whether it looks for guests that are Kubernetes nodes. */
   readonly looksForNodes?: boolean;
+  readonly checkpointConfigMap?: NamespacedName | undefined;
   /** Wraps the operator's API client. */
   readonly over?: (client: ApiClient) => ApiClient;
   /** Enables leader election with this Lease. */
@@ -78,6 +80,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     ...(elector ? { elector } : {}),
     planner: blockingPlanner,
     instance: 'operator',
+    checkpointConfigMap: options.checkpointConfigMap,
     namespaces: [namespace],
     ...(options.looksForNodes && { nodeLabels: { namespaces: [namespace], zone: undefined } }),
     clock,
@@ -108,6 +111,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     },
     resume,
     leads: () => elector?.isCertain() ?? true,
+    unsavedCheckpoints: operator.unsavedCheckpoints,
   };
 
   function resume(): void {

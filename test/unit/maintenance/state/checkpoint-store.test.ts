@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { checkpointOf } from '../../../../src/maintenance/state/checkpoint.ts';
 import { createCheckpointStore } from '../../../../src/maintenance/state/checkpoint-store.ts';
+import { createOperatorMetrics } from '../../../../src/metrics/operator-metrics.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';
 import { boundWorld, PVE1, runUntil } from '../../../support/maintenance/recovery-world.ts';
@@ -10,6 +11,7 @@ import {
   createOwnNamespace,
   setCheckpoints,
 } from '../../../support/policies/own-namespace.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 const { signal } = new AbortController();
 
@@ -54,6 +56,26 @@ describe('the store of checkpoints', () => {
     expect(checkpointData(client)).to.deep.equal({});
   });
 
+  it('shows in a metric that a checkpoint is not written, until it is', async () => {
+    const { client, store } = open();
+    const { registry } = createOperatorMetrics({
+      ...{
+        version: '0',
+        clock: createVirtualClock(),
+        eventLoopLagMs: () => 0,
+        lease: undefined,
+        apiServer: 'host',
+      },
+      ...{ policies: () => [], clusters: () => [], maintenances: () => [] },
+      unsavedCheckpoints: store.countUnsaved,
+    });
+    client.fail('patch', apiError(403));
+    await store.save('lab/kernel', { maintenance }, signal);
+    expect(await registry.metrics()).to.include('pve_cslb_maintenance_unsaved_checkpoints 1\n');
+    await store.sync(signal);
+    expect(await registry.metrics()).to.include('pve_cslb_maintenance_unsaved_checkpoints 0\n');
+  });
+
   it('names the command that creates a missing ConfigMap', async () => {
     const { client, store, logger } = open();
     client.remove('ConfigMap', 'system/checkpoints');
@@ -87,5 +109,6 @@ describe('the store of checkpoints', () => {
     await save('modest', 'modest');
     expect(JSON.stringify(checkpointData(client)).length).to.be.below(140 * 1024);
     expect(checkpointData(client)).to.include.keys('greedy.greedy-0.json', 'modest.modest.json');
+    expect(store.countUnsaved()).to.equal(21 - Object.keys(checkpointData(client)).length / 2);
   });
 });

@@ -1,0 +1,174 @@
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
+import { isOperatorError, messageOf } from '../lib/errors.ts';
+import { abbreviateList, present } from '../lib/text/listing.ts';
+import { asSentence } from '../lib/text/sentence.ts';
+import { maintenancePeer } from '../physical-cluster/peers.ts';
+import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
+import { clusterKeyOf } from '../resources/cluster-key.ts';
+import { howToUncordon } from './drain/kubernetes-drain.ts';
+import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
+import { howToUnlock, type ReleaseFailure, releaseHold } from './drain/release-hold.ts';
+import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
+import { followReboot } from './reboot/follow-reboot.ts';
+import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import { hasOpenReboot } from './state/hold.ts';
+import {
+  type BaseMaintenanceContext,
+  type MaintenanceContext,
+  timeoutOf,
+} from './state/maintenance-context.ts';
+import { rebootingNode, unfinishedReboot } from './state/node-entries.ts';
+import type { WaitReason } from './state/obstacles.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
+import { recoverFromLock } from './state/reboot-lock.ts';
+import { howToStart } from './status/maintenance-conditions.ts';
+
+/** Gives back what a maintenance holds when its object goes away. Callers only report the result. */
+
+/**
+ * How the object goes away, which decides how long the cleanup waits for a reboot:
+ * - `Deleting`: a finalizer keeps the object, until the node is back or has failed;
+ * - `Orphaned`: it is gone or unreadable, and the cleanup also waits for the guests of a failed node;
+ * - `HandedOver`: the operator goes too, and leaves the reboot in the lock for the next one.
+ */
+export type Ending = 'Deleting' | 'Orphaned' | 'HandedOver';
+
+export type Cleanup =
+  /** Nothing is left to do for this ending. */
+  | { readonly kind: 'Finished' }
+  | { readonly kind: 'Following'; readonly requeueMs: number }
+  | {
+      readonly kind: 'Blocked';
+      /** The cause, and the commands that clean up by hand. */
+      readonly why: WaitReason;
+      /** The failed attempt to release the lock and the cordons, if one was made. */
+      readonly release: ReleaseFailure | undefined;
+      readonly requeueMs: number;
+      readonly error?: unknown;
+    };
+
+/** Takes the next step of a cleanup. */
+export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): Promise<Cleanup> {
+  const { record, memory, clusters, clock } = context;
+  const awaitsReboot = () =>
+    ending === 'Deleting' ? rebootingNode(record.status) : hasOpenReboot(record.status);
+  if (!awaitsReboot() || !unfinishedReboot(record.status, clock.now()))
+    context.clusterLocks.release(maintenancePeer(record.object).key);
+  /** Releases the cordons, unless they still protect a reboot. Stalls after `timeouts.reboot`. */
+  const withoutProxmox = async (cause: string, isLost: boolean): Promise<Cleanup> => {
+    memory.failingSince ??= clock.monotonic();
+    const isOverdue = clock.monotonic() - memory.failingSince > timeoutOf(record.object.spec, 'reboot');
+    const waits = awaitsReboot();
+    const release = waits && !isLost ? undefined : await releaseHold(context, undefined);
+    return waits || release ? blocked(context, release, cause, isLost || isOverdue) : { kind: 'Finished' };
+  };
+  const cluster = clusterOfReboot(record.object, clusters);
+  if (!cluster) {
+    const key = clusterKeyOf(record.object);
+    const isOther = clusters.directory.get(key)?.kind === 'Ready';
+    if (!isOther && clusters.cluster(key))
+      return await withoutProxmox(`PveCluster '${key}' is not ready.`, false);
+    const what = isOther ? 'now points to another cluster' : 'is gone';
+    return await withoutProxmox(`PveCluster '${key}' ${what}: restore it, or clean up by hand.`, true);
+  }
+  const ended = new AbortController();
+  try {
+    const step = await takeStep(
+      createMaintenanceContext({ ...context, ended: ended.signal }, cluster),
+      ending,
+    );
+    memory.failingSince = undefined;
+    return step;
+  } catch (error) {
+    if (isOperatorError(error, 'Conflict')) throw error;
+    const step = await withoutProxmox(asSentence(messageOf(error)), false);
+    return step.kind === 'Blocked' ? { ...step, error } : step;
+  } finally {
+    ended.abort();
+  }
+}
+
+/** Returns when to take the next step of an unfinished cleanup. */
+export function requeueOf(step: Exclude<Cleanup, { kind: 'Finished' }>): ReconcileResult {
+  return 'error' in step
+    ? { kind: 'Retry', error: step.error, withinMs: step.requeueMs }
+    : { kind: 'RequeueAfter', milliseconds: step.requeueMs };
+}
+
+async function takeStep(context: MaintenanceContext, ending: Ending): Promise<Cleanup> {
+  const { record, proxmox, clock } = context;
+  if (record.status.hold) await recoverFromLock(context);
+  if (ending === 'HandedOver' && hasOpenReboot(record.status)) return await handOverReboot(context);
+  const rebooting = rebootingNode(record.status);
+  if (rebooting) return { kind: 'Following', requeueMs: await followReboot(context, rebooting) };
+  const failed = ending === 'Orphaned' ? await awaitFailedNode(context) : undefined;
+  // Keep the lock while the failed node may still recover, because the lock names its guests too.
+  if (failed && unfinishedReboot(record.status, clock.now())) return failed;
+  const release = await releaseHold(context, proxmox);
+  return failed ?? (release ? blocked(context, release) : { kind: 'Finished' });
+}
+
+/** Marks the reboot's lock as ownerless, so that the next operator finishes the reboot. */
+async function handOverReboot(context: MaintenanceContext): Promise<Cleanup> {
+  const { record, proxmox, signal, leadership } = context;
+  const { hold, reboot } = record.status;
+  if (!reboot) return blocked(context, undefined);
+  // A failed node has released its lock, so this request may create a new one.
+  const { node, intentTime: time, guests = [] } = reboot;
+  const id = hold?.lockId ?? record.object.metadata.uid;
+  const holder = { id, name: objectKey(record.object), cluster: NO_CLUSTER, node, time, guests };
+  const { kind } = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
+  const isSafe = kind === 'Taken' || (kind === 'Forbidden' && guests.length === 0);
+  return isSafe ? { kind: 'Finished' } : blocked(context, undefined);
+}
+
+/** Waits for the guests of a node that failed during its reboot. Returns undefined if no wait is needed. */
+async function awaitFailedNode(context: MaintenanceContext): Promise<Cleanup | undefined> {
+  const { record, proxmox, signal, clock } = context;
+  const { reboot, nodes = [] } = record.status;
+  const node = nodes.find(({ name, state }) => name === reboot?.node && state === 'Failed');
+  if (!node || !reboot?.guests?.length) return undefined;
+  const inventory = await proxmox.readInventory(signal, context.ended);
+  const mayRecover = unfinishedReboot(record.status, clock.now()) !== undefined;
+  const recovery = mayRecover && inventory.quorate ? await recoveryOf(context, node, inventory) : undefined;
+  if (recovery) {
+    await record.store(recovery);
+    return { kind: 'Following', requeueMs: IMMEDIATE_REQUEUE_MS };
+  }
+  const offline = inventory.cluster.nodes.filter(({ availability }) => availability === 'Offline');
+  const running = inventory.cluster.guests.filter(
+    (guest) => guest.status === 'running' && !offline.some(({ name }) => name === guest.node),
+  );
+  const guests = reboot.guests.filter((vmid) => !running.some((guest) => guest.vmid === vmid));
+  if (guests.length > 0) {
+    const cause = `Guests are still down: ${abbreviateList(guests.map(String))}. ${asSentence(node.message ?? `${node.name} has failed`)}`;
+    return { ...blocked(context, undefined, cause, true), requeueMs: FAILED_POLL_MS };
+  }
+  // A slow shutdown may still stop the guests, so keep watching the node for as long as it may recover.
+  if (mayRecover) return { kind: 'Following', requeueMs: FAILED_POLL_MS };
+  await record.store((status) => ({ ...status, reboot: { ...reboot, guests } }));
+  return undefined;
+}
+
+function blocked(
+  context: BaseMaintenanceContext,
+  release: ReleaseFailure | undefined,
+  cause?: string,
+  needsUser = false,
+): Cleanup & { readonly kind: 'Blocked' } {
+  const stalled = needsUser || release?.stalled === true;
+  const message = present([cause, describeLeftovers(context, release)]).join(' ');
+  const why = { reason: release?.reason ?? 'NodeUnavailable', message, stalled };
+  return { kind: 'Blocked', why, release, requeueMs: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
+}
+
+/** Returns the commands that clean up everything that the maintenance may have left behind. */
+export function describeLeftovers(
+  { record: { object, status }, nodeAccess }: BaseMaintenanceContext,
+  release?: ReleaseFailure,
+): string {
+  const holds = status.hold ? [howToUnlock(), ...howToUncordon(nodeAccess, object)] : [];
+  const guests = hasOpenReboot(status) && howToStart(status.reboot);
+  return present([guests, ...(release ? [release.message] : holds)]).join(' ');
+}

@@ -1,0 +1,123 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { ACTIONS } from '../../api/maintenance-actions.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { activeNode, inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
+
+/**
+ * What a maintenance holds: a node, the reboot lock, cordons, and a reboot with the guests that it shuts down.
+ * The one record of it is `status.hold` with `status.reboot`. The operator's memory, the checkpoint and the
+ * lock's comment are copies, which only `recoverHold` reads back. This module does no I/O.
+ */
+
+/**
+ * Whether the maintenance still needs the reboot lock and its cordons. A paused or complete drain gives them
+ * up, so that it does not block other operators.
+ */
+export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
+  const node = activeNode(status);
+  if (!node || node.state === ACTIONS[spec.action].finalState) return false;
+  return node.reason !== 'Suspended' && node.reason !== 'OutsideWindow';
+}
+
+/** Whether the maintenance has a lock or cordons to release, a reboot to track, or guests to start. */
+export function needsCleanup(status: NodeMaintenanceStatus = {}): boolean {
+  return status.hold !== undefined || hasOpenReboot(status);
+}
+
+/** Whether a node is rebooting, or has failed during a reboot that shuts guests down. */
+export function hasOpenReboot({ nodes = [], reboot }: NodeMaintenanceStatus): boolean {
+  const hasFailed = nodes.some(({ name, state }) => name === reboot?.node && state === 'Failed');
+  return nodes.some(isRebooting) || (hasFailed && (reboot?.guests ?? []).length > 0);
+}
+
+/** What the reboot lock says about a maintenance. */
+export interface LockCopy {
+  /** The ID in the maintenance's lock, or its UID if it has none. */
+  readonly id: string;
+  /** The work that the lock describes. Undefined if the maintenance does not own the lock. */
+  readonly holder: RebootHolder | undefined;
+  /** The physical cluster that has the lock. */
+  readonly identity: string;
+  /** When the lock was read, by the operator's clock. */
+  readonly readAt: number;
+}
+
+export interface HoldCopies {
+  /** The maintenance as this process last stored it. Its UID differs if the object was recreated. */
+  readonly remembered?: StoredMaintenance | undefined;
+  readonly checkpoint?: StoredMaintenance | undefined;
+  /** Undefined if the lock was not read. */
+  readonly lock?: LockCopy | undefined;
+}
+
+/**
+ * Returns the status with whatever only a copy knows, or the same object if nothing is missing.
+ * 1. A status that lists nodes is intact, and beats memory and the checkpoint.
+ * 2. Memory beats the checkpoint, whose last write may have failed.
+ * 3. The lock adds a reboot that none of them knows, as after a restore from a backup.
+ */
+export function recoverHold(
+  { metadata: { uid }, status = {} }: Pick<StoredMaintenance, 'metadata' | 'status'>,
+  copies: HoldCopies,
+): NodeMaintenanceStatus {
+  const copy = status.nodes === undefined ? latestCopy(uid, copies) : undefined;
+  const known = copy ? withCopy(status, copy.status ?? {}, copy.metadata.uid !== uid) : status;
+  return copies.lock ? withLock(known, copies.lock) : known;
+}
+
+/**
+ * Returns the latest copy of a maintenance. A checkpoint counts only once its own object is gone.
+ *
+ * @param uid The UID of the object that exists now, if any.
+ */
+export function latestCopy(
+  uid: string | undefined,
+  { remembered, checkpoint }: HoldCopies,
+): StoredMaintenance | undefined {
+  return remembered ?? (checkpoint?.metadata.uid === uid ? undefined : checkpoint);
+}
+
+function withCopy(
+  empty: NodeMaintenanceStatus,
+  { nodes = [], hold, reboot, lastHandledRetry }: NodeMaintenanceStatus,
+  isRecreated: boolean,
+): NodeMaintenanceStatus {
+  // Cordons in other Kubernetes clusters must still be reported if the operator has lost its access to them.
+  const status = hold?.cordoned ? { hold, ...empty } : empty;
+  const node = nodes.find(({ name }) => name === reboot?.node);
+  if (!node || !reboot) return status;
+  if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
+  // A recreated object inherits a failed node only if guests may still be down.
+  if (node.state !== 'Failed' || (isRecreated && !reboot.guests?.length)) return status;
+  // Without `lastHandledRetry`, an old retry annotation would look like a new request.
+  return withNode({ ...status, ...(lastHandledRetry !== undefined && { lastHandledRetry }), reboot }, node);
+}
+
+function withLock(
+  status: NodeMaintenanceStatus,
+  { id, holder, identity, readAt }: LockCopy,
+): NodeMaintenanceStatus {
+  const holding = (node: string) => ({ ...status.hold, node, lockId: id });
+  const rebooting = rebootingNode(status);
+  // `status.hold` is missing if an older version requested the reboot, or if it resumes after a failure.
+  if (rebooting)
+    return status.hold?.node === rebooting.name ? status : { ...status, hold: holding(rebooting.name) };
+  if (!holder || holder.isLease || knowsReboot(status, holder)) return status;
+  const { node, time: intentTime, guests } = holder;
+  const previous = activeNode(status);
+  const idle = previous ? withNode(status, inState(previous, 'Waiting', readAt)) : status;
+  const since = formatTime(readAt);
+  const entry: MaintainedNode = { name: node, state: 'Rebooting', since, rebootTime: since };
+  const reboot = { node, identity, intentTime, requests: 1, storages: [], guests };
+  return withNode({ ...idle, node, hold: holding(node), reboot }, entry);
+}
+
+function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {
+  if (reboot?.intentTime === time) return true;
+  const { state, since = '' } = nodes?.find(({ name }) => name === node) ?? {};
+  if (state === 'Waiting' && Date.parse(since) < Date.parse(time)) return false;
+  // A finished reboot also counts as known while `status.hold` shows that its lock has yet to be released.
+  return hold?.node === node && state !== 'Draining' && state !== 'Drained';
+}

@@ -1,0 +1,86 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { StatusUpdate } from '../../api/status-store.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { notQuorate } from '../../migrations/quorum.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { isAllowedOffline } from './candidates.ts';
+import { needsHold } from './hold.ts';
+import { activeNode, awaitsGuests, isRebooting } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/** The state machine of a whole maintenance. It is pure, and leaves one node's states to `next-step.ts`. */
+
+/** What one reconcile has found out so far. */
+export interface Observations {
+  /** Why the PveCluster is not ready. */
+  readonly notReady: Error | undefined;
+  readonly migrations: 'None' | 'Unchecked' | 'InFlight';
+  /** Undefined until the cluster has been read. */
+  readonly inventory?: Inventory;
+  /** Undefined until the release of the lock and the cordons has been tried. */
+  readonly release?: { readonly failure: WaitReason | undefined };
+  /** Undefined until the failed node has been checked. It has a `change` if the node has recovered. */
+  readonly recovery?: { readonly change: StatusUpdate<NodeMaintenanceStatus> | undefined };
+}
+
+/** A step that adds to the observations. The state machine is then asked again. */
+type Observation =
+  | { readonly kind: 'FollowMigrations'; readonly node: MaintainedNode | undefined }
+  /** Reads the inventory, and recovers a reboot that only the lock records. */
+  | { readonly kind: 'ReadCluster' }
+  | { readonly kind: 'ReleaseHold'; readonly inventory: Inventory }
+  | { readonly kind: 'CheckRecovery'; readonly node: MaintainedNode; readonly inventory: Inventory };
+
+/** A step that ends the reconcile. */
+export type MaintenanceStep =
+  | { readonly kind: 'FollowReboot'; readonly node: MaintainedNode }
+  | { readonly kind: 'AwaitMigrations'; readonly node: MaintainedNode | undefined }
+  | { readonly kind: 'AwaitRelease'; readonly why: WaitReason }
+  | { readonly kind: 'AwaitRecovery'; readonly why: WaitReason | undefined }
+  | { readonly kind: 'Recover'; readonly change: StatusUpdate<NodeMaintenanceStatus> }
+  | { readonly kind: 'Abort'; readonly error: Error }
+  /** The node waits again. Its guests are not restarted, because they may be running elsewhere by now. */
+  | { readonly kind: 'SkipOffline'; readonly node: MaintainedNode }
+  /** The node leaves `status.nodes`. */
+  | { readonly kind: 'Forget'; readonly node: MaintainedNode }
+  | { readonly kind: 'StartNextNode'; readonly inventory: Inventory }
+  | { readonly kind: 'ContinueNode'; readonly node: MaintainedNode; readonly inventory: Inventory }
+  | { readonly kind: 'ReturnGuests'; readonly node: MaintainedNode; readonly inventory: Inventory };
+
+export function nextMaintenanceStep(
+  maintenance: StoredMaintenance,
+  { notReady, migrations, inventory, release, recovery }: Observations,
+): MaintenanceStep | Observation {
+  const { spec, status = {} } = maintenance;
+  const node = activeNode(status);
+  if (node && isRebooting(node)) return { kind: 'FollowReboot', node };
+  if (migrations === 'Unchecked') return { kind: 'FollowMigrations', node };
+  if (migrations === 'InFlight') return { kind: 'AwaitMigrations', node };
+
+  const failed = status.nodes?.find(({ state }) => state === 'Failed');
+  // The guests of a node that failed during its reboot may still be down. The node therefore stays listed,
+  // and goes before a pending release: Kubernetes nodes among them stay cordoned until they run again.
+  const hasFailedReboot = failed !== undefined && status.reboot?.node === failed.name;
+  const awaitRecovery = (each: MaintainedNode): MaintenanceStep =>
+    hasFailedReboot || matchesAnyGlob(spec.nodes, each.name)
+      ? { kind: 'AwaitRecovery', why: release?.failure }
+      : { kind: 'Forget', node: each };
+  if (notReady) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notReady };
+  if (!inventory) return { kind: 'ReadCluster' };
+  if (!release && !needsHold(maintenance)) return { kind: 'ReleaseHold', inventory };
+  if (release?.failure && !hasFailedReboot) return { kind: 'AwaitRelease', why: release.failure };
+  if (!inventory.quorate) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notQuorate() };
+
+  const started = node ?? failed;
+  if (!started) return { kind: 'StartNextNode', inventory };
+  const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
+  if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
+    return { kind: 'SkipOffline', node: started };
+  if (failed && isMember(failed)) {
+    if (!recovery) return { kind: 'CheckRecovery', node: failed, inventory };
+    return recovery.change ? { kind: 'Recover', change: recovery.change } : awaitRecovery(failed);
+  }
+  if (!isMember(started)) return { kind: 'Forget', node: started };
+  return { kind: started.state === 'Returning' ? 'ReturnGuests' : 'ContinueNode', node: started, inventory };
+}
