@@ -159,7 +159,7 @@ describe('kubectl cslb init', () => {
       );
       const { stdout, stderr } = await init(cluster, namespace, '--endpoint', cluster.host);
       expect(stdout, stderr).to.match(PLANNED_MIGRATION);
-      expect(cluster.writes()).to.have.length(4);
+      expect(cluster.writes()).to.have.length(5);
     });
 
     it('exports working manifests, with the Secret in a private file', async () => {
@@ -171,7 +171,7 @@ describe('kubectl cslb init', () => {
       expect(stdout.match(/^kind: .*/gm), stderr).to.deep.equal(['kind: PveCluster', 'kind: BalancePolicy']);
       expect(statSync(file).mode & 0o777).to.equal(0o600);
       expect((await init(cluster, namespace, ...flags)).stdout).to.equal(stdout);
-      expect(cluster.writes()).to.have.length(4);
+      expect(cluster.writes()).to.have.length(5);
       await paste(/kubectl apply .*/.exec(stderr)?.[0] ?? 'false');
       await lab.kubectl(['apply', '--filename=-'], stdout);
       await lab

@@ -22,8 +22,7 @@ import { readClusterCertificates } from '../../proxmox/access/node-certificates.
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/responses/cluster.ts';
-import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
-import { ANYTHING, list } from '../../proxmox/responses/schema.ts';
+import { type BoundReader, bind } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { backendOf } from '../connection/connection-options.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
@@ -90,7 +89,7 @@ export function printDryRun(
     { roles: [], users: [], acl: [] },
     {
       account: options.account,
-      features: featuresOf(options),
+      features: grantedFeatures(options),
       stored: undefined,
       tokenName: newTokenName(),
       tokenComment: `For ${program}`,
@@ -117,6 +116,11 @@ function featuresOf({ maintenance }: InitOptions): readonly Feature[] {
   return maintenance ? ['balance', 'maintenance'] : ['balance'];
 }
 
+/** A token of `init` can also see VNets, which may be added later. A token that the user supplies need not. */
+function grantedFeatures(options: InitOptions): readonly Feature[] {
+  return [...featuresOf(options), 'sdn'];
+}
+
 function newTokenName(): string {
   return `init-${randomBytes(4).toString('hex')}`;
 }
@@ -139,13 +143,10 @@ async function planCredentials({ client, reader, existingToken, options, destina
     await requirePrivileges(reader, options);
     return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [], undo: undefined };
   }
-  const [accounts, vnets] = await Promise.all([
-    readAccounts(reader),
-    unlessError(reader.read(list(ANYTHING), '/cluster/sdn/vnets'), 'NotImplemented'),
-  ]);
+  const accounts = await readAccounts(reader);
   const plan = planAccount(accounts, {
     account: options.account,
-    features: vnets?.data.length ? [...featuresOf(options), 'sdn'] : featuresOf(options),
+    features: grantedFeatures(options),
     stored: destination.stored,
     tokenName: newTokenName(),
     tokenComment: `Stored in ${destination.name}`,

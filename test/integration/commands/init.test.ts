@@ -70,7 +70,7 @@ describe('cslb init', () => {
     expect(run.stderr).to.include(cluster.fingerprint).and.include('pveum user delete cslb@pve');
     const [token] = cluster.tokens();
     expect(token).to.include({ privsep: true });
-    expect(privilegesOf(cluster)).to.have.members(BALANCE_PRIVILEGES);
+    expect(privilegesOf(cluster)).to.have.members([...BALANCE_PRIVILEGES, 'SDN.Audit']);
     expect(config()).to.deep.include({
       proxmox_node: cluster.endpoints,
       token_secret: token?.secret,
@@ -92,18 +92,15 @@ describe('cslb init', () => {
     const before = config();
     const again = await interactive(cluster, 'y', ADMIN_PASSWORD);
     expectPlan(again);
-    expect(cluster.writes()).to.have.length(4);
+    expect(cluster.writes()).to.have.length(5);
     expectPlan(await unattended(cluster, ['--maintenance']));
-    expect(privilegesOf(cluster)).to.have.members([...BALANCE_PRIVILEGES, 'Sys.PowerMgmt', 'Pool.Allocate']);
+    expect(privilegesOf(cluster)).to.have.members([
+      ...BALANCE_PRIVILEGES,
+      'SDN.Audit',
+      'Sys.PowerMgmt',
+      'Pool.Allocate',
+    ]);
     expect(config()).to.deep.equal(before);
-  });
-
-  it('adds SDN.Audit if the cluster has VNets', async () => {
-    const cluster = await start({
-      scenario: { networks: [{ name: 'vmbr0' }, { name: 'vnet1', type: 'vnet' }] },
-    });
-    expectPlan(await unattended(cluster));
-    expect(privilegesOf(cluster)).to.have.members([...BALANCE_PRIVILEGES, 'SDN.Audit']);
   });
 
   it('finishes with one token after losing the response to each write', async () => {
@@ -185,9 +182,10 @@ describe('cslb init', () => {
     ).to.deep.equal([
       'role|add|cslb-balance|--privs|Datastore.Audit,Pool.Audit,Sys.Audit,VM.Audit,VM.Migrate|',
       'role|add|cslb-maintenance|--privs|Pool.Allocate,Pool.Audit,Sys.PowerMgmt|',
+      'role|add|cslb-sdn|--privs|SDN.Audit|',
       'user|add|cslb@pve|--comment|Created by cslb init|',
       'user|token|add|cslb@pve|T|--privsep|1|--comment|For cslb|',
-      'acl|modify|/|--roles|cslb-balance,cslb-maintenance|--users|cslb@pve|--tokens|cslb@pve!T|',
+      'acl|modify|/|--roles|cslb-balance,cslb-maintenance,cslb-sdn|--users|cslb@pve|--tokens|cslb@pve!T|',
     ]);
     expect(cluster.simulator.requests()).to.deep.equal([]);
     expect(existsSync(configFile())).to.equal(false);
