@@ -270,7 +270,7 @@ async function executeStep(
       const message = `${name} is being drained, guests left: ${guests.length}.`;
       const requeueMs = await report(context, {
         node: name,
-        why: whyStuck(context, guests),
+        why: whyStuck(context, name, guests),
         entry,
         change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
         event: starts ? [message, ...notes].join(' ') : undefined,

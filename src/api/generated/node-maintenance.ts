@@ -59,9 +59,57 @@ export interface NodeMaintenanceSpec {
    */
   readonly maxUptime?: string;
   /**
-   * How to handle guests that are bound to their node. Wait (the default) blocks the reboot. With Shutdown, the reboot stops them and the operator starts them again.
+   * How to handle guests without HA that are bound to their node. Wait (the default) blocks the reboot. With Shutdown, the reboot stops them and the operator starts them again.
    */
   readonly guestsThatCannotMove?: 'Wait' | 'Shutdown';
+  /**
+   * The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy `conditional` or `freeze`, with which HA starts them again on their node.
+   */
+  readonly haGuestsThatCannotMove?: 'Wait' | 'Shutdown';
+  /**
+   * Overrides fields of the policy's `migration`, for this maintenance's migrations only.
+   */
+  readonly migration?: {
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly concurrency?: {
+      /**
+       * The limit for the cluster.
+       */
+      readonly total?: number;
+      /**
+       * The limit for each node, as source or target.
+       */
+      readonly perNode?: number;
+    };
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly containers?: 'Never' | 'Restart';
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly localDisks?: boolean;
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly replicatedDisks?: boolean;
+    /**
+     * As in a BalancePolicy.
+     *
+     * Items: A kind of tie.
+     */
+    readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly bandwidthLimit?: string;
+    /**
+     * As in a BalancePolicy.
+     */
+    readonly timeout?: string;
+  };
   /**
    * How to handle stopped guests that the reboot would start. Start (the default) names them in `status.nodes` and continues. Wait blocks the reboot until `onboot` is cleared.
    */
@@ -157,6 +205,7 @@ export interface NodeMaintenanceStatus {
    * The nodes that are selected, in progress or failed, sorted by name.
    */
   readonly nodes?: readonly MaintainedNode[];
+  readonly preview?: MaintenancePreview;
   /**
    * Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
    */
@@ -309,6 +358,93 @@ export interface GuestLeft {
    * Why the guest cannot leave. Absent if it can.
    */
   readonly reason?: string;
+}
+/**
+ * What the maintenance will do to the nodes that wait, even while it is suspended.
+ */
+export interface MaintenancePreview {
+  /**
+   * The generation that was previewed.
+   */
+  readonly observedGeneration: number;
+  /**
+   * When the cluster was read.
+   */
+  readonly time: string;
+  /**
+   * The nodes, in the expected order.
+   *
+   * Items: A node.
+   */
+  readonly nodes: {
+    /**
+     * The node's name.
+     */
+    readonly name: string;
+    /**
+     * How many of its guests `guests` omits.
+     */
+    readonly omitted?: number;
+  }[];
+  /**
+   * The guests of each node at its turn. Those with downtime are omitted last.
+   */
+  readonly guests: readonly PreviewedGuest[];
+  /**
+   * What keeps the maintenance from finishing.
+   *
+   * Items: A blocker.
+   */
+  readonly blockers: {
+    /**
+     * What removes it, such as `RestartContainers`. `Wait` needs nobody.
+     */
+    readonly remedy: string;
+    /**
+     * The guests or nodes, and the cause.
+     */
+    readonly message: string;
+  }[];
+  /**
+   * Ties that break, and other effects that block nothing.
+   *
+   * Items: A note.
+   */
+  readonly notes: {
+    /**
+     * The node.
+     */
+    readonly node: string;
+    /**
+     * The effect.
+     */
+    readonly message: string;
+  }[];
+}
+/**
+ * A guest.
+ */
+export interface PreviewedGuest {
+  /**
+   * The guest's VMID.
+   */
+  readonly vmid: number;
+  /**
+   * The guest's name, cut to 32 characters.
+   */
+  readonly name: string;
+  /**
+   * The node.
+   */
+  readonly node: string;
+  /**
+   * What happens to it. Offline is the move of a stopped guest.
+   */
+  readonly outcome: 'Live' | 'Offline' | 'Restart' | 'Shutdown' | 'Blocked';
+  /**
+   * Whether it takes a copy of disks, their replicas, or Proxmox HA.
+   */
+  readonly via?: 'Copy' | 'Replica' | 'HA';
 }
 /**
  * The current reboot, until the node is usable again.

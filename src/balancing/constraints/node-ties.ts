@@ -54,7 +54,8 @@ export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[]
     }));
 }
 
-function tiesAgainst(
+/** Returns the ties that a guest's move to the target breaks. */
+export function tiesAgainst(
   guest: Guest,
   target: string,
   ignored: BalanceSettings['ignoredTies'],

@@ -202,6 +202,8 @@ export interface ClusterStorage {
   readonly shared: boolean;
   /** The nodes on which the storage is enabled and available. */
   readonly nodes: readonly string[];
+  /** The nodes on which a shared storage is enabled, but not available at the moment. */
+  readonly inactiveNodes?: readonly string[];
   /** The usage of a local storage on each node for which Proxmox reports it. */
   readonly fills?: readonly StorageUsage[];
 }

@@ -17,7 +17,9 @@ export const INIT_OPTIONS = {
     help: 'do not ask for confirmation; an untrusted certificate still needs --fingerprint or --ca-file',
   },
   'dry-run': { help: 'print the `pveum` commands instead; connects to nothing' },
-  maintenance: { help: 'also grant the privileges to reboot nodes and take the reboot lock' },
+  maintenance: {
+    help: 'also grant the privileges to reboot nodes, take the reboot lock and start guests again',
+  },
   endpoint: { value: 'HOST', many: true, help: 'store these endpoints instead of the discovered ones' },
   account: {
     value: 'NAME',

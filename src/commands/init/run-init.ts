@@ -116,9 +116,9 @@ function featuresOf({ maintenance }: InitOptions): readonly Feature[] {
   return maintenance ? ['balance', 'maintenance'] : ['balance'];
 }
 
-/** A token of `init` can also see VNets, which may be added later. A token that the user supplies need not. */
+/** A token of `init` can also see VNets and start guests, which only some clusters need. A supplied one need not. */
 function grantedFeatures(options: InitOptions): readonly Feature[] {
-  return [...featuresOf(options), 'sdn'];
+  return [...featuresOf(options), 'sdn', ...(options.maintenance ? (['shutdown'] as const) : [])];
 }
 
 function newTokenName(): string {

@@ -5,12 +5,13 @@ import { isSuspended } from '../../api/suspension.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { decideDrain } from '../../maintenance/drain/decide-drain.ts';
 import {
   drainSettings,
   inheritedSpec,
+  withOwnSettings,
   withoutDrainedTargets,
 } from '../../maintenance/drain/inherited-settings.ts';
-import { leavingGuests } from '../../maintenance/drain/leaving-guests.ts';
 import { whyNoNode } from '../../maintenance/state/candidates.ts';
 import { planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY } from '../../migrations/plan/planning-input.ts';
@@ -77,15 +78,29 @@ export async function previewMaintenance(
   const metadata = { name: '', namespace: '', uid: '', resourceVersion: '' };
   const spec = inheritedSpec(policy === undefined ? [] : [{ ...policy, metadata }]);
   const targets = names.filter((each) => each !== node);
-  const drain = await planMigrations(planningFor(cluster, signal), {
-    inventory,
-    settings: drainSettings(withoutDrainedTargets(spec, targets), node, action),
-    history: NO_HISTORY,
-    isRequested: false,
-  });
-  const { plan } = drain;
-  const staying = leavingGuests({ node, action, plan, cluster: drain.cluster, impact: undefined }).flatMap(
-    (guest) => (guest.why ? [{ vmid: guest.vmid, name: guest.name, reason: guest.why.message }] : []),
+  const settings = drainSettings(
+    withoutDrainedTargets(withOwnSettings(spec, object.spec), targets),
+    node,
+    action,
+  );
+  const {
+    drain: { plan },
+    leaving,
+  } = await decideDrain(
+    { node, spec: object.spec, settings, impact: { haOnReboot: 'Freeze', tasks: [] } },
+    {
+      plan: (each) =>
+        planMigrations(planningFor(cluster, signal), {
+          inventory,
+          settings: each,
+          history: NO_HISTORY,
+          isRequested: false,
+        }),
+      examine: cluster.examine,
+    },
+  );
+  const staying = leaving.flatMap((guest) =>
+    guest.why ? [{ vmid: guest.vmid, name: guest.name, reason: guest.why.message }] : [],
   );
   return { kind: 'Drain', name, node, hasWindows: windows.length > 0, migrations: plan.migrations, staying };
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
@@ -11,7 +12,7 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 
 /** The settings that a maintenance inherits from the BalancePolicies of its cluster. */
 
-type PolicySpec = typeof POLICY_DEFAULTS;
+export type PolicySpec = typeof POLICY_DEFAULTS;
 
 const MAX_MIGRATIONS = 1_000;
 
@@ -49,6 +50,15 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
     exclusions,
     placement: { ...placement, drainNodes, ...(proxlbTags && { proxlbTags }) },
   };
+}
+
+/** Returns the inherited spec with the fields that the maintenance sets itself. A list replaces a list. */
+export function withOwnSettings(
+  inherited: PolicySpec,
+  { migration: own = {} }: Pick<NodeMaintenanceSpec, 'migration'>,
+): PolicySpec {
+  const concurrency = { ...inherited.migration.concurrency, ...own.concurrency };
+  return { ...inherited, migration: { ...inherited.migration, ...own, concurrency } };
 }
 
 /** Adds the required rules of `other` to `base`. Also copies `other.domains` if `base` has no domains. */

@@ -1,80 +1,64 @@
-import { ACTIONS, type MaintenanceAction, rebootsNodes } from '../../api/maintenance-actions.ts';
+import { ACTIONS } from '../../api/maintenance-actions.ts';
+import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { availableMemoryBytes } from '../../balancing/constraints/target-block.ts';
-import type { BlockKind } from '../../balancing/model/block.ts';
-import { type Cluster, type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { formatBytes } from '../../lib/bytes.ts';
+import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { present } from '../../lib/text/listing.ts';
-import { movedGuests } from '../../migrations/record/companions.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { haErrorCommands, type WaitReason } from '../state/obstacles.ts';
+import { type DrainSpec, type FateScope, fateOf, NO_PERMISSIONS, type Stay } from './guest-fate.ts';
+import { mayHaMoveTo } from './mobility.ts';
+import { afterMoves } from './projected-cluster.ts';
 
-/**
- * The migration blockers that only a user can remove. They set `Stalled` immediately, while other blockers
- * set it only after a timeout.
- */
-const PERMANENT_BLOCKS: readonly BlockKind[] = [
-  'Excluded',
-  'NodeExcluded',
-  'ContainerNeedsRestart',
-  'LocalDisk',
-  'Passthrough',
-  'LocalImage',
-  'FixedDisk',
-  'LocalSnapshot',
-  'PinnedElsewhere',
-  'NoRoom',
-];
-
-interface DrainFacts {
+export interface DrainQuestion {
   readonly node: string;
-  readonly action: MaintenanceAction;
-  /** The plan that drains the node. */
-  readonly plan: Plan;
-  readonly cluster: Cluster;
-  /** Undefined if the node was not read, as in a preview. */
-  readonly impact: Pick<ShutdownImpact, 'haMovesGuests' | 'tasks'> | undefined;
+  readonly spec: DrainSpec;
+  /** The settings that empty the node. */
+  readonly settings: PlanSettings;
+  readonly impact: Pick<ShutdownImpact, 'haOnReboot' | 'tasks'>;
 }
 
-/**
- * Returns the guests that have to leave the node, sorted by VMID. This includes guests that are currently
- * migrating to the node. Templates always stay. For a reboot, stopped guests stay too, as do the guests that
- * Proxmox HA evacuates itself (see `guestsLeftToHa`).
- */
-export function leavingGuests(leaving: DrainFacts): readonly LeavingGuest[] {
-  const { node, cluster, action, plan, impact } = leaving;
-  const planned = new Set(plan.migrations.flatMap(movedGuests).map(({ vmid }) => vmid));
-  const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
-  const onNode = cluster.guests.filter(
-    (guest) =>
-      guest.node === node &&
-      !guest.template &&
-      (ACTIONS[action].movesStoppedGuests || guest.status !== 'stopped'),
-  );
-  const onlyHa = onNode.every((guest) => guest.ha !== undefined);
-  const leftToHa = new Set(guestsLeftToHa(onNode, skipped, leaving));
-  const whyNot = ({ vmid }: Pick<Guest, 'vmid'>): WaitReason | undefined => {
-    if (planned.has(vmid)) return undefined;
-    const found = skipped.get(vmid);
-    if (found?.block === 'HaNodeAffinity') return describeHaFailback(node, found.reason, onlyHa);
-    const message = found?.reason ?? plan.undecided ?? plan.exhausted ?? 'no other node may take it';
-    const stalled = found !== undefined && PERMANENT_BLOCKS.includes(found.block);
-    return { reason: found?.block === 'NoRoom' ? 'NoRoom' : 'GuestsLeft', message, stalled };
-  };
-  const known = onNode
-    .filter(({ vmid }) => !leftToHa.has(vmid))
-    .map((guest) => {
-      const { vmid, name } = guest;
-      const why = whyNot(guest);
-      if (!why) return { vmid, name, why };
-      const needs = why.reason === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
-      const advice = impact && unblockAdvice(guest, impact.tasks);
-      const message = present([why.message + needs, advice]).join('; ');
-      return { vmid, name, why: { ...why, message, ...(advice !== undefined && { stalled: true }) } };
-    });
+/** The guests of a node that its drain concerns. */
+export interface NodeGuests {
+  /** Those that have to leave before the node is drained, including any that migrate to it. Sorted by VMID. */
+  readonly leaving: readonly LeavingGuest[];
+  /** Those that cannot move and may go down with the node, with the reason. Sorted by VMID. */
+  readonly bound: readonly { readonly guest: Guest; readonly why: WaitReason }[];
+  /** Those that Proxmox HA moves away by itself while the node shuts down. */
+  readonly leftToHa: readonly Guest[];
+}
+
+/** Templates always stay. For a reboot, stopped guests stay too. */
+function guestsOn({ node, spec }: DrainQuestion, { guests }: Cluster): readonly Guest[] {
+  const { movesStoppedGuests } = ACTIONS[spec.action];
+  return guests
+    .filter((guest) => guest.node === node && !guest.template)
+    .filter(({ status }) => movesStoppedGuests || status !== 'stopped')
+    .sort((one, other) => one.vmid - other.vmid);
+}
+
+/** Returns the guests that have to leave the node, but have no target. */
+export function unplannedGuests(
+  question: DrainQuestion,
+  cluster: Cluster,
+  targets: ReadonlyMap<number, string>,
+): readonly Guest[] {
+  return guestsOn(question, cluster).filter(({ vmid }) => !targets.has(vmid));
+}
+
+/** Sorts the guests of a node by what its drain does with them. */
+export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan): NodeGuests {
+  const { node } = question;
+  const targets = targetsOf(plan.migrations);
+  const onNode = guestsOn(question, cluster);
+  const { stuck, ...others } = sortUnplanned(question, cluster, plan);
+  const planned = onNode
+    .filter(({ vmid }) => targets.has(vmid))
+    .map(({ vmid, name }) => ({ vmid, name, why: undefined }));
   const unreadable = cluster.unreadable
     .filter((guest) => guest.node === node || guest.node === '')
     .map(({ vmid, detail }): LeavingGuest => {
@@ -88,7 +72,75 @@ export function leavingGuests(leaving: DrainFacts): readonly LeavingGuest[] {
       name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
       why: undefined,
     }));
-  return [...known, ...unreadable, ...arriving].sort((one, other) => one.vmid - other.vmid);
+  const leaving = [...planned, ...stuck, ...unreadable, ...arriving];
+  return { ...others, leaving: leaving.sort((one, other) => one.vmid - other.vmid) };
+}
+
+function sortUnplanned(question: DrainQuestion, cluster: Cluster, plan: Plan) {
+  const stuck: LeavingGuest[] = [];
+  const bound: NodeGuests['bound'][number][] = [];
+  const leftToHa: Guest[] = [];
+  const targets = targetsOf(plan.migrations);
+  const unplanned = unplannedGuests(question, cluster, targets);
+  if (unplanned.length === 0) return { stuck, bound, leftToHa };
+  // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
+  const scope = fateScope(question, afterMoves(cluster, targets));
+  const takeRoom = roomForHa(question.node, scope.allowed.index);
+  const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
+  const unexplained = {
+    block: 'TargetUnavailable',
+    reason: plan.undecided ?? plan.exhausted ?? 'no other node may take it',
+  } as const;
+  for (const guest of unplanned) {
+    const { vmid, name } = guest;
+    const { kind, stay } = fateOf(guest, skipped.get(vmid) ?? unexplained, scope);
+    const why = waitReasonOf(guest, stay, question, cluster);
+    if (kind === 'ShutDown') bound.push({ guest, why });
+    else if (kind === 'LeftToHa' && takeRoom(guest)) leftToHa.push(guest);
+    else stuck.push({ vmid, name, why });
+  }
+  return { stuck, bound, leftToHa };
+}
+
+function fateScope({ spec, settings, impact }: DrainQuestion, cluster: Cluster): FateScope {
+  const { nodesThatMayBeOff = [] } = spec;
+  const scopeWith = (own: BalanceSettings) => ({
+    settings: own,
+    index: indexCluster(cluster, own),
+    nodesThatMayBeOff,
+  });
+  return {
+    spec,
+    haOnReboot: impact.haOnReboot,
+    allowed: scopeWith(settings),
+    unpermitted: scopeWith({ ...settings, ...NO_PERMISSIONS }),
+  };
+}
+
+function waitReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): WaitReason {
+  const advice = unblockAdvice(guest, question.impact.tasks) ?? maintenanceModeAdvice(guest, cluster);
+  const remedies: readonly Remedy[] = advice === undefined ? stay.remedies : ['ActOnGuests'];
+  // Only HA guests can leave a node in maintenance mode.
+  const suggestsMode =
+    stay.reason === 'HaTakesBack' &&
+    (remedies.includes('UseHaMaintenance') ||
+      guestsOn(question, cluster).every(({ ha }) => ha !== undefined));
+  const mode =
+    suggestsMode &&
+    `HA's maintenance mode moves it: \`ha-manager crm-command node-maintenance enable ${question.node}\``;
+  return {
+    reason: stay.reason,
+    message: present([stay.phrase, advice, mode]).join('; '),
+    stalled: remedies.some((remedy) => needsPerson({ remedy })),
+    remedies,
+  };
+}
+
+/** HA's maintenance mode lasts until a user ends it, and only HA guests leave the node meanwhile. */
+function maintenanceModeAdvice({ ha, node }: Guest, { nodes }: Cluster): string | undefined {
+  const host = nodes.find(({ name }) => name === node);
+  if (ha !== undefined || host?.availability !== 'Maintenance' || !host.byRequest) return undefined;
+  return `end that with \`ha-manager crm-command node-maintenance disable ${node}\``;
 }
 
 /** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
@@ -109,63 +161,17 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
   return `it has no running task, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }
 
-/**
- * Explains how to drain a guest that HA would migrate back.
- *
- * @param onlyHa Whether HA manages all guests of the node. Only HA guests can leave a node in maintenance
- *   mode.
- */
-function describeHaFailback(node: string, reason: string, onlyHa: boolean): WaitReason {
-  // The user has to run this command, because Proxmox has no API for HA maintenance mode.
-  const command = `, or run on any node: ha-manager crm-command node-maintenance enable ${node}`;
-  const message = `${reason}; set \`shutdown_policy=migrate\` for HA in the datacenter's options${onlyHa ? command : ''}`;
-  return { reason: 'HaTakesBack', message, stalled: true };
-}
-
-/**
- * Returns the guests that Proxmox HA can evacuate itself when the node shuts down. Only guests with an HA
- * node affinity qualify: if the operator moved them, HA would migrate them back.
- */
-function guestsLeftToHa(
-  onNode: readonly Guest[],
-  skipped: ReadonlyMap<number, { readonly block: BlockKind }>,
-  { node, cluster, action, impact }: DrainFacts,
-): readonly number[] {
-  if (!rebootsNodes(action) || !impact?.haMovesGuests) return [];
-  const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
-  const freeMemory = new Map(
-    cluster.nodes.flatMap((each) =>
-      each.availability === 'Online' && each.name !== node
-        ? [[each.name, availableMemoryBytes(each, index, NO_PLACEMENT)] as const]
-        : [],
-    ),
+/** Returns a function that reserves memory for a guest on a node to which HA may move it, if there is one. */
+function roomForHa(source: string, index: ClusterIndex): (guest: Guest) => boolean {
+  const freeBytes = new Map(
+    onlineNodes(index)
+      .filter(({ name }) => name !== source)
+      .map((node) => [node, availableMemoryBytes(node, index, NO_PLACEMENT)]),
   );
-  return onNode
-    .filter((guest) => guest.ha !== undefined && skipped.get(guest.vmid)?.block === 'HaNodeAffinity')
-    .filter((guest) => {
-      const bytes = requiredMemoryBytes(guest);
-      const target = [...freeMemory].find(
-        ([name, free]) => free >= bytes && mayRunOn(guest.vmid, name, cluster),
-      );
-      if (!target) return false;
-      freeMemory.set(target[0], target[1] - bytes);
-      return true;
-    })
-    .map(({ vmid }) => vmid);
-}
-
-/** Whether HA's strict rules allow the guest on the node. */
-function mayRunOn(vmid: number, node: string, { ha, guests }: Cluster): boolean {
-  return ha.rules
-    .filter((rule) => rule.vmids.includes(vmid))
-    .every((rule) => {
-      if (rule.kind === 'NodeAffinity') {
-        const isListed = rule.nodes.some(({ name }) => name === node);
-        return !rule.strict || isListed === (rule.affinity === 'Positive');
-      }
-      const sharesNode = guests.some(
-        (guest) => guest.vmid !== vmid && guest.node === node && rule.vmids.includes(guest.vmid),
-      );
-      return rule.affinity === 'Positive' || !sharesNode;
-    });
+  return (guest) => {
+    const bytes = requiredMemoryBytes(guest);
+    const target = [...freeBytes].find(([node, free]) => free >= bytes && mayHaMoveTo(guest, node, index));
+    if (target) freeBytes.set(target[0], target[1] - bytes);
+    return target !== undefined;
+  };
 }

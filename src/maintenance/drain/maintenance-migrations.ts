@@ -22,7 +22,14 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
-import { drainSettings, inheritedSpec, returnSettings, withoutDrainedTargets } from './inherited-settings.ts';
+import {
+  drainSettings,
+  inheritedSpec,
+  type PolicySpec,
+  returnSettings,
+  withOwnSettings,
+  withoutDrainedTargets,
+} from './inherited-settings.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
@@ -61,7 +68,7 @@ function migrationContext(context: WithoutMigrations): MigrationContext {
     memory: memories.of(context.ownKey, record.object.metadata.uid),
     limits: () =>
       migrationLimits({
-        migration: inheritedSpec(peers.policies).migration,
+        migration: policySpecOf({ peers, record }).migration,
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
         historyLimit: HISTORY_LIMIT,
       }),
@@ -81,13 +88,18 @@ function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStat
   };
 }
 
+/** Returns the settings that the maintenance inherits, with its own overrides. */
+export function policySpecOf({ peers, record }: Pick<MaintenanceContext, 'peers' | 'record'>): PolicySpec {
+  return withOwnSettings(inheritedSpec(peers.policies), record.object.spec);
+}
+
 /** @param nodes The names of the cluster's nodes. */
-function settingsFor(
+export function settingsFor(
   { peers, record }: WithoutMigrations,
   { name, state }: MaintainedNode,
   nodes: readonly string[],
 ): PlanSettings {
-  const spec = inheritedSpec(peers.policies);
+  const spec = policySpecOf({ peers, record });
   if (state === 'Returning')
     return returnSettings(withoutDrainedTargets(spec, nodes), name, record.status.away ?? []);
   const targets = nodes.filter((each) => each !== name);
@@ -112,16 +124,21 @@ export async function planFor(
   node: MaintainedNode,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const { migrations, planner, record } = context;
+  const names = inventory.cluster.nodes.map(({ name }) => name);
+  return await planWith(context, settingsFor(context, node, names), inventory);
+}
+
+/** Like `planFor`, with the given settings. */
+export async function planWith(
+  { migrations, planner, record }: MaintenanceContext,
+  settings: PlanSettings,
+  inventory: Inventory,
+): Promise<LivePlan> {
   const { cooldowns = [], failingTargets = [], hardToMigrate = [] } = migrations.record.status;
   const others = migrations.others();
   return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
     inventory,
-    settings: settingsFor(
-      context,
-      node,
-      inventory.cluster.nodes.map(({ name }) => name),
-    ),
+    settings,
     history: {
       inFlight: others.entries,
       cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),

@@ -18,9 +18,9 @@ import type { PreRebootFacts } from '../state/next-step.ts';
 import { notesOf, obstacleOf, type RebootPreconditions, type WaitReason } from '../state/obstacles.ts';
 import { whyLocked } from '../state/reboot-lock.ts';
 import { partitionGuests } from './bound-guests.ts';
+import { decideDrain } from './decide-drain.ts';
 import { type KubernetesShutdown, NO_SHUTDOWN } from './kubernetes-shutdown.ts';
-import { leavingGuests } from './leaving-guests.ts';
-import { planFor } from './maintenance-migrations.ts';
+import { planWith, settingsFor } from './maintenance-migrations.ts';
 
 /**
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
@@ -165,12 +165,18 @@ async function evaluateNode(
   const missingPrivileges = rebootsNodes(action)
     ? await proxmox.missingPowerPrivileges(signal, shutsDown)
     : [];
-  const drain = await planFor(context, entry, inventory);
-  const { plan, cluster } = drain;
+  const names = inventory.cluster.nodes.map(({ name }) => name);
+  const decision = await decideDrain(
+    { node, spec, impact, settings: settingsFor(context, entry, names) },
+    {
+      plan: (settings) => planWith(context, settings, inventory),
+      examine: (guest) => proxmox.examineGuest(guest, signal),
+    },
+  );
+  const { cluster } = decision.drain;
   const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
   const foreign = foreignMigrations(entries, inventory.runningMigrations);
-  const leaving = leavingGuests({ node, cluster, action, plan, impact });
-  const partition = await partitionGuests(context, entry, leaving, drain);
+  const partition = await partitionGuests(context, entry, decision, impact);
   const { kubernetes } = partition;
   const preconditions: RebootPreconditions = {
     node,

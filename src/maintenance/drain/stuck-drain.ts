@@ -49,13 +49,14 @@ const SETTLE_MS = 120_000;
 /** Returns the reason if no remaining guest can leave, and only a user can change that. */
 export function whyStuck(
   context: MaintenanceContext,
+  node: string,
   guests: readonly LeavingGuest[],
 ): WaitReason | undefined {
   const hasJustMigrated = context.memory.departures.some(
     ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
   );
   if (hasJustMigrated || guests.some(({ why }) => why === undefined)) return undefined;
-  const why = stuckGuests(guests);
+  const why = stuckGuests(node, guests);
   return why?.stalled ? why : undefined;
 }
 

@@ -1,4 +1,5 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -39,13 +40,23 @@ export async function readStopped(
   const stopped = cluster.guests.filter(
     (guest) => guests.includes(guest.vmid) && guest.node === node && guest.status === 'stopped',
   );
-  if (stopped.length === 0) return { unfinished: [], toStart: [] };
+  const awaited = awaitedFromHa(stopped);
+  const own = stopped.filter(({ ha }) => ha === undefined);
+  if (own.length === 0) return { unfinished: awaited, toStart: [] };
   const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
-  const restarts = await proxmox.readRestarts({ node, guests: stopped, since }, signal);
-  return evaluateRestarts(
-    restarts,
+  const { unfinished, toStart } = evaluateRestarts(
+    await proxmox.readRestarts({ node, guests: own, since }, signal),
     startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime),
   );
+  return { unfinished: [...unfinished, ...awaited], toStart };
+}
+
+/** Names the stopped guests that HA has yet to start. Only HA starts them, unless a user has stopped them. */
+function awaitedFromHa(stopped: readonly Guest[]): readonly string[] {
+  const awaited = stopped
+    .filter(({ ha }) => ha !== undefined && ha.state !== 'stopped')
+    .map(({ vmid, ha }) => `${vmid} (${ha?.state ?? 'no state'})`);
+  return awaited.length === 0 ? [] : [`Proxmox HA has not started guests again: ${abbreviateList(awaited)}.`];
 }
 
 /**

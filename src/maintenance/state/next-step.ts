@@ -1,5 +1,6 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import { adviceFor } from '../../api/remedies.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -119,7 +120,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
   if (node.state === 'Draining') return continueDrain(node, facts, now);
   if (node.state === 'Waiting') {
-    const why = unreadable ?? obstacle ?? stuckGuests(guests);
+    const why = unreadable ?? obstacle ?? stuckGuests(node.name, guests);
     return why ? { kind: 'Wait', why } : { kind: 'Drain' };
   }
   if (guests.length > 0) return { kind: 'Drain' };
@@ -179,7 +180,7 @@ export function finalStep({ state }: MaintainedNode, wanted: Step, facts: TurnFa
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
-  const found = unreadable ?? stuckGuests(guests);
+  const found = unreadable ?? stuckGuests(node.name, guests);
   const late = facts.isBackupRunning
     ? undefined
     : checkDrainTimeout(node, facts, now, unreadable ? undefined : guests.length);
@@ -201,19 +202,23 @@ export function checkDrainTimeout(
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */
-export function stuckGuests(guests: readonly LeavingGuest[]): WaitReason | undefined {
-  const stuck = guests.flatMap(({ vmid, why }) => (why ? [{ vmid, why }] : []));
+export function stuckGuests(node: string, guests: readonly LeavingGuest[]): WaitReason | undefined {
+  const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
   stuck.sort((one, other) => Number(other.why.stalled ?? false) - Number(one.why.stalled ?? false));
   const [first] = stuck;
   if (!first) return undefined;
-  const named = stuck.map(({ vmid, why }) => `${vmid} (${why.message})`);
-  const advice = first.why.reason === 'NoRoom' ? ` ${NO_CAPACITY_ADVICE}` : '';
-  return { ...first.why, message: `Guests that cannot leave: ${abbreviateList(named, 3, '; ')}.${advice}` };
+  const named = [...Map.groupBy(stuck, ({ why }) => why.message)].map(
+    ([cause, some]) =>
+      `${abbreviateList(some.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()))} (${cause})`,
+  );
+  const remedies = new Set(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
+  const sentences = [
+    `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`,
+    ...[...remedies].map(adviceFor),
+  ];
+  return { ...first.why, message: sentences.join(' ') };
 }
-
-const NO_CAPACITY_ADVICE =
-  'Shut guests down, or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.';
 
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {
   if (facts.power === 'Booted') return { kind: 'Booted' };

@@ -1,11 +1,12 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import type { Reason } from '../../api/reasons.ts';
+import type { Remedy } from '../../api/remedies.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { assessOutage, type OutageFacts } from '../../balancing/outage/assess-outage.ts';
-import { describeFinding } from '../../balancing/outage/outage.ts';
+import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
@@ -20,6 +21,8 @@ export interface WaitReason {
   readonly message: string;
   /** Whether only a person can end the wait. Sets `Stalled`, so the message has to say what to do. */
   readonly stalled?: boolean;
+  /** What a guest needs in order to leave. */
+  readonly remedies?: readonly Remedy[];
 }
 
 /** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
@@ -49,6 +52,11 @@ export interface RebootPreconditions {
 
 /** Returns the most severe reason against taking the node down now. */
 export function obstacleOf(preconditions: RebootPreconditions): WaitReason | undefined {
+  return obstaclesOf(preconditions)[0];
+}
+
+/** Returns every reason against taking the node down now, the most severe first. */
+export function obstaclesOf(preconditions: RebootPreconditions): readonly WaitReason[] {
   const { objections } = assessShutdown(preconditions);
   const check = (
     reason: Reason,
@@ -58,19 +66,24 @@ export function obstacleOf(preconditions: RebootPreconditions): WaitReason | und
     if (!found) return undefined;
     return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
   };
-  return (
-    check('Forbidden', missingPrivileges) ??
-    check('ClusterHeld', otherMaintenance) ??
-    preconditions.lock ??
-    outageObstacle(objections.filter(({ subject }) => subject === 'Quorum')) ??
-    // Report unavailable nodes first, because they are the root cause of most of the problems below.
-    check('NodeUnavailable', absentNodes) ??
-    check('NodeUnavailable', recentlyBootedNodes) ??
-    check('HaBusy', busyHa) ??
-    outageObstacle(objections) ??
-    check('NodeBusy', tasks) ??
-    check('GuestsLeft', unwantedStarts)
+  const outage = (subject: OutageSubject) =>
+    outageObstacle(objections.filter((each) => each.subject === subject));
+  const services = new Set(
+    objections.map(({ subject }) => subject).filter((subject) => subject !== 'Quorum'),
   );
+  return [
+    check('Forbidden', missingPrivileges),
+    check('ClusterHeld', otherMaintenance),
+    preconditions.lock,
+    outage('Quorum'),
+    // Report unavailable nodes first, because they are the root cause of most of the problems below.
+    check('NodeUnavailable', absentNodes),
+    check('NodeUnavailable', recentlyBootedNodes),
+    check('HaBusy', busyHa),
+    ...[...services].map(outage),
+    check('NodeBusy', tasks),
+    check('GuestsLeft', unwantedStarts),
+  ].filter((why) => why !== undefined);
 }
 
 /** The message of an obstacle; falsy if the obstacle does not apply. */
@@ -87,7 +100,7 @@ function assessShutdown({
 
 function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPreconditions) {
   const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
-  const message = `The credentials lack ${missing.join(', ')}: docs/guides/maintenance.md has the commands.`;
+  const message = `The credentials lack ${missing.join(', ')}: run \`kubectl cslb init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`;
   return missing.length > 0 && { message, stalled: true };
 }
 

@@ -35,6 +35,7 @@ export const LOCK_PRIVILEGES = [
 export const PRIVILEGES_BY_FEATURE = {
   balance: NEEDED_PRIVILEGES,
   maintenance: [...POWER_PRIVILEGES, ...LOCK_PRIVILEGES],
+  shutdown: [needed('VM.PowerMgmt', '/vms', ['/vms'], 'to start the guests that a reboot has shut down')],
   sdn: [needed('SDN.Audit', '/sdn/zones', ['/sdn'], 'to see which nodes have a VNet')],
 };
 

@@ -95,7 +95,9 @@ export function storagesOf(resources: readonly ResourceEntry[]): readonly Cluste
       const fills = storageEntries.flatMap(({ node, disk: usedBytes, maxdisk: totalBytes }) =>
         usedBytes !== undefined && totalBytes ? [{ node, totalBytes, usedBytes }] : [],
       );
-      return { name, shared, nodes, ...(shared ? {} : { fills }) };
+      if (!shared) return { name, shared, nodes, fills };
+      const inactiveNodes = storageEntries.flatMap(({ node }) => (nodes.includes(node) ? [] : [node]));
+      return { name, shared, nodes, ...(inactiveNodes.length > 0 && { inactiveNodes }) };
     },
   );
 }

@@ -73,9 +73,16 @@ export interface ShutdownImpact extends ClusterServices {
   readonly tasks: readonly string[];
   /** The tasks that have run for more than a day and may be hanging. */
   readonly oldTasks: readonly { readonly name: string; readonly upid: string }[];
-  /** Whether HA evacuates the node on shutdown (datacenter option `ha: shutdown_policy=migrate`). */
-  readonly haMovesGuests: boolean;
+  readonly haOnReboot: HaOnReboot;
 }
+
+/**
+ * What HA does with the guests of a node that reboots, by the datacenter option `ha: shutdown_policy`:
+ * - `Freeze` (`conditional`, `freeze`): it stops them, and starts them on the same node after the boot;
+ * - `Failover`: it stops them, and recovers them elsewhere if the boot takes longer than about two minutes;
+ * - `Migrate`: it moves them away. The node does not go down until the last one has left.
+ */
+export type HaOnReboot = 'Freeze' | 'Failover' | 'Migrate';
 
 export interface StoppedGuests {
   readonly node: string;

@@ -1,10 +1,10 @@
 import { fieldsOf } from '../../lib/fields.ts';
-import { clusterStatus, datacenterOptions, isRunning } from '../responses/cluster.ts';
+import { clusterStatus, type DatacenterOptions, datacenterOptions, isRunning } from '../responses/cluster.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
-import type { ImpactOptions, ShutdownImpact } from './node-power.ts';
+import type { HaOnReboot, ImpactOptions, ShutdownImpact } from './node-power.ts';
 import { NO_QDEVICE, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum } from './quorum.ts';
 import { toReading } from './reading.ts';
@@ -30,7 +30,6 @@ export async function readShutdownImpact(
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),
   ]);
-  const { ha } = options.data;
   const running = tasks
     .filter((task) => isRunning(task) && !isMigrateTask(task.type) && !HARMLESS_TASK.test(task.type))
     .map(({ type, id, upid, starttime }) => ({ name: `${type} ${id}`.trimEnd(), upid, starttime }));
@@ -41,8 +40,15 @@ export async function readShutdownImpact(
     oldTasks: running
       .filter(({ starttime }) => options.proxmoxTime / 1_000 - starttime > DAY_SECONDS)
       .map(({ name, upid }) => ({ name, upid })),
-    haMovesGuests: fieldsOf(ha).shutdown_policy === 'migrate',
+    haOnReboot: haOnRebootOf(options.data),
   };
+}
+
+/** Like HA itself, this treats an unknown shutdown policy as `conditional`. */
+export function haOnRebootOf({ ha }: DatacenterOptions): HaOnReboot {
+  const { shutdown_policy: policy } = fieldsOf(ha);
+  if (policy === 'migrate') return 'Migrate';
+  return policy === 'failover' ? 'Failover' : 'Freeze';
 }
 
 /** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */

@@ -99,6 +99,7 @@ describe('cslb init', () => {
       'SDN.Audit',
       'Sys.PowerMgmt',
       'Pool.Allocate',
+      'VM.PowerMgmt',
     ]);
     expect(config()).to.deep.equal(before);
   });
@@ -183,9 +184,10 @@ describe('cslb init', () => {
       'role|add|cslb-balance|--privs|Datastore.Audit,Pool.Audit,Sys.Audit,VM.Audit,VM.Migrate|',
       'role|add|cslb-maintenance|--privs|Pool.Allocate,Pool.Audit,Sys.PowerMgmt|',
       'role|add|cslb-sdn|--privs|SDN.Audit|',
+      'role|add|cslb-shutdown|--privs|VM.PowerMgmt|',
       'user|add|cslb@pve|--comment|Created by cslb init|',
       'user|token|add|cslb@pve|T|--privsep|1|--comment|For cslb|',
-      'acl|modify|/|--roles|cslb-balance,cslb-maintenance,cslb-sdn|--users|cslb@pve|--tokens|cslb@pve!T|',
+      'acl|modify|/|--roles|cslb-balance,cslb-maintenance,cslb-sdn,cslb-shutdown|--users|cslb@pve|--tokens|cslb@pve!T|',
     ]);
     expect(cluster.simulator.requests()).to.deep.equal([]);
     expect(existsSync(configFile())).to.equal(false);

@@ -102,7 +102,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
       ceph: NO_CEPH,
       tasks: [],
       oldTasks: [],
-      haMovesGuests: true,
+      haOnReboot: 'Migrate',
     });
     simulator.control.runTask({ ...task, type: 'vzdump', id: '101' });
     simulator.control.runTask({ ...task, type: 'aptupdate', id: '' });
@@ -122,7 +122,7 @@ describe('the power of nodes, as the operator sees it through the API', () => {
     expect(oldTasks[0]?.upid).to.match(/^UPID:pve2:.*:vzdump:104:/);
     expect(stake).to.deep.include({
       quorum: quorumOf(['pve1', 'pve2', 'pve3'], ['pve3']),
-      haMovesGuests: false,
+      haOnReboot: 'Freeze',
     });
   });
 

@@ -7,7 +7,7 @@ export const MAINTENANCES: readonly ManifestCase[] = [
   {
     title: 'a maintenance with every setting',
     manifest: maintenance(
-      'nodes: [pve1, "pve-rack?-*"], action: Reboot, onlyIf: Always, guestsThatCannotMove: Shutdown, stoppedGuestsWithOnboot: Wait, afterwards: Return, nodesThatMayBeOff: [pve9, "spare-*"], ignoredCephWarnings: [SLOW_OPS], windows: [{schedule: 0 1 * * 6, duration: 2h20m, timeZone: Europe/Berlin}], timeouts: {drain: 2h, reboot: 20m}, suspend: true',
+      'nodes: [pve1, "pve-rack?-*"], action: Reboot, onlyIf: Always, guestsThatCannotMove: Shutdown, haGuestsThatCannotMove: Shutdown, migration: {containers: Restart, localDisks: true, replicatedDisks: true, ignoreTies: [Snippet], concurrency: {perNode: 2}, bandwidthLimit: 100Mi, timeout: 4h}, stoppedGuestsWithOnboot: Wait, afterwards: Return, nodesThatMayBeOff: [pve9, "spare-*"], ignoredCephWarnings: [SLOW_OPS], windows: [{schedule: 0 1 * * 6, duration: 2h20m, timeZone: Europe/Berlin}], timeouts: {drain: 2h, reboot: 20m}, suspend: true',
     ),
   },
   {
@@ -81,6 +81,22 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     manifest: maintenance('nodes: [pve3], action: Drain, guestsThatCannotMove: Shutdown'),
     refusedWith:
       'spec must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}',
+  },
+  {
+    title: 'a maintenance that drains a node and shuts down HA guests',
+    manifest: maintenance('nodes: [pve3], action: Drain, haGuestsThatCannotMove: Shutdown'),
+    refusedWith:
+      'spec must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}',
+  },
+  {
+    title: 'a maintenance whose migrations time out too soon',
+    manifest: maintenance('nodes: [pve3], action: Drain, migration: {timeout: 10s}'),
+    refusedWith: "must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+  },
+  {
+    title: 'a maintenance whose bandwidth limit has no unit',
+    manifest: maintenance('nodes: [pve3], action: Drain, migration: {bandwidthLimit: "100"}'),
+    refusedWith: "must be a size per second such as '100Mi' or '1Gi', at least 1Mi",
   },
   {
     title: 'a maintenance whose windows are shorter than a node takes',

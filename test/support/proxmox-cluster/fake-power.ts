@@ -201,7 +201,7 @@ export function createFakePower(
         nodes.filter((each) => isOffline(each) || isDown(each)),
       );
       const tasks = power.isShuttingDownGuests(node) ? ['stopall'] : [];
-      return { quorum, ceph: NO_CEPH, tasks, oldTasks: [], haMovesGuests: false, ...power.stake };
+      return { quorum, ceph: NO_CEPH, tasks, oldTasks: [], haOnReboot: 'Freeze', ...power.stake };
     },
     async readInterfaces(node) {
       answering(node);

@@ -102,6 +102,9 @@ spec:
                 - rule: self.action != 'Drain' || !has(self.guestsThatCannotMove)
                   message: >-
                     must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}
+                - rule: self.action != 'Drain' || !has(self.haGuestsThatCannotMove)
+                  message: >-
+                    must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}
                 - rule: >-
                     !has(self.windows) || !has(self.timeouts) || self.windows.all(window,
                     duration(window.duration) >= duration(self.timeouts.drain) + duration(self.timeouts.reboot))
@@ -173,11 +176,74 @@ spec:
                 guestsThatCannotMove:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    How to handle guests that are bound to their node. Wait (the default) blocks the reboot.
-                    With Shutdown, the reboot stops them and the operator starts them again.
+                    How to handle guests without HA that are bound to their node. Wait (the default) blocks
+                    the reboot. With Shutdown, the reboot stops them and the operator starts them again.
                   type: string
                   enum: [Wait, Shutdown]
                   maxLength: 16
+                haGuestsThatCannotMove:
+                  description: >-
+                    The same for guests that Proxmox HA manages. Shutdown needs the HA shutdown policy
+                    `conditional` or `freeze`, with which HA starts them again on their node.
+                  type: string
+                  enum: [Wait, Shutdown]
+                  maxLength: 16
+                migration:
+                  description: >-
+                    Overrides fields of the policy's `migration`, for this maintenance's migrations only.
+                  type: object
+                  properties:
+                    concurrency:
+                      description: As in a BalancePolicy.
+                      type: object
+                      properties:
+                        total:
+                          description: The limit for the cluster.
+                          type: integer
+                          minimum: 1
+                          maximum: 64
+                        perNode:
+                          description: The limit for each node, as source or target.
+                          type: integer
+                          minimum: 1
+                          maximum: 64
+                    containers:
+                      description: As in a BalancePolicy.
+                      type: string
+                      enum: [Never, Restart]
+                      maxLength: 16
+                    localDisks:
+                      description: As in a BalancePolicy.
+                      type: boolean
+                    replicatedDisks:
+                      description: As in a BalancePolicy.
+                      type: boolean
+                    ignoreTies:
+                      description: As in a BalancePolicy.
+                      type: array
+                      maxItems: 4
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A kind of tie.
+                        type: string
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                        maxLength: 12
+                    bandwidthLimit:
+                      description: As in a BalancePolicy.
+                      type: string
+                      maxLength: 8
+                      x-kubernetes-validations:
+                        - rule: self.matches('^[1-9][0-9]{0,3}(Mi|Gi)$')
+                          message: must be a size per second such as '100Mi' or '1Gi', at least 1Mi
+                    timeout:
+                      description: As in a BalancePolicy.
+                      type: string
+                      maxLength: 20
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
+                            && duration(self) >= duration('1m') && duration(self) <= duration('168h')
+                          message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
                 stoppedGuestsWithOnboot:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
@@ -488,6 +554,109 @@ spec:
                           The newest installed kernel at the reboot. The node does not reboot for it again.
                         type: string
                         maxLength: 64
+                preview:
+                  description: What the maintenance will do to the nodes that wait, even while it is suspended.
+                  type: object
+                  required: [observedGeneration, time, nodes, guests, blockers, notes]
+                  properties:
+                    observedGeneration:
+                      description: The generation that was previewed.
+                      type: integer
+                      minimum: 0
+                      maximum: 9007199254740991
+                    time:
+                      description: When the cluster was read.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    nodes:
+                      description: The nodes, in the expected order.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A node.
+                        type: object
+                        required: [name]
+                        properties:
+                          name:
+                            description: The node's name.
+                            type: string
+                            maxLength: 63
+                          omitted:
+                            description: How many of its guests `guests` omits.
+                            type: integer
+                            minimum: 0
+                            maximum: 100000
+                    guests:
+                      description: The guests of each node at its turn. Those with downtime are omitted last.
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A guest.
+                        type: object
+                        required: [vmid, name, node, outcome]
+                        properties:
+                          vmid:
+                            description: The guest's VMID.
+                            type: integer
+                            minimum: 1
+                            maximum: 999999999
+                          name:
+                            description: The guest's name, cut to 32 characters.
+                            type: string
+                            maxLength: 32
+                          node:
+                            description: The node.
+                            type: string
+                            maxLength: 63
+                          outcome:
+                            description: What happens to it. Offline is the move of a stopped guest.
+                            type: string
+                            enum: [Live, Offline, Restart, Shutdown, Blocked]
+                            maxLength: 8
+                          via:
+                            description: Whether it takes a copy of disks, their replicas, or Proxmox HA.
+                            type: string
+                            enum: [Copy, Replica, HA]
+                            maxLength: 7
+                    blockers:
+                      description: What keeps the maintenance from finishing.
+                      type: array
+                      maxItems: 20
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A blocker.
+                        type: object
+                        required: [remedy, message]
+                        properties:
+                          remedy:
+                            description: What removes it, such as `RestartContainers`. `Wait` needs nobody.
+                            type: string
+                            maxLength: 24
+                          message:
+                            description: The guests or nodes, and the cause.
+                            type: string
+                            maxLength: 400
+                    notes:
+                      description: Ties that break, and other effects that block nothing.
+                      type: array
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A note.
+                        type: object
+                        required: [node, message]
+                        properties:
+                          node:
+                            description: The node.
+                            type: string
+                            maxLength: 63
+                          message:
+                            description: The effect.
+                            type: string
+                            maxLength: 300
                 hold:
                   description: >-
                     Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.

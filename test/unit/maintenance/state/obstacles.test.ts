@@ -128,7 +128,8 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.power.missingPrivileges = [];
     },
     reason: 'Forbidden',
-    message: 'The credentials lack Sys.PowerMgmt on /nodes: docs/guides/maintenance.md has the commands.',
+    message:
+      'The credentials lack Sys.PowerMgmt on /nodes: run `kubectl cslb init HOST --maintenance`, or see docs/guides/maintenance.md for a token of your own.',
   },
   {
     title: 'the credentials may not see every guest',
@@ -139,14 +140,15 @@ const OBSTACLES: readonly Obstacle[] = [
       proxmox.hidesGuests = false;
     },
     reason: 'Forbidden',
-    message: 'The credentials lack VM.Audit on /vms: docs/guides/maintenance.md has the commands.',
+    message:
+      'The credentials lack VM.Audit on /vms: run `kubectl cslb init HOST --maintenance`, or see docs/guides/maintenance.md for a token of your own.',
   },
   {
     title: 'a guest cannot leave the node',
     arrange: ({ proxmox }) => proxmox.withLocalDisks.add(300),
     clear: ({ proxmox }) => proxmox.withLocalDisks.delete(300),
     reason: 'GuestsLeft',
-    message: 'Guests that cannot leave: 300',
+    message: 'Guests that cannot leave pve3: 300 vm-300',
   },
   {
     title: 'a backup has left a lock on a guest',

@@ -69,7 +69,7 @@ describe('a wait that only a person can end', () => {
     await runUntil(world, 'Draining');
     addManualGuest(world, 950);
     await world.run(15 * MINUTE);
-    expect(conditionMessage(world, 'Stalled')).to.include('Guests that cannot leave: 950');
+    expect(conditionMessage(world, 'Stalled')).to.include('Guests that cannot leave pve1: 950 vm-950');
     world.proxmox.withLocalDisks.delete(950);
     await expectCleanEnd(world);
   });

@@ -1,0 +1,54 @@
+import type { NodeMaintenanceSpec } from './generated/node-maintenance.ts';
+
+/** The fields with which a NodeMaintenance gets past guests that cannot leave. */
+export type RemedySettings = Pick<
+  NodeMaintenanceSpec,
+  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove'
+>;
+
+/** The remedies that are a setting of the maintenance itself, and what they set. */
+export const SETTING_REMEDIES = {
+  RestartContainers: { migration: { containers: 'Restart' } },
+  UseReplicas: { migration: { replicatedDisks: true } },
+  CopyLocalDisks: { migration: { localDisks: true } },
+  ShutDownGuests: { guestsThatCannotMove: 'Shutdown' },
+  ShutDownHaGuests: { haGuestsThatCannotMove: 'Shutdown' },
+} as const satisfies Readonly<Record<string, RemedySettings>>;
+
+export type SettingRemedy = keyof typeof SETTING_REMEDIES;
+
+/** What removes a blocker of a maintenance, as a sentence. Previews list their blockers in this order. */
+export const REMEDIES = {
+  GrantPrivileges: 'Grant the missing privileges.',
+  FixCluster: 'Fix the cluster, or accept the risk.',
+  LetHaMigrate:
+    'Let HA move them during the reboot: `pvesh set /cluster/options --ha shutdown_policy=migrate`.',
+  LetHaFreeze:
+    'Let HA stop them for the reboot: `pvesh set /cluster/options --ha shutdown_policy=conditional`.',
+  UseHaMaintenance: "Move the node's other guests away, and then put it into HA's maintenance mode.",
+  FreeCapacity:
+    'Shut guests down, or accept fuller nodes with `placement.overfill: Allow` in a BalancePolicy, which may be a DryRun.',
+  ActOnGuests: 'Remove the cause, or move these guests yourself.',
+  RestartContainers: 'Set `migration.containers: Restart` in the maintenance.',
+  UseReplicas: 'Set `migration.replicatedDisks: true` in the maintenance.',
+  CopyLocalDisks: 'Set `migration.localDisks: true` in the maintenance.',
+  ShutDownGuests: 'Set `guestsThatCannotMove: Shutdown` in the maintenance.',
+  ShutDownHaGuests: 'Set `haGuestsThatCannotMove: Shutdown` in the maintenance.',
+  Wait: 'The maintenance waits until this has passed.',
+} as const satisfies Readonly<Record<SettingRemedy, string> & Record<string, string>>;
+
+export type Remedy = keyof typeof REMEDIES;
+
+/** Returns the advice for a remedy. One that a newer operator has written is returned unchanged. */
+export function adviceFor(remedy: string): string {
+  return new Map<string, string>(Object.entries(REMEDIES)).get(remedy) ?? `${remedy}.`;
+}
+
+export function isSettingRemedy(remedy: string): remedy is SettingRemedy {
+  return Object.hasOwn(SETTING_REMEDIES, remedy);
+}
+
+/** Whether a blocker stays until a person acts. */
+export function needsPerson({ remedy }: { readonly remedy: string }): boolean {
+  return remedy !== 'Wait';
+}

@@ -1,0 +1,170 @@
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Reason } from '../../api/reasons.ts';
+import type { Remedy, SettingRemedy } from '../../api/remedies.ts';
+import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
+import { formatBytes } from '../../lib/bytes.ts';
+import type { HaOnReboot } from '../../proxmox/nodes/node-power.ts';
+import { BLOCK_NATURES } from './block-natures.ts';
+import { type Mobility, type MobilityScope, mobilityOf } from './mobility.ts';
+
+/** What becomes of a guest that the drain's plan does not move. */
+export type Fate =
+  /** It may go down with its node. `stay` applies if something else forbids that. */
+  | { readonly kind: 'ShutDown'; readonly stay: Stay }
+  /** HA moves it while the node shuts down. `stay` applies if no node has room for it. */
+  | { readonly kind: 'LeftToHa'; readonly stay: Stay }
+  | { readonly kind: 'Stays'; readonly stay: Stay };
+
+/** Why a guest keeps its node from being drained. */
+export interface Stay {
+  readonly reason: Reason;
+  readonly phrase: string;
+  /** What lets the guest go, all of it together. */
+  readonly remedies: readonly Remedy[];
+}
+
+export type DrainSpec = Pick<
+  NodeMaintenanceSpec,
+  'action' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove' | 'nodesThatMayBeOff'
+>;
+
+export interface FateScope {
+  readonly spec: DrainSpec;
+  readonly haOnReboot: HaOnReboot;
+  readonly allowed: MobilityScope;
+  /** The same with `NO_PERMISSIONS`. */
+  readonly unpermitted: MobilityScope;
+}
+
+/** The settings under which only guests move that need no permission. */
+export const NO_PERMISSIONS = {
+  containers: 'Never',
+  localDisks: false,
+  replicatedDisks: false,
+  ignoredTies: [],
+} as const satisfies Partial<BalanceSettings>;
+
+const PERMISSIONS = {
+  RestartContainers: { containers: 'Restart' },
+  UseReplicas: { replicatedDisks: true },
+  CopyLocalDisks: { localDisks: true },
+} as const satisfies Partial<Record<SettingRemedy, Partial<BalanceSettings>>>;
+
+type Permission = keyof typeof PERMISSIONS;
+
+/** The combinations of permissions that may free a guest, the cheapest first. */
+const COMBINATIONS: readonly (readonly Permission[])[] = [
+  ['RestartContainers'],
+  ['UseReplicas'],
+  ['RestartContainers', 'UseReplicas'],
+  ['CopyLocalDisks'],
+  ['RestartContainers', 'CopyLocalDisks'],
+];
+
+const NO_ROOM_FOR_HA = { block: 'NoRoom', reason: 'no node that HA allows has room for its memory' } as const;
+
+/** Whether the maintenance may let a guest that cannot move go down with its node. */
+export function mayShutDown(
+  { ha }: Pick<Guest, 'ha'>,
+  { spec, haOnReboot }: Pick<FateScope, 'spec' | 'haOnReboot'>,
+): boolean {
+  if (ha === undefined) return spec.guestsThatCannotMove === 'Shutdown';
+  return spec.haGuestsThatCannotMove === 'Shutdown' && haOnReboot === 'Freeze';
+}
+
+/** @param skipped Why the plan does not move the guest. */
+export function fateOf(
+  guest: Guest,
+  skipped: Pick<SkippedGuest, 'block' | 'reason'>,
+  scope: FateScope,
+): Fate {
+  const mobility = mobilityOf(guest, scope.allowed);
+  const lacksRoom = BLOCK_NATURES[skipped.block] === 'Capacity';
+  const bound = (stay: Stay): Fate => ({
+    kind: guest.status === 'running' && mayShutDown(guest, scope) ? 'ShutDown' : 'Stays',
+    stay,
+  });
+  const stays = (remedy: Remedy, phrase = skipped.reason): Fate => ({
+    kind: 'Stays',
+    stay: { reason: 'GuestsLeft', phrase, remedies: [remedy] },
+  });
+  const withoutRoom = (): Fate => {
+    const stay = lackOfRoom(guest, lacksRoom ? skipped : mobility);
+    // A guest that only a permission has made movable would be shut down without that permission.
+    if (mobilityOf(guest, scope.unpermitted).nature !== 'Lasting') return { kind: 'Stays', stay };
+    return bound({ ...stay, remedies: cheapShutdown(guest, scope) ?? stay.remedies });
+  };
+  switch (mobility.nature) {
+    case 'Free':
+      return lacksRoom ? withoutRoom() : stays('Wait');
+    case 'Passing':
+      return lacksRoom
+        ? { kind: 'Stays', stay: { ...lackOfRoom(guest, skipped), remedies: ['Wait'] } }
+        : stays('Wait');
+    case 'Capacity':
+      return withoutRoom();
+    case 'Excluded':
+      return stays('ActOnGuests', mobility.reason);
+    case 'Lasting':
+      return bound(lastingStay(guest, mobility, scope));
+    case 'LeftToHa': {
+      if (!rebootsNodes(scope.spec.action)) return bound(haStay(mobility, 'UseHaMaintenance'));
+      if (scope.haOnReboot !== 'Migrate') return bound(haStay(mobility, 'LetHaMigrate'));
+      return {
+        kind: 'LeftToHa',
+        stay: lackOfRoom(guest, NO_ROOM_FOR_HA),
+      };
+    }
+  }
+}
+
+function lackOfRoom(guest: Guest, { block, reason }: Pick<Mobility, 'block' | 'reason'>): Stay {
+  const size = block === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
+  return { reason: 'NoRoom', phrase: reason + size, remedies: ['FreeCapacity'] };
+}
+
+function haStay({ reason }: Mobility, remedy: Remedy): Stay {
+  return { reason: 'HaTakesBack', phrase: reason, remedies: [remedy] };
+}
+
+/**
+ * Finds all that a bound guest needs, so that no remedy uncovers another blocker. A reboot prefers a shutdown
+ * to a copy of local disks, which can take hours for each node.
+ */
+function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay {
+  const { allowed, spec } = scope;
+  const grantedWith = (permissions: readonly Permission[]) => {
+    const settings: BalanceSettings = Object.assign(
+      {},
+      allowed.settings,
+      ...permissions.map((each) => PERMISSIONS[each]),
+    );
+    return mobilityOf(guest, { ...allowed, settings });
+  };
+  const stay = (remedies: readonly Remedy[], phrase = reason): Stay => ({
+    reason: 'GuestsLeft',
+    phrase,
+    remedies,
+  });
+  const needed = COMBINATIONS.find((each) => grantedWith(each).nature !== 'Lasting');
+  if (needed === undefined) {
+    const bond = grantedWith(['RestartContainers', 'CopyLocalDisks']).reason;
+    return stay(rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'], bond);
+  }
+  const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
+  return shutdown ? stay(shutdown, grantedWith(['RestartContainers']).reason) : stay(needed);
+}
+
+function shutdownRemedies({ ha }: Guest, { spec, haOnReboot }: FateScope): readonly Remedy[] {
+  if (ha === undefined) return ['ShutDownGuests'];
+  if (haOnReboot === 'Freeze') return ['ShutDownHaGuests'];
+  return spec.haGuestsThatCannotMove === 'Shutdown' ? ['LetHaFreeze'] : ['LetHaFreeze', 'ShutDownHaGuests'];
+}
+
+/** Returns the remedies that shut the guest down, if they need no change in Proxmox. */
+function cheapShutdown(guest: Guest, scope: FateScope): readonly Remedy[] | undefined {
+  const remedies = shutdownRemedies(guest, scope);
+  return rebootsNodes(scope.spec.action) && !remedies.includes('LetHaFreeze') ? remedies : undefined;
+}

@@ -1,0 +1,73 @@
+import { copiedBytes } from '../../balancing/constraints/volumes.ts';
+import {
+  type Cluster,
+  examined,
+  type Guest,
+  requiredMemoryBytes,
+  withStats,
+} from '../../balancing/model/cluster.ts';
+import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+
+/**
+ * Predicts the cluster after guests have moved.
+ *
+ * @param targets The new node of each guest that moves, by VMID.
+ */
+export function afterMoves(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
+  const moves = cluster.guests.flatMap((guest) => {
+    const target = targets.get(guest.vmid);
+    return target === undefined || target === guest.node ? [] : [{ guest, target }];
+  });
+  if (moves.length === 0) return cluster;
+  const gain = (node: string, amountOf: (guest: Guest) => number) =>
+    moves.reduce(
+      (sum, { guest, target }) =>
+        sum + amountOf(guest) * (Number(target === node) - Number(guest.node === node)),
+      0,
+    );
+  const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
+  const copied = new Map(moves.map(({ guest }) => [guest, copiedBytes([guest], index)]));
+  const moved: Cluster = {
+    ...cluster,
+    guests: cluster.guests.map((guest) => movedTo(guest, targets.get(guest.vmid) ?? guest.node)),
+    ha: {
+      ...cluster.ha,
+      services: cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node })),
+    },
+    storages: cluster.storages.map((storage) => {
+      const fills = storage.fills?.map((fill) => ({
+        ...fill,
+        usedBytes: Math.max(
+          0,
+          fill.usedBytes + gain(fill.node, (guest) => copied.get(guest)?.get(storage.name) ?? 0),
+        ),
+      }));
+      return { ...storage, ...(fills && { fills }) };
+    }),
+  };
+  return withStats(moved, ({ name, stats }) => {
+    const bytes = gain(name, (guest) => (guest.status === 'stopped' ? 0 : requiredMemoryBytes(guest)));
+    const busyCpus = gain(name, ({ cpuUsedShare, cpuCount }) => cpuUsedShare * cpuCount);
+    return {
+      memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + bytes),
+      memoryFreeBytes: Math.max(0, stats.memoryFreeBytes - bytes),
+      cpuUsedShare: Math.min(1, Math.max(0, stats.cpuUsedShare + busyCpus / Math.max(1, stats.cpuThreads))),
+    };
+  });
+}
+
+/** Proxmox reverses the replication job to the target. The node that the guest leaves suits it, too. */
+function movedTo(guest: Guest, target: string): Guest {
+  if (target === guest.node) return guest;
+  const swapped = (nodes: readonly string[]) => nodes.map((node) => (node === target ? guest.node : node));
+  const examination = examined(guest);
+  return {
+    ...guest,
+    node: target,
+    replicationTargets: guest.replicationTargets && swapped(guest.replicationTargets),
+    ...(examination?.allowedNodes && {
+      examination: { ...examination, allowedNodes: swapped(examination.allowedNodes) },
+    }),
+  };
+}
