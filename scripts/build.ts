@@ -28,5 +28,5 @@ if (wantsPackage || process.argv.includes('--executable')) {
 }
 if (wantsPackage) {
   const { version } = readPackage(ROOT);
-  console.log(buildDebianPackage({ executable, program, version, compression: 'xz' }));
+  console.log(await buildDebianPackage({ executable, program, version, compression: 'xz' }));
 }

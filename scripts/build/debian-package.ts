@@ -3,7 +3,10 @@ import { hash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { LICENSES_FILE, SBOM_FILE } from './bundled-packages.ts';
+import { debianChangelog, debianVersion } from './debian-changelog.ts';
+import { manualPages } from './manual-pages.ts';
 
 export interface DebianPackageOptions {
   /** The single executable file, built for this machine from the running Node. */
@@ -22,11 +25,13 @@ const LINKS = {
   'usr/bin/pve-cslb': 'cslb',
   'usr/bin/kubectl-cslb': 'cslb',
   'usr/share/bash-completion/completions/pve-cslb': 'cslb',
+  'usr/share/man/man1/pve-cslb.1.gz': 'cslb-balance.1.gz',
   'usr/share/fish/vendor_completions.d/pve-cslb.fish': 'cslb.fish',
 };
 
 /** Builds the Debian package beside the executable, and returns the package's path. */
-export function buildDebianPackage(options: DebianPackageOptions): string {
+export async function buildDebianPackage(options: DebianPackageOptions): Promise<string> {
+  const files = { ...installedFiles(options), ...(await documentation(options)) };
   const architecture = execFileSync('dpkg', ['--print-architecture'], { encoding: 'utf8' }).trim();
   const file = join(dirname(options.executable), `cslb_${options.version}_${architecture}.deb`);
   const scratch = mkdtempSync(join(tmpdir(), 'cslb-deb-'));
@@ -34,7 +39,7 @@ export function buildDebianPackage(options: DebianPackageOptions): string {
   const umask = process.umask(0o022);
   try {
     const tree = join(scratch, 'tree');
-    writeTree(tree, options, architecture);
+    writeTree(tree, Object.entries(files), debianVersion(options.version), architecture);
     execFileSync('dpkg-deb', ['--root-owner-group', `-Z${options.compression}`, '--build', tree, file]);
     return file;
   } finally {
@@ -43,18 +48,20 @@ export function buildDebianPackage(options: DebianPackageOptions): string {
   }
 }
 
-function writeTree(tree: string, options: DebianPackageOptions, architecture: string): void {
+function writeTree(
+  tree: string,
+  files: readonly (readonly [string, Buffer])[],
+  version: string,
+  architecture: string,
+): void {
   function write(path: string, content: Buffer | string, isExecutable = false): void {
     mkdirSync(dirname(join(tree, path)), { recursive: true });
     writeFileSync(join(tree, path), content, { mode: isExecutable ? 0o755 : 0o644 });
   }
-  const files = Object.entries(installedFiles(options));
   for (const [path, content] of files) write(path, content, path === EXECUTABLE);
   for (const [path, target] of Object.entries(LINKS)) symlinkSync(target, join(tree, path));
 
   const sizeKib = files.reduce((sum, [, content]) => sum + Math.ceil(content.length / 1024), 0);
-  // In Debian, a tilde makes a pre-release sort before its release.
-  const version = options.version.replace('-', '~');
   write(
     'DEBIAN/control',
     `${source('control')}Version: ${version}\nArchitecture: ${architecture}\nInstalled-Size: ${sizeKib}\n`,
@@ -71,7 +78,7 @@ function writeTree(tree: string, options: DebianPackageOptions, architecture: st
 function installedFiles({ executable, program }: DebianPackageOptions): Readonly<Record<string, Buffer>> {
   const completion = (shell: string) => execFileSync(executable, ['completion', shell]);
   const nodeLicense = join(dirname(process.execPath), '..', 'LICENSE');
-  const licenses = [new URL('LICENSE', ROOT), join(program, LICENSES_FILE), nodeLicense];
+  const licenses = [new URL('packaging/debian/copyright', ROOT), join(program, LICENSES_FILE), nodeLicense];
   return {
     [EXECUTABLE]: readFileSync(executable),
     [CONFIG_FILE]: source('cslb.yaml'),
@@ -84,6 +91,25 @@ function installedFiles({ executable, program }: DebianPackageOptions): Readonly
     'usr/share/fish/vendor_completions.d/cslb.fish': completion('fish'),
     'usr/share/doc/cslb/copyright': Buffer.concat(licenses.map((file) => readFileSync(file))),
   };
+}
+
+/** Returns the changelog and the manual pages, compressed as Debian's policy asks. */
+async function documentation({ version }: DebianPackageOptions): Promise<Readonly<Record<string, Buffer>>> {
+  const { SOURCE_DATE_EPOCH: epoch } = process.env;
+  const changelog = debianChangelog(readFileSync(new URL('CHANGELOG.md', ROOT), 'utf8'), {
+    version,
+    maintainer: /^Maintainer: (.*)$/m.exec(String(source('control')))?.[1] ?? '',
+    builtAt: epoch ? new Date(Number(epoch) * 1_000) : new Date(),
+  });
+  const pages = [...(await manualPages(version))].map(
+    ([name, text]) => [`man/man1/${name}.1`, text] as const,
+  );
+  return Object.fromEntries(
+    [['doc/cslb/changelog', changelog] as const, ...pages].map(([path, text]) => [
+      `usr/share/${path}.gz`,
+      gzipSync(text, { level: 9 }),
+    ]),
+  );
 }
 
 function source(name: string): Buffer {

@@ -13,7 +13,7 @@ export interface Program {
   readonly seeAlso?: string;
 }
 
-const CSLB: Program = {
+export const CSLB: Program = {
   name: 'cslb',
   purpose: 'keeps Proxmox VE clusters balanced',
   seeAlso: 'To set up and control the operator in Kubernetes, see `kubectl cslb --help`.',

@@ -14,9 +14,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { buildDebianPackage } from '../../../scripts/build/debian-package.ts';
 import { buildExecutable } from '../../../scripts/build/executable.ts';
+import { COMMANDS } from '../../../src/commands/commands.ts';
 import { builtMain } from '../../support/commands/built-program.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { nodeLab } from '../../support/proxmox-node/node-lab.ts';
@@ -58,8 +60,12 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
     (await runCommand('systemctl', [`--root=${root}`, verb, 'cslb.timer'], process.env)).stdout.trim();
 
   before(async function () {
-    if (['dpkg-deb', 'systemd-analyze'].some((tool) => spawnSync(tool, ['--version']).status !== 0)) {
-      process.stdout.write("  Skipped: install Debian's packages dpkg and systemd.\n");
+    if (
+      ['dpkg-parsechangelog', 'systemd-analyze', 'man'].some(
+        (tool) => spawnSync(tool, ['--version']).status !== 0,
+      )
+    ) {
+      process.stdout.write("  Skipped: install Debian's packages dpkg-dev, man-db and systemd.\n");
       this.skip();
     }
     folder = mkdtempSync(join(tmpdir(), 'cslb-debian-'));
@@ -69,8 +75,8 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
       compression: 'none',
     } as const;
     buildExecutable(options.program, options.executable);
-    candidate = buildDebianPackage({ ...options, version: '1.0.0-rc.1' });
-    release = buildDebianPackage({ ...options, version: '1.0.0' });
+    candidate = await buildDebianPackage({ ...options, version: '1.0.0-rc.1' });
+    release = await buildDebianPackage({ ...options, version: '1.0.0' });
   });
   after(() => folder && rmSync(folder, { recursive: true }));
 
@@ -103,9 +109,41 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
 
   it('has units that systemd-analyze accepts without a warning', async () => {
     write(`${UNITS}/sysinit.target`, '[Unit]\nDescription=The default dependency of every unit\n');
-    expect(await run('systemd-analyze', 'verify', `--root=${root}`, 'cslb.service', 'cslb.timer')).to.equal(
-      '',
-    );
+    expect(
+      await run('systemd-analyze', 'verify', '--man=no', `--root=${root}`, 'cslb.service', 'cslb.timer'),
+    ).to.equal('');
+  });
+
+  it('restricts the service, but gives it neither a mount namespace nor a device policy', async () => {
+    const unit = join(root, UNITS, 'cslb.service');
+    const report = await run('systemd-analyze', 'security', '--offline=true', '--json=short', unit);
+    const checks: readonly { readonly name: string; readonly set: boolean }[] = JSON.parse(report);
+    const applied = checks.filter(({ set }) => set).map(({ name }) => name);
+    expect(applied).to.include.members(['NoNewPrivileges=', 'SystemCallFilter=~@reboot']);
+    expect(applied.join()).to.not.match(/Protect|Private(Tmp|Devices|Mounts|Users)|MemoryDeny|UMask/);
+  });
+
+  it('has a changelog that dpkg reads, for the version of the package', async () => {
+    write('changelog', String(gunzipSync(readFileSync(join(root, 'usr/share/doc/cslb/changelog.gz')))));
+    expect(await run('dpkg-parsechangelog', '--file', join(root, 'changelog')))
+      .to.match(/^Source: cslb\nVersion: 1\.0\.0~rc\.1\n/)
+      .and.match(/^ +\* \S/m)
+      .and.not.include('warning');
+  });
+
+  it('has a manual page with every option of each command, which man shows without a warning', async () => {
+    const man = (page: string) => run('man', '--warnings', '-M', join(root, 'usr/share/man'), page);
+    const overview = await man('cslb');
+    for (const { name, load } of COMMANDS) {
+      const page = await man(`cslb-${name}`);
+      expect(overview).to.include(`cslb-${name}(1)`);
+      expect(page)
+        .to.match(/^CSLB-/)
+        .and.not.match(/troff:|<standard input>/);
+      for (const option of Object.keys((await load()).options ?? {})) expect(page).to.include(`--${option}`);
+    }
+    expect(await man('pve-cslb')).to.include("--token-id 'balancer@pve!cslb'");
+    expect(await man('kubectl-cslb-approve')).to.include('--plan ID');
   });
 
   it("plans through pvesh with the service's command and the packaged files", async () => {
@@ -114,6 +152,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
     const [command = '', ...args] = inRoot(line).split(' ');
     write(CONFIG, inRoot(read(CONFIG)));
     write('etc/pve/.members', '{}');
+    write('etc/pve/priv/authkey.key', '');
     cpSync(join(root, 'usr/share/cslb/policy.yaml'), join(root, 'etc/pve/cslb-policy.yaml'));
 
     const result = await runCommand(command, args, on.node.env);

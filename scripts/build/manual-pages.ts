@@ -1,0 +1,86 @@
+import type { Command, CommandEntry } from '../../src/commands/command.ts';
+import { CSLB, type Program } from '../../src/commands/command-line.ts';
+import { COMMANDS } from '../../src/commands/commands.ts';
+import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
+import { usageOf } from '../../src/commands/option-table.ts';
+
+/** The lines of roff under each heading of a page. */
+type Sections = Readonly<Record<string, readonly string[]>>;
+
+const PROGRAMS = [
+  [CSLB, COMMANDS],
+  [KUBECTL_CSLB, KUBECTL_COMMANDS],
+] as const;
+
+/** Returns a manual page for each program and each command, by name: `cslb`, `cslb-plan`, `kubectl-cslb-why`. */
+export async function manualPages(version: string): Promise<ReadonlyMap<string, string>> {
+  const pages = new Map<string, string>();
+  const add = (name: string, summary: string, sections: Sections) =>
+    pages.set(name, render(name, version, { NAME: [`${roff(name)} \\- ${roff(summary)}`], ...sections }));
+  for (const [program, commands] of PROGRAMS) {
+    add(pageName(program.name), program.purpose, programSections(program, commands));
+    for (const { name, summary, load } of commands)
+      add(pageName(program.name, name), summary, commandSections(program, await load()));
+  }
+  return pages;
+}
+
+function pageName(...words: readonly string[]): string {
+  return words.join(' ').replaceAll(' ', '-');
+}
+
+function programSections({ name: program }: Program, commands: readonly CommandEntry[]): Sections {
+  return {
+    SYNOPSIS: [`${program} COMMAND [OPTIONS]`],
+    COMMANDS: commands.flatMap(({ name, summary }) => item(`${pageName(program, name)}(1)`, summary)),
+    'SEE ALSO': PROGRAMS.flatMap(([{ name }]) => (name === program ? [] : [reference(name)])),
+  };
+}
+
+/** The option table replaces the paragraphs of the help that list options. */
+function commandSections(program: Program, { help, options }: Command): Sections {
+  const [usage = '', ...paragraphs] = help.trim().split(/\n\n+/);
+  return {
+    SYNOPSIS: verbatim(usage.replace(/^(Usage:| ) */gm, '')),
+    DESCRIPTION: paragraphs
+      .filter((text) => options === undefined || !/^ {2}-/m.test(text))
+      .flatMap((text) => ['.PP', ...(text.includes('\n ') ? verbatim(text) : [roff(text)])]),
+    OPTIONS: Object.entries(options ?? {}).flatMap(([name, each]) => item(usageOf(name, each), each.help)),
+    'SEE ALSO': [reference(program.name)],
+  };
+}
+
+function render(name: string, version: string, sections: Sections): string {
+  const body = Object.entries(sections).flatMap(([heading, lines]) =>
+    lines.length === 0 ? [] : [`.SH ${heading}`, ...lines],
+  );
+  // Hyphenation and justification would break flags and paths.
+  return `${[`.TH ${roff(name.toUpperCase())} 1 "" "cslb ${version}"`, '.nh', '.ad l', ...body].join('\n')}\n`;
+}
+
+function item(term: string, text: string): readonly string[] {
+  return ['.TP', `\\fB${roff(term)}\\fR`, roff(text)];
+}
+
+function reference(program: string): string {
+  return `.BR ${roff(pageName(program))} (1)`;
+}
+
+function verbatim(text: string): readonly string[] {
+  return ['.nf', roff(text), '.fi'];
+}
+
+/** Escapes text so that roff prints it unchanged, and commands can be pasted from the page. */
+function roff(text: string): string {
+  return text
+    .replaceAll('\\', '\\e')
+    .replaceAll('-', '\\-')
+    .replaceAll("'", '\\(aq')
+    .replaceAll('`', '\\(ga')
+    .replaceAll('~', '\\(ti')
+    .replace(
+      /[^\n -~]/g,
+      (letter) => `\\[u${letter.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}]`,
+    )
+    .replace(/^\./gm, '\\&.');
+}
