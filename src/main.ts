@@ -25,6 +25,7 @@ const io: ProcessIo = {
   env: process.env,
   isTerminal: process.stdout.isTTY === true,
   isStderrTerminal: process.stderr.isTTY === true,
+  canPrompt: process.stdin.isTTY === true && process.stderr.isTTY === true,
   screenSize: () => ({ columns: process.stdout.columns, rows: process.stdout.rows }),
   readStdin: (limit) => readLimitedStream(process.stdin, limit),
   prompt,

@@ -29,6 +29,7 @@ export async function startWebUi(
     env: process.env,
     isTerminal: false,
     isStderrTerminal: false,
+    canPrompt: false,
     screenSize: () => ({ columns: 80, rows: 24 }),
     readStdin: async () => '',
     prompt: async () => undefined,

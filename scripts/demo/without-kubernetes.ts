@@ -28,6 +28,7 @@ export async function balanceWithoutKubernetes(stage: StandaloneDemoIo): Promise
       stdout: output,
       stderr: output,
       isStderrTerminal: false,
+      canPrompt: false,
       env: {
         // The user's own cslb settings must not affect the demo.
         ...Object.fromEntries(Object.entries(stage.env).filter(([name]) => !name.startsWith('CSLB_'))),

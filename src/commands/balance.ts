@@ -5,6 +5,7 @@ import { abbreviateList } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import { askApproval, UNASKED_WARNING } from './balance/ask-approval.ts';
 import {
   BALANCE_OPTIONS,
   type BalanceOptions,
@@ -17,8 +18,14 @@ import { createBalanceScreen } from './balance/balance-screen.ts';
 import { balanceSpec } from './balance/balance-spec.ts';
 import type { RunLock } from './balance/cluster-lock.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
-import { createRunRecord } from './balance/run-record.ts';
-import { openRunState, type StateLocation, stateLocation } from './balance/run-state.ts';
+import { createRunRecord, type RunRecord } from './balance/run-record.ts';
+import {
+  NO_LOCK,
+  openRunState,
+  type StateLocation,
+  stateLocation,
+  takeSharedLock,
+} from './balance/run-state.ts';
 import { watchPolicy } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
@@ -70,20 +77,27 @@ Examples:
     const policy = source && parsePolicy(source.file, source.text, io);
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
-    const spec = balanceSpec(options, policy?.spec);
-    const isDryRun = spec.mode === 'DryRun';
-    // Running the command by hand counts as approving its plan. With `--shared-state`, a systemd timer may
-    // have started the command, so mode Approve is rejected.
-    if (location.kind === 'Shared' && policy?.spec.mode === 'Approve' && !isDryRun) {
-      throw invalidInput(`${file}: mode Approve needs the Kubernetes operator: use DryRun or Automatic.`);
+    const given = balanceSpec(options, policy?.spec);
+    const isDryRun = given.mode === 'DryRun';
+    const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun;
+    if (needsApproval && !io.canPrompt) {
+      if (location.kind === 'Shared')
+        throw invalidInput(
+          `${file}: mode Approve needs a terminal or the operator: use DryRun or Automatic.`,
+        );
+      io.stderr.write(UNASKED_WARNING);
     }
+    const spec = needsApproval && io.canPrompt ? { ...given, mode: 'Approve' as const } : given;
+    // A dry run of the timer takes the lock too, so that only one node reads the cluster and logs a plan.
+    const sharedLock =
+      location.kind === 'Shared' && !options.isPreview ? await takeSharedLock(location.mountPoint) : NO_LOCK;
+    const skip = () => reportLocked(location, options, isDryRun, io);
+    if (sharedLock === undefined) return skip();
     const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
       const { identity, quorate } = cluster.probe;
-      // Check the quorum before taking the lock. A node without quorum may still see a lock that was released
-      // long ago, and would wrongly report that another run is active.
       if (location.kind === 'Shared' && !quorate) throw notQuorate();
-      const state = await openRunState(location, { identity, isDryRun }, io.env);
-      if (state === undefined) return reportLocked(location, options, io);
+      const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
+      if (state === undefined) return skip();
       try {
         const record = await createRunRecord({ store: state.store, spec, identity });
         return await balanceOnce(cluster, options, { record, checkPolicy }, state.lock, io);
@@ -94,7 +108,7 @@ Examples:
     return await withLiveCluster(options.connection, io, balanceNow, {
       purpose: isDryRun ? 'Look' : 'Migrate',
       isQuiet: options.run.quiet === true,
-    });
+    }).finally(sharedLock.release);
   },
 };
 
@@ -102,19 +116,24 @@ Examples:
  * Reports that another run holds the lock. With `--shared-state` the exit code is 0, because a timer starts
  * the command on every node and only one node can get the lock.
  */
-function reportLocked({ kind }: StateLocation, options: BalanceOptions, io: CommandIo): ExitCode {
+function reportLocked(
+  { kind }: StateLocation,
+  options: BalanceOptions,
+  isDryRun: boolean,
+  io: CommandIo,
+): ExitCode {
   const message = 'Another run of cslb is in progress on this cluster.';
   progressSink(options, io).write(`${message}\n`);
   if (kind === 'Local') return 1;
   if (options.run.output === 'json')
-    io.stdout.write(`${JSON.stringify(skippedReport(message), undefined, 2)}\n`);
+    io.stdout.write(`${JSON.stringify(skippedReport(message, isDryRun), undefined, 2)}\n`);
   return 0;
 }
 
 async function balanceOnce(
   cluster: LiveCluster,
   options: BalanceOptions,
-  { record, checkPolicy }: Pick<BalanceRun, 'record' | 'checkPolicy'>,
+  { record, checkPolicy }: Pick<BalanceRun, 'checkPolicy'> & { readonly record: RunRecord },
   lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
@@ -125,6 +144,8 @@ async function balanceOnce(
   const warnings = screen?.stderr ?? io.stderr;
   const output = {
     info: progressOutput,
+    // A plan to approve goes where the question goes, even if stdout is redirected or silenced.
+    plans: record.policy.spec.mode === 'Approve' ? warnings : progressOutput,
     steps: screen ? undefined : progressOutput,
     warnings,
     view: tableViewOf(io, screen ? style : plainStyle),
@@ -149,6 +170,13 @@ async function balanceOnce(
       leadership: lock,
       checkPolicy,
       wait: options.run['no-wait'] !== true,
+      async seekApproval({ id, migrations }) {
+        screen?.hide();
+        const isRepeated = record.policy.requests.approval !== undefined;
+        const isApproved = await askApproval({ count: migrations.length, isRepeated }, io, signal);
+        if (isApproved) record.approve(id);
+        return isApproved;
+      },
       onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onNearMisses(entries) {
         misspelledEntries = entries;

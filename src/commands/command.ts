@@ -18,6 +18,8 @@ export interface ProcessIo {
   readonly isTerminal: boolean;
   /** Whether stderr is a terminal. It shows progress then, even if stdout goes to a file or a pipe. */
   readonly isStderrTerminal: boolean;
+  /** Whether a person can see a question and answer it: stdin and stderr are terminals. */
+  readonly canPrompt: boolean;
   /** Returns the terminal size. Commands get 80 columns and 24 rows if the size is unknown. */
   screenSize(): { readonly columns: number; readonly rows: number };
   /** Rejects as soon as the input exceeds the limit. */

@@ -37,6 +37,7 @@ export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
 export interface ProgressOutput {
   readonly info: TextSink;
+  readonly plans: TextSink;
   /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */
   readonly steps: TextSink | undefined;
   readonly warnings: TextSink;
@@ -47,7 +48,10 @@ export interface ProgressOutput {
  * Prints the progress of `cslb balance`, and collects the plan and the finished migrations for the final
  * summary.
  */
-export function createBalanceProgress({ info, steps, warnings, view }: ProgressOutput, logger: Logger) {
+export function createBalanceProgress(
+  { info, plans, steps, warnings, view }: ProgressOutput,
+  logger: Logger,
+) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
   let plan: Plan | undefined;
@@ -61,9 +65,9 @@ export function createBalanceProgress({ info, steps, warnings, view }: ProgressO
       plan = newPlan;
       for (const message of describeSpecWarnings(newPlan, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
       const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
-      print(info, `Plan, imbalance ${change}:`);
-      for (const line of planLines(plannedSteps(newPlan.migrations), view)) info.write(`${line}\n`);
-      if (newPlan.evensOut === 'InPart') print(info, 'More follow in the next run.');
+      print(plans, `Plan, imbalance ${change}:`);
+      for (const line of planLines(plannedSteps(newPlan.migrations), view)) plans.write(`${line}\n`);
+      if (newPlan.evensOut === 'InPart') print(plans, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });

@@ -27,6 +27,8 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
     const hasStarted = ended.some(({ entry }) => status.plan && belongsToPlan(entry, status.plan.id));
     return result(hasStarted, !hasStarted && 'None of the planned migrations could be started.');
   }
+  if (status.activity === 'AwaitingApproval')
+    return result(true, 'The plan was not approved, so none of its migrations started.');
   const ready = conditions.find(({ type }) => type === 'Ready');
   return result(ready?.status === 'True', ready?.message);
 }
@@ -66,8 +68,8 @@ export function balanceReport(
  * Returns the output of `--output json` for a run that was skipped because another run holds the cluster
  * lock.
  */
-export function skippedReport(message: string): object {
-  return { good: true, message, dryRun: false, found: null, plan: null, migrations: [] };
+export function skippedReport(message: string, dryRun: boolean): object {
+  return { good: true, message, dryRun, found: null, plan: null, migrations: [] };
 }
 
 function reportOf({ vmid, type, name, source, target }: MigrationEntry): object {

@@ -37,6 +37,8 @@ export function createBalanceScreen(
       const waiting = plannedSteps(remaining);
       screen.show((size) => renderScreen(observation, waiting, { ...size, now: now(), style }));
     },
+    /** Removes the table until the next update, so that redrawing cannot overwrite a question. */
+    hide: () => screen.show(() => []),
     /** Stops redrawing, and prints the final table without truncating it. */
     end(): void {
       refresh();

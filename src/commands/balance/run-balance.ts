@@ -1,3 +1,4 @@
+import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
@@ -39,6 +40,8 @@ export interface BalanceRun
    * the run starts no further migration.
    */
   readonly checkPolicy?: (() => string | undefined) | undefined;
+  /** In mode Approve, asks for the plan's approval and records it. Resolves to false if it is denied. */
+  readonly seekApproval?: (plan: PlanStatus) => Promise<boolean>;
   /** Called when a transient error is retried. Only the first of several consecutive errors is reported. */
   readonly onRetry: (message: string) => void;
   /** Called before planning. `entries` lists the exclusions that are probably misspelled. */
@@ -69,10 +72,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       await followMigrations(context);
       if (!isBusy(context) && !hasEvaluated(record)) {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
-        else {
-          const inventory = await evaluatePolicy(context, { isCommand: true, terms: BALANCE_TERMS });
-          await continueRun(context, inventory);
-        }
+        else await continueRun(context, await evaluate(context, run));
       }
       run.onStep(context.memory.run?.remaining ?? []);
       if (isRunFinished(context, run.wait)) return;
@@ -88,6 +88,18 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       failures += 1;
     }
     await clock.sleep(delayMs, signal);
+  }
+}
+
+/**
+ * Evaluates the cluster, and again after an approval, because the answer may have taken a while. A plan that
+ * has expired or become impossible by then is replaced, and the new one needs its own approval.
+ */
+async function evaluate(context: EvaluationContext, { seekApproval }: BalanceRun) {
+  for (;;) {
+    const inventory = await evaluatePolicy(context, { isCommand: true, terms: BALANCE_TERMS });
+    const { activity, plan } = context.record.status;
+    if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;
   }
 }
 

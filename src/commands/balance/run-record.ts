@@ -23,12 +23,17 @@ export interface RunRecordOptions {
   readonly identity: string;
 }
 
+export interface RunRecord extends PolicyStore {
+  /** Approves a plan, as the annotation of a BalancePolicy does. */
+  approve(planId: string): void;
+}
+
 /**
  * Creates the policy store for one run, starting from the status that the previous run saved. Every run
  * increments the policy's generation, which forces a new evaluation of the cluster.
  * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
  */
-export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<PolicyStore> {
+export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<RunRecord> {
   const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
   if (before && before.identity !== identity && migrations.length > 0) {
@@ -62,6 +67,9 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
     },
     store: write,
     storeWithRetry: write,
+    approve(approval) {
+      policy = { ...policy, requests: { approval } };
+    },
   };
 }
 

@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
+import { notQuorate } from '../../migrations/quorum.ts';
 import type { CommandIo } from '../command.ts';
 import { stateDirectory } from '../files/state-directory.ts';
 import { type RunLock, takeClusterLock } from './cluster-lock.ts';
 import { takeFileLock } from './file-lock.ts';
 import { makeParentDirectory, recordFile } from './record-file.ts';
 import type { StateFile } from './run-record.ts';
-import { isMounted, sharedRecordFile } from './shared-state.ts';
+import { isMounted, lacksQuorum, sharedRecordFile } from './shared-state.ts';
 
 /** Where runs keep their state: on this machine, or in the cluster file system that all nodes share. */
 export type StateLocation =
@@ -21,7 +22,11 @@ interface RunState {
   readonly lock: RunLock;
 }
 
-const NO_LOCK: RunLock = { ...SOLE_LEADERSHIP, lost: new AbortController().signal, release: () => undefined };
+export const NO_LOCK: RunLock = {
+  ...SOLE_LEADERSHIP,
+  lost: new AbortController().signal,
+  release: () => undefined,
+};
 
 /**
  * Validates the values of `--state` and `--shared-state`.
@@ -39,12 +44,27 @@ export function stateLocation(file: string | undefined, mountPoint: string | und
 }
 
 /**
- * Locks and opens the state of a cluster. Returns undefined if another run holds the lock. A dry run takes
- * no lock and writes nothing.
+ * Takes the lock that all nodes share. It needs nothing from the API, so a node that loses reads nothing.
+ * Returns undefined if another run holds the lock.
+ * @throws OperatorError `NotQuorate`
+ */
+export async function takeSharedLock(mountPoint: string): Promise<RunLock | undefined> {
+  // A node without quorum may still see a lock that was released long ago, and would wrongly report that
+  // another run is active.
+  if (await lacksQuorum(mountPoint)) throw notQuorate();
+  // Use the system clock instead of the command's injected clock, because pmxcfs expires locks in real time.
+  return await takeClusterLock(join(mountPoint, 'priv', 'lock', 'cslb'), systemClock);
+}
+
+/**
+ * Opens the state of a cluster, and locks a local one. Returns undefined if another run holds that lock. A
+ * dry run writes nothing, and takes no local lock.
+ * @param sharedLock The result of `takeSharedLock`, or `NO_LOCK`. The caller releases it.
  */
 export async function openRunState(
   location: StateLocation,
   { identity, isDryRun }: { readonly identity: string; readonly isDryRun: boolean },
+  sharedLock: RunLock,
   env: CommandIo['env'],
 ): Promise<RunState | undefined> {
   const file =
@@ -52,15 +72,12 @@ export async function openRunState(
       ? join(location.mountPoint, 'priv', 'cslb', fileNameOf(identity))
       : (location.file ?? join(stateDirectory(env), fileNameOf(identity)));
   const store = recordFile(file, isDryRun);
-  if (isDryRun) return { store, lock: NO_LOCK };
-  if (location.kind === 'Local') {
-    await makeParentDirectory(file);
-    const lock = takeFileLock(file);
-    return lock && { store, lock: { ...NO_LOCK, ...lock } };
-  }
-  // Use the system clock instead of the command's injected clock, because pmxcfs expires locks in real time.
-  const lock = await takeClusterLock(join(location.mountPoint, 'priv', 'lock', 'cslb'), systemClock);
-  return lock && { store: sharedRecordFile(location.mountPoint, file, lock), lock };
+  const lock = { ...sharedLock, release: NO_LOCK.release };
+  if (isDryRun) return { store, lock };
+  if (location.kind === 'Shared') return { store: sharedRecordFile(location.mountPoint, file, lock), lock };
+  await makeParentDirectory(file);
+  const fileLock = takeFileLock(file);
+  return fileLock && { store, lock: { ...NO_LOCK, ...fileLock } };
 }
 
 /** Returns the state file's name for a cluster identity, such as `balance-lab-0a1b2c3d.json`. */

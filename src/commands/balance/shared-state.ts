@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
+import { fieldsOf, parseFields } from '../../lib/fields.ts';
 import { readLimitedFileSync } from '../../lib/limited-file.ts';
 import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { readIfPresent } from '../files/state-directory.ts';
@@ -12,6 +13,13 @@ import type { StateFile } from './run-record.ts';
 /** Whether pmxcfs, the Proxmox cluster file system, is mounted. Only pmxcfs has the file `.members`. */
 export function isMounted(mountPoint: string): boolean {
   return existsSync(join(mountPoint, '.members'));
+}
+
+/** Whether pmxcfs says that this node has no quorum. A node outside a cluster has no such entry. */
+export async function lacksQuorum(mountPoint: string): Promise<boolean> {
+  // If the file cannot be read, taking the lock reports the cause.
+  const members = await readIfPresent(join(mountPoint, '.members')).catch(() => undefined);
+  return fieldsOf(parseFields(members ?? '').cluster).quorate === 0;
 }
 
 /**

@@ -192,6 +192,7 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     const { simulator, runOn, advance, mountPoint } = await startStabilized();
     mkdirSync(join(mountPoint, 'priv', 'lock', 'cslb'));
     for (const node of ['pve1', 'pve2']) simulator.control.setNodeOffline(node);
+    labs.save('pve/.members', '{"nodename": "pve3", "cluster": {"name": "lab", "nodes": 3, "quorate": 0}}');
     await advance(TIMER_INTERVAL_MS);
     const { code, stderr } = await runOn('pve3');
     expect(`${code} ${stderr}`).to.match(/^1 .*no quorum/);
@@ -212,13 +213,32 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
   it('neither migrates nor writes in mode DryRun', async () => {
     const { runOn, migrated, mountPoint } = await startNodes('DryRun');
     expect((await runOn('pve1')).stdout).to.include('Plan, imbalance');
-    expect([...migrated(), ...readdirSync(join(mountPoint, 'priv'))]).to.deep.equal([]);
+    expect([...migrated(), ...readdirSync(join(mountPoint, 'priv'), { recursive: true })]).to.deep.equal([
+      'lock',
+    ]);
+  });
+
+  for (const mode of ['DryRun', 'Automatic']) {
+    it(`sends no request in mode ${mode} while another node holds the lock, except with --dry-run`, async () => {
+      const { simulator, runOn, mountPoint } = await startNodes(mode);
+      mkdirSync(join(mountPoint, 'priv', 'lock', 'cslb'), { recursive: true });
+      const stdout = 'Another run of cslb is in progress on this cluster.\n';
+      expect(await runOn('pve2')).to.deep.equal({ code: 0, stdout, stderr: '' });
+      expect(simulator.requests()).to.deep.equal([]);
+      expect((await runOn('pve2', ['--dry-run'])).stdout).to.include('Plan, imbalance');
+    });
+  }
+
+  it('releases the lock if the login fails', async () => {
+    const { runOn, mountPoint } = await startNodes();
+    const { code } = await runOn('pve1', ['--password-file', join(mountPoint, 'missing')]);
+    expect([code, ...readdirSync(join(mountPoint, 'priv', 'lock'))]).to.deep.equal([2]);
   });
 
   it('rejects mode Approve, a second state file and an unmounted file system', async () => {
     const { runOn, mountPoint } = await startNodes('Approve');
     const errorOf = ({ code, stderr }: CslbRun) => `${code} ${stderr}`;
-    expect(errorOf(await runOn('pve1'))).to.match(/^2 .*Approve needs the Kubernetes operator/);
+    expect(errorOf(await runOn('pve1'))).to.match(/^2 .*Approve needs a terminal or the operator/);
     expect(errorOf(await runOn('pve1', ['--state', 'other.json']))).to.match(/^2 .*cannot be combined/);
     rmSync(join(mountPoint, '.members'));
     expect(errorOf(await runOn('pve1'))).to.match(/^2 .*is not mounted/);

@@ -68,6 +68,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
     });
     const output = {
       info: { write: () => undefined },
+      plans: { write: () => undefined },
       steps: undefined,
       view: { columns: 80, style: plainStyle, isVerbose: false },
       warnings: { write: (text: string) => warnings.push(text) },

@@ -45,6 +45,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
     env: options.env ?? {},
     isTerminal: options.isTerminal ?? options.terminal !== undefined,
     isStderrTerminal: options.isStderrTerminal ?? false,
+    canPrompt: options.typed !== undefined || options.secret !== undefined,
     screenSize: () => options.terminal?.size() ?? { columns: 80, rows: 24 },
     isVerbose: false,
     readStdin: async () => options.stdin ?? '',
