@@ -35,6 +35,7 @@ import { parsePolicy } from './files/policy-file.ts';
 import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
+import { createSearchProgress } from './terminal/progress.ts';
 import { plainStyle, styleFor } from './terminal/style.ts';
 import { printable, wrapText } from './terminal/table.ts';
 import { createTerminalLogger } from './terminal/terminal-logger.ts';
@@ -178,6 +179,7 @@ async function balanceOnce(
         return isApproved;
       },
       onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
+      onSearching: options.run.quiet ? undefined : createSearchProgress({ ...io, stderr: warnings }),
       onNearMisses(entries) {
         misspelledEntries = entries;
       },

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
-import { invalidInput, isOperatorError, OperatorError } from '../lib/errors.ts';
+import { invalidInput, isOperatorError } from '../lib/errors.ts';
 import { commandLine } from '../proxmox/pvesh/node-shell.ts';
-import { balance } from './balance.ts';
 import type { Command, CommandIo } from './command.ts';
 import { CONFIG_FILE_NAME } from './files/config-directory.ts';
 import { openConfigFile } from './init/config-destination.ts';
@@ -11,6 +10,7 @@ import { defaultFile } from './init/private-file.ts';
 import { printSection } from './init/progress.ts';
 import { printDryRun, runInit } from './init/run-init.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
+import { plan } from './plan.ts';
 
 const OPTIONS = {
   ...INIT_OPTIONS,
@@ -58,27 +58,19 @@ Examples:
 };
 
 /**
- * Runs `cslb balance --dry-run` with the new configuration file. `CSLB_` environment variables are ignored,
+ * Runs `cslb plan` with the new configuration file. `CSLB_` environment variables are ignored,
  * because they may hold the admin's credentials, which would override the token in the file.
  */
 async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
   const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
   const command = commandLine('cslb', 'balance', '--config-file', file);
   io.stderr.write('\n');
-  const exitCode = await balance
-    .run(['--config-file', file, '--dry-run'], { ...io, env })
-    .catch((error: unknown) => {
-      if (!isOperatorError(error, 'Unreachable')) throw error;
-      throw invalidInput(
-        `This machine cannot reach ${endpoints.join(', ')}: run the command again with an --endpoint that it can reach.`,
-        error,
-      );
-    });
-  if (exitCode !== 0) {
-    throw new OperatorError(
-      'PlanningFailed',
-      `The set-up is complete, but the first plan failed: retry with \`${command} --dry-run\`.`,
+  await plan.run(['--config-file', file], { ...io, env }).catch((error: unknown) => {
+    if (!isOperatorError(error, 'Unreachable')) throw error;
+    throw invalidInput(
+      `This machine cannot reach ${endpoints.join(', ')}: run the command again with an --endpoint that it can reach.`,
+      error,
     );
-  }
+  });
   printSection(io, 'Nothing was migrated. Next, remove `dry_run` from the file and run:', [command]);
 }

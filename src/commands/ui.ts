@@ -5,7 +5,7 @@ import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import type { LiveCluster } from './connection/live-cluster.ts';
 import { type SetUp, withSetUpCluster } from './files/set-up.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
-import type { LoadedCluster } from './plan/cluster-source.ts';
+import type { LoadedCluster, PlanOptions } from './plan/cluster-source.ts';
 import {
   clusterSource,
   PLANNED_CLUSTER_OPTIONS,
@@ -13,7 +13,7 @@ import {
   readSnapshot,
   withSetUp,
 } from './plan/cluster-source.ts';
-import { type PlanOptions, readPlanOptions } from './plan/explained-plan.ts';
+import { readPlanOptions } from './plan/explained-plan.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
 import { createPlanFeed, explainForUi, REFRESH_MS } from './ui/plan-feed.ts';
 import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.ts';

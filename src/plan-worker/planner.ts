@@ -17,11 +17,22 @@ export interface PlanRequest {
 }
 
 /**
- * A planner that blocks the calling thread. This is fine for CLI commands, which have no other work to do.
+ * Returns a planner that blocks the calling thread. This is fine for CLI commands, which have no other work to do.
+ * @param onSearching Is called often during a search, which lets no timer run.
  */
-export const blockingPlanner: Planner = {
-  async makePlan(cluster, settings, { signal }) {
-    signal.throwIfAborted();
-    return makePlan(cluster, settings, { shouldStop: cpuTimeLimit(PLANNING_CPU_MS) });
-  },
-};
+export function createBlockingPlanner(onSearching?: () => void): Planner {
+  return {
+    async makePlan(cluster, settings, { signal }) {
+      signal.throwIfAborted();
+      const isOutOfTime = cpuTimeLimit(PLANNING_CPU_MS);
+      return makePlan(cluster, settings, {
+        shouldStop(fraction) {
+          onSearching?.();
+          return isOutOfTime(fraction);
+        },
+      });
+    },
+  };
+}
+
+export const blockingPlanner = createBlockingPlanner();

@@ -24,12 +24,24 @@ export function guestBlock(
   index: ClusterIndex,
   settings: BalanceSettings,
 ): GuestBlock | undefined {
-  return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings);
+  return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings, ownBlock);
+}
+
+/** Like `guestBlock` for a running guest, but ignores what passes by itself, such as a lock or a cooldown. */
+export function lastingBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): GuestBlock | undefined {
+  if (isExcludedNode(guest.node, settings.exclusions)) return { kind: 'NodeExcluded' };
+  const own: typeof ownBlock = (each) =>
+    exclusionBlock(each, index, settings) ?? setUpBlock(each, index, settings);
+  return own(guest, index, settings) ?? companionBlock(guest, index, settings, own);
 }
 
 /** Returns why the guest itself may not migrate, ignoring the guests that HA would move along with it. */
 function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
-  const { status, lock, activeTask: task, kubernetesNode, cooldownUntil, ha, examination } = guest;
+  const { status } = guest;
   if (guest.template) return { kind: 'Template' };
   const node = index.node(guest.node);
   if (node === undefined) return { kind: 'NodeUnavailable', availability: 'Missing' };
@@ -38,14 +50,31 @@ function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings):
   // Stopped guests move only when their node is drained.
   const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
   if (!mayMove) return { kind: 'NotRunning', status };
+  return exclusionBlock(guest, index, settings) ?? passingBlock(guest) ?? setUpBlock(guest, index, settings);
+}
+
+function exclusionBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  settings: BalanceSettings,
+): GuestBlock | undefined {
   const by = exclusionOf(guest, settings, index);
-  if (by !== undefined) return { kind: 'Excluded', by };
+  return by === undefined ? undefined : { kind: 'Excluded', by };
+}
+
+function passingBlock(guest: Guest): GuestBlock | undefined {
+  const { lock, activeTask: task, kubernetesNode, cooldownUntil } = guest;
   if (lock !== undefined) return { kind: 'Locked', lock };
   if (task !== undefined) return { kind: 'BusyWithTask', task };
   if (guest.settling) return { kind: 'Settling' };
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };
-  if (cooldownUntil !== undefined) return { kind: 'CoolingDown', until: cooldownUntil };
+  return cooldownUntil === undefined ? undefined : { kind: 'CoolingDown', until: cooldownUntil };
+}
+
+/** Returns the block that follows from how the guest, HA and the policy are set up. */
+function setUpBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
+  const { status, ha, examination } = guest;
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
     return { kind: 'ContainerNeedsRestart', setting: (settings.terms ?? SPEC_TERMS).containersNever };
   return (
@@ -107,6 +136,7 @@ function companionBlock(
   guest: Guest,
   index: ClusterIndex,
   settings: BalanceSettings,
+  blockOf: typeof ownBlock,
 ): GuestBlock | undefined {
   const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
   const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
@@ -121,7 +151,7 @@ function companionBlock(
   const moved = [guest, ...guestsOf(companions, index)];
   const allMayMove = moved.every(
     (each) =>
-      (each === guest || ownBlock(each, index, settings) === undefined) && matchesHaDependents(each, group),
+      (each === guest || blockOf(each, index, settings) === undefined) && matchesHaDependents(each, group),
   );
   return moved.length > companions.length && allMayMove && isPartToMove(moved, group, settings)
     ? followerBlock(moved, index)

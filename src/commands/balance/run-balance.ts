@@ -9,7 +9,7 @@ import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
-import { blockingPlanner } from '../../plan-worker/planner.ts';
+import { createBlockingPlanner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
@@ -46,6 +46,8 @@ export interface BalanceRun
   readonly onRetry: (message: string) => void;
   /** Called before planning. `entries` lists the exclusions that are probably misspelled. */
   readonly onNearMisses?: (entries: readonly string[]) => void;
+  /** Called often while a plan is searched for. */
+  readonly onSearching?: (() => void) | undefined;
   /** Called after each poll, with the planned migrations that have not started yet. */
   readonly onStep: (waiting: readonly PlannedMigration[]) => void;
   /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
@@ -131,7 +133,7 @@ export function standaloneContext(
       async makePlan(cluster, settings, ...rest) {
         rejectMisspelledExclusions(cluster, settings.exclusions);
         run.onNearMisses?.(misspelledExclusions(cluster, settings.exclusions));
-        return blockingPlanner.makePlan(cluster, settings, ...rest);
+        return createBlockingPlanner(run.onSearching).makePlan(cluster, settings, ...rest);
       },
     },
     random: Math.random,

@@ -3,11 +3,12 @@ import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { findUnhonouredTags } from '../../balancing/diagnostics/unhonoured-tags.ts';
 import type { Cluster, FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
-import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import type { BalanceSettings, StrategyName } from '../../balancing/model/plan.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { invalidInput, isOperatorError, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { balanceSettings } from '../../policy/settings.ts';
+import { type AllowanceTerms, POLICY_ALLOWANCES } from '../../presentation/movability-summary.ts';
 import { createReadOnlyUser } from '../../proxmox/access/read-only-user.ts';
 import { examineGuest } from '../../proxmox/guests/examine-guest.ts';
 import { createTargetChecks } from '../../proxmox/guests/target-checks.ts';
@@ -37,6 +38,7 @@ import {
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
 import { PROXLB_OPTION } from '../proxlb-option.ts';
+import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
 
 /**
@@ -150,6 +152,10 @@ export interface LoadedCluster {
   assumed(): string | undefined;
   /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
+  /** How the user allows restarts and copies, if not in a BalancePolicy. */
+  readonly allowanceTerms?: AllowanceTerms;
+  /** Is called often while a plan is searched for. */
+  readonly onSearching?: () => void;
 }
 
 /**
@@ -162,12 +168,22 @@ export async function withLoadedCluster<T>(
   io: CommandIo,
   use: (cluster: LoadedCluster, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  const onSearching = createSearchProgress(io);
+  const useLoaded = (cluster: LoadedCluster, signal: AbortSignal) =>
+    use({ ...withSetUp(cluster, source), onSearching }, signal);
   if (source.snapshot !== undefined)
-    return use(withSetUp(await readSnapshot(source.snapshot, io), source), new AbortController().signal);
+    return useLoaded(await readSnapshot(source.snapshot, io), new AbortController().signal);
   return withSetUpCluster(source, io, async (cluster, signal) =>
-    use(withSetUp(await readLiveCluster(cluster, signal), source), signal),
+    useLoaded(await readLiveCluster(cluster, signal), signal),
   );
 }
+
+/** A configuration file has a setting only for restarts, but can name a policy. */
+const CONFIG_FILE_ALLOWANCES: AllowanceTerms = {
+  Restart: '`containers: restart`',
+  LocalDisks: `a policy with ${POLICY_ALLOWANCES.LocalDisks}`,
+  Replicas: `a policy with ${POLICY_ALLOWANCES.Replicas}`,
+};
 
 /**
  * Gives the cluster the policy of the configuration file, if there is one.
@@ -176,7 +192,7 @@ export async function withLoadedCluster<T>(
 export function withSetUp(cluster: LoadedCluster, { configuredPolicy: policy }: SetUp): LoadedCluster {
   if (policy === undefined) return cluster;
   rejectMisspelledExclusions(cluster.inventory.cluster, policy.spec.exclusions);
-  return { ...cluster, policy };
+  return { ...cluster, policy, allowanceTerms: CONFIG_FILE_ALLOWANCES };
 }
 
 /** Loads the cluster and the policy that the options select, and passes them to `use`. */
@@ -189,7 +205,7 @@ export async function withClusterAndSettings<T>(
   const source = await clusterSource(command, options, io);
   const policy = source.policy === undefined ? undefined : await readPolicyFile(source.policy, io);
   return withLoadedCluster(source, io, (cluster) => {
-    const settings = settingsFor(cluster, policy, options['proxlb-tags']);
+    const settings = settingsFor(chosenPolicy(cluster, { policy, proxlbTags: options['proxlb-tags'] }));
     for (const { subject, reason } of findUnhonouredTags(cluster.inventory.cluster, settings)) {
       io.stderr.write(`${printable(`In placement, ${subject} ${reason}.`)}\n`);
     }
@@ -197,23 +213,38 @@ export async function withClusterAndSettings<T>(
   });
 }
 
+/** What the options change about the policy of a loaded cluster. */
+export interface PlanOptions {
+  /** Replaces `LoadedCluster.policy`. */
+  readonly policy?: BalancePolicy | undefined;
+  readonly strategy?: StrategyName | undefined;
+  readonly proxlbTags?: boolean | undefined;
+}
+
 /**
- * Returns the balance settings of the `given` policy, which defaults to `LoadedCluster.policy`.
+ * Returns the policy that a command follows.
  * @throws OperatorError `InvalidInput` for misspelled exclusions. A policy from a snapshot is not checked,
  *   because the user cannot correct it.
  */
-export function settingsFor(
-  { inventory, policy }: LoadedCluster,
-  given = policy,
-  proxlbTags = false,
-): BalanceSettings {
-  const settings = balanceSettings(given.spec);
-  if (given !== policy) rejectMisspelledExclusions(inventory.cluster, settings.exclusions);
-  return {
-    ...settings,
-    terms: PLAN_TERMS,
-    placement: { ...settings.placement, ...(proxlbTags && { proxlbTags }) },
-  };
+export function chosenPolicy(
+  cluster: LoadedCluster,
+  { policy = cluster.policy, ...flags }: PlanOptions,
+): BalancePolicy {
+  if (policy !== cluster.policy)
+    rejectMisspelledExclusions(cluster.inventory.cluster, policy.spec.exclusions);
+  return withFlags(policy, flags);
+}
+
+export function withFlags(
+  policy: BalancePolicy,
+  { strategy, proxlbTags }: Omit<PlanOptions, 'policy'>,
+): BalancePolicy {
+  const placement = { ...policy.spec.placement, ...(proxlbTags && { proxlbTags }) };
+  return { ...policy, spec: { ...policy.spec, ...(strategy && { strategy }), placement } };
+}
+
+export function settingsFor({ spec }: BalancePolicy): BalanceSettings {
+  return { ...balanceSettings(spec), terms: PLAN_TERMS };
 }
 
 export async function readLiveCluster(

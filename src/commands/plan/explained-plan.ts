@@ -1,4 +1,5 @@
 import { explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
+import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
@@ -7,19 +8,26 @@ import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
+import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
-import { readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
+import { readPolicyFile } from '../files/policy-file.ts';
 import type { OptionValues } from '../option-table.ts';
-import { type LoadedCluster, PLAN_TERMS, type PLANNED_CLUSTER_OPTIONS } from './cluster-source.ts';
+import {
+  chosenPolicy,
+  type LoadedCluster,
+  PLAN_TERMS,
+  type PLANNED_CLUSTER_OPTIONS,
+  type PlanOptions,
+} from './cluster-source.ts';
 import { planningFor } from './loaded-planning.ts';
 
 const MAX_NOTES_PER_KIND = 5;
+/** Each examination takes two or three requests. */
+const MAX_OTHER_EXAMINATIONS = 100;
 const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
 
 export type ExplainedPlan = Awaited<ReturnType<typeof explainPlan>>;
-
-export type PlanOptions = Awaited<ReturnType<typeof readPlanOptions>>;
 
 /**
  * Reads `--policy` and `--strategy`. For an omitted option, `explainPlan` uses the snapshot's policy if there
@@ -29,9 +37,9 @@ export type PlanOptions = Awaited<ReturnType<typeof readPlanOptions>>;
 export async function readPlanOptions(
   { policy, strategy, 'proxlb-tags': proxlbTags }: OptionValues<typeof PLANNED_CLUSTER_OPTIONS>,
   io: CommandIo,
-) {
+): Promise<PlanOptions> {
   return {
-    ...(proxlbTags && { proxlbTags }),
+    proxlbTags,
     strategy: strategy === undefined ? undefined : strategyOf(strategy),
     policy: policy === undefined ? undefined : await readPolicyFile(policy, io),
   };
@@ -41,22 +49,19 @@ export async function readPlanOptions(
  * Returns the plan of a policy that has no status yet, with notes about everything that limits the plan.
  *
  * @param earlier Guest configurations and migration preconditions that were already read, by VMID. Planning
- *   reads only some guests, so this data is used to explain why the other guests stay on their nodes.
+ *   reads only some guests, so this data is used to explain why the other guests stay on their nodes. With
+ *   `ReadIfFew`, the other guests are read after planning, unless there are many.
  */
 export async function explainPlan(
   cluster: LoadedCluster,
-  { policy = cluster.policy, strategy, proxlbTags }: PlanOptions,
+  options: PlanOptions,
   signal: AbortSignal,
-  earlier: ReadonlyMap<number, GuestExamination> = new Map(),
+  earlier: ReadonlyMap<number, GuestExamination> | 'ReadIfFew' = 'ReadIfFew',
 ) {
   const { inventory } = cluster;
-  if (policy !== cluster.policy) rejectMisspelledExclusions(inventory.cluster, policy.spec.exclusions);
-  const spec = {
-    ...policy.spec,
-    ...(strategy && { strategy }),
-    placement: { ...policy.spec.placement, ...(proxlbTags && { proxlbTags }) },
-  };
-  const examinations = new Map(earlier);
+  const policy = chosenPolicy(cluster, options);
+  const { spec } = policy;
+  const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const {
     plan: made,
@@ -67,11 +72,7 @@ export async function explainPlan(
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false, terms: PLAN_TERMS },
     {},
   );
-  const known = withExaminations(clusterWithCooldowns, examinations);
-  return {
-    /** The cluster's name. */
-    name: cluster.name,
-    made,
+  const remarks = {
     notes: [...notesOnInput(made, cluster, made.problems), ...notesOnResult(made)],
     /** The notes that neither the plan's summary nor its conditions repeat. */
     notesBesideStatus: notesOnInput(
@@ -81,11 +82,36 @@ export async function explainPlan(
     ),
     /** Why the plan may differ from the one for a quorate cluster that was read in full. */
     doubts: doubtsAbout(cluster, examinations),
+  };
+  // The remarks come first, because what is read from here on has no bearing on the plan.
+  const others = earlier === 'ReadIfFew' ? await examineOthers(cluster, examinations) : [];
+  const known = withExaminations(clusterWithCooldowns, new Map([...examinations, ...others]));
+  const movability = assessMovability(known, settings);
+  return {
+    /** The cluster's name. */
+    name: cluster.name,
+    made,
+    ...remarks,
+    movability,
+    movabilitySummary: summarizeMovability(movability, cluster.allowanceTerms),
     policy,
     /** When the cluster was read. */
     time: inventory.proxmoxTime,
     guests: explainGuests(known, made, settings),
   };
+}
+
+/** Examines the running guests that planning has not read, if that takes only a moment. */
+async function examineOthers(
+  { inventory, hasExamination, examine }: LoadedCluster,
+  examinations: ReadonlyMap<number, GuestExamination>,
+) {
+  const { guests } = inventory.cluster;
+  const others = guests.filter(
+    (each) => each.status === 'running' && !examinations.has(each.vmid) && hasExamination(each),
+  );
+  if (others.length > MAX_OTHER_EXAMINATIONS) return [];
+  return await Promise.all(others.map(async (guest) => [guest.vmid, await examine(guest)] as const));
 }
 
 function doubtsAbout(

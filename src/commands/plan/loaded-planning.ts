@@ -4,7 +4,7 @@ import { systemClock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
-import { blockingPlanner } from '../../plan-worker/planner.ts';
+import { createBlockingPlanner } from '../../plan-worker/planner.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { LoadedCluster } from './cluster-source.ts';
 
@@ -28,7 +28,7 @@ export function planningFor(
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };
-  return commandPlanning({ proxmox, clock, signal }, blockingPlanner);
+  return commandPlanning({ proxmox, clock, signal }, createBlockingPlanner(cluster.onSearching));
 }
 
 /** Returns a cluster that reads everything at most once, so that all plans for it rest on the same data. */

@@ -13,8 +13,9 @@ import {
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { examineRunning, explainCheck } from '../check/explained-check.ts';
 import type { PlanInput } from '../files/plan-input.ts';
+import type { PlanOptions } from './cluster-source.ts';
 import { type LoadedCluster, settingsFor } from './cluster-source.ts';
-import { type ExplainedPlan, explainPlan, type PlanOptions } from './explained-plan.ts';
+import { type ExplainedPlan, explainPlan } from './explained-plan.ts';
 import {
   type DrainPreview,
   drainsIn,
@@ -81,7 +82,7 @@ export async function findOutcome(
     examined.guests.flatMap(({ vmid, examination }) => (examination ? [[vmid, examination] as const] : [])),
   );
   const explained = await explainPlan(cluster, { ...flags, policy }, signal, examinations);
-  const settings = settingsFor(cluster, policy, flags.proxlbTags);
+  const settings = settingsFor(explained.policy);
   const drains = drainsIn(maintenances);
   const planned = policy === undefined ? [] : explained.made.migrations;
   const { nodes, guests } = explained.guests;

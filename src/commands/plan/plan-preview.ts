@@ -1,10 +1,10 @@
-import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanInput } from '../files/plan-input.ts';
 import { defaultPolicy } from '../files/policy-file.ts';
-import type { LoadedCluster } from './cluster-source.ts';
+import type { LoadedCluster, PlanOptions } from './cluster-source.ts';
+import { withFlags } from './cluster-source.ts';
 import { type Comparison, compareOutcomes } from './compare-outcomes.ts';
-import { describeProblem, type ExplainedPlan, explainPlan, type PlanOptions } from './explained-plan.ts';
+import { describeProblem, type ExplainedPlan, explainPlan } from './explained-plan.ts';
 import { type MaintenancePreview, previewMaintenance, withoutDrainedNodes } from './maintenance-preview.ts';
 import { describeMaintenance } from './maintenance-text.ts';
 import { findOutcome } from './plan-outcome.ts';
@@ -59,15 +59,11 @@ export async function previewMaintenances(
   { input, flags }: PreviewRequest,
   signal: AbortSignal,
 ): Promise<readonly MaintenancePreview[]> {
-  const policy = version.policy && flags.proxlbTags ? withProxlbTags(version.policy) : version.policy;
+  const policy = version.policy && withFlags(version.policy, { proxlbTags: flags.proxlbTags });
   const scope = { cluster, policy, subject: version.policy ?? input.policy ?? cluster.policy };
   const previews: MaintenancePreview[] = [];
   for (const each of version.maintenances) previews.push(await previewMaintenance(each, scope, signal));
   return previews;
-}
-
-function withProxlbTags(policy: BalancePolicy): BalancePolicy {
-  return { ...policy, spec: { ...policy.spec, placement: { ...policy.spec.placement, proxlbTags: true } } };
 }
 
 /** Returns the findings on which `--strict` fails. */

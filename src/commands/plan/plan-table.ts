@@ -1,19 +1,22 @@
+import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { plannedSteps } from '../../presentation/view-migrations.ts';
 import { LOADS } from '../terminal/guest-columns.ts';
-import { planLines, type TableView } from '../terminal/plan-lines.ts';
+import { movabilityLines, planLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import {
   type ItemColumn,
+  noteLines,
   paragraphs,
   printable,
   tableOf,
   wrapText,
   wrapWithPrefix,
 } from '../terminal/table.ts';
+import type { ExplainedPlan } from './explained-plan.ts';
 
 const MAX_NAMED_GUESTS = 3;
 
@@ -21,13 +24,17 @@ const MAX_NAMED_GUESTS = 3;
  * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
  * the cluster is balanced and what the migrations would change.
  */
-export function formatPlan(plan: Plan, notes: readonly string[], view: TableView): string {
+export function formatPlan(explained: ExplainedPlan, view: TableView): string {
+  const { made: plan, notes, movabilitySummary } = explained;
   const { style } = view;
+  const summary = movabilityLines(movabilitySummary, view);
   return paragraphs([
+    movabilitySummary?.isFew ? summary : [],
     nodeLines(plan.nodes, style),
     plan.migrations.length > 0 ? migrationLines(plan.migrations, view) : [],
-    plan.skipped.length > 0 ? skippedLines(plan, view) : [],
-    notes,
+    stayingLines(explained, view),
+    movabilitySummary?.isFew ? [] : summary,
+    noteLines(notes),
     wrapText(verdict(plan, style)),
   ]);
 }
@@ -58,7 +65,16 @@ export function migrationLines(migrations: readonly PlannedMigration[], view: Ta
 }
 
 /** Groups the guests that stay by their reason, and names the first of each group, or all in a verbose view. */
-export function skippedLines({ skipped }: Plan, { isVerbose }: TableView): string[] {
+export function stayingLines({ made, guests }: ExplainedPlan, { isVerbose }: TableView): string[] {
+  const listed = new Set(made.skipped.map(({ vmid }) => vmid));
+  // The plan does not know about the guests that were examined after it was made.
+  const later = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
+    name !== undefined && detail !== undefined && reason in BLOCK_REASONS && !listed.has(vmid)
+      ? [{ vmid, name, reason: detail }]
+      : [],
+  );
+  const skipped = [...made.skipped, ...later].sort((left, right) => left.vmid - right.vmid);
+  if (skipped.length === 0) return [];
   const groups = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
     ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
   );

@@ -1,4 +1,5 @@
-import { countOf } from '../../lib/text/listing.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
+import { movabilityText } from '../../presentation/movability-summary.ts';
 import type { TableView } from '../terminal/plan-lines.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
@@ -14,7 +15,7 @@ import { formatMarkdown } from './markdown.ts';
 import { executionOf } from './plan-outcome.ts';
 import { isConclusive, type PlanPreview, warningsOf } from './plan-preview.ts';
 import { migrationReport, planReport } from './plan-report.ts';
-import { formatPlan, migrationLines, nodeLines, skippedLines, verdict } from './plan-table.ts';
+import { formatPlan, migrationLines, nodeLines, stayingLines, verdict } from './plan-table.ts';
 
 const PLAIN_VIEW: TableView = { columns: 80, style: plainStyle, isVerbose: false };
 
@@ -23,7 +24,7 @@ export function previewTable(preview: PlanPreview, view: TableView): string {
   const { explained, maintenances, comparison } = preview;
   const aboutMaintenances = noteLines(maintenanceNotes(maintenances));
   if (comparison === undefined) {
-    const plan = formatPlan(explained.made, noteLines(explained.notes), view);
+    const plan = formatPlan(explained, view);
     if (maintenances.length === 0) return plan;
     return `${plan}\n${paragraphs([drainLines(maintenances, view), aboutMaintenances])}`;
   }
@@ -40,7 +41,7 @@ export function previewTable(preview: PlanPreview, view: TableView): string {
 /** Formats a review comment: the comparison if there is one, and then the whole plan. */
 export function previewMarkdown(preview: PlanPreview): string {
   const { explained, maintenances, comparison } = preview;
-  const { made, policy, notes, time } = explained;
+  const { made, policy, notes, time, movabilitySummary: summary } = explained;
   const warnings = warningsOf(preview);
   const count = [made, ...drainsIn(maintenances)].reduce((sum, each) => sum + each.migrations.length, 0);
   const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
@@ -59,9 +60,12 @@ export function previewMarkdown(preview: PlanPreview): string {
       ? comparisonSections(comparison)
       : [textSection('Whether the plan runs', [describeExecution(executionOf(policy))])]),
     block('Drains', drainLines(maintenances, PLAIN_VIEW)),
-    textSection("The policy's plan", [verdict(made, plainStyle)]),
+    textSection(
+      "The policy's plan",
+      present([verdict(made, plainStyle), summary && movabilityText(summary)]),
+    ),
     block('Its migrations', made.migrations.length > 0 ? migrationLines(made.migrations, PLAIN_VIEW) : []),
-    block('Guests that stay', made.skipped.length > 0 ? skippedLines(made, PLAIN_VIEW) : []),
+    block('Guests that stay', stayingLines(explained, PLAIN_VIEW)),
     block('Nodes', nodeLines(made.nodes, plainStyle)),
     textSection('Notes', [
       `The cluster was read at ${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC.`,
@@ -74,6 +78,7 @@ export function previewMarkdown(preview: PlanPreview): string {
 export function previewReport({ explained, maintenances, comparison }: PlanPreview): object {
   return {
     ...planReport(explained.made),
+    movability: explained.movability,
     ...(maintenances.length > 0 && { maintenances: maintenances.map(maintenanceReport) }),
     ...(comparison && { comparison }),
   };

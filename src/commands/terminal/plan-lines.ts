@@ -1,6 +1,7 @@
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { STOPPED_GUEST_MEMORY } from '../../migrations/record/migration-record.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
+import { type MovabilitySummary, movabilityText } from '../../presentation/movability-summary.ts';
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
 import type { Style } from './style.ts';
@@ -40,6 +41,16 @@ const NAME_WIDTHS = [20, 12, 8] as const;
 /** A narrower column would break most reasons, so they go under their rows instead. */
 const MIN_REASON_WIDTH = 20;
 const INDENT = '    ';
+
+/** Formats what can move. It stands out if that is little. */
+export function movabilityLines(
+  summary: MovabilitySummary | undefined,
+  { columns, style }: Pick<TableView, 'columns' | 'style'>,
+): readonly string[] {
+  if (summary === undefined) return [];
+  const lines = wrapText(movabilityText(summary), columns - 1);
+  return summary.isFew ? lines.map((line) => style('yellow', line)) : lines;
+}
 
 /** Formats the migrations of a plan with their reasons, and with their states once any has started. */
 export function planLines(steps: readonly StepView[], view: TableView): readonly string[] {

@@ -52,14 +52,31 @@ export function startReadProgress(reader: ProxmoxReader, io: ProgressIo): ReadPr
   };
 }
 
-/** Returns a callback that prints the progress of a slow failover check, whose search lets no timer run. */
+/** Returns a callback that prints the progress of a slow failover check. */
 export function createCheckProgress(io: ProgressIo) {
-  let printedAt: number | undefined;
+  const isDue = createPacer(io);
   return (decided: number, total: number): void => {
+    if (isDue()) io.stderr.write(`Checked ${decided} of ${total} possible losses...\n`);
+  };
+}
+
+/** Returns a callback that shows that a long search for a plan goes on. */
+export function createSearchProgress(io: ProgressIo): () => void {
+  const isDue = createPacer(io);
+  return () => {
+    if (isDue()) io.stderr.write('Still searching for a plan...\n');
+  };
+}
+
+/** Returns a function that tells when a line is due, for a search that lets no timer run. */
+function createPacer(io: ProgressIo): () => boolean {
+  let printedAt: number | undefined;
+  return () => {
+    if (!isWatched(io)) return false;
     const now = io.clock.monotonic();
     printedAt ??= now;
-    if (now - printedAt < INTERVAL_MS || !isWatched(io)) return;
+    if (now - printedAt < INTERVAL_MS) return false;
     printedAt = now;
-    io.stderr.write(`Checked ${decided} of ${total} possible losses...\n`);
+    return true;
   };
 }

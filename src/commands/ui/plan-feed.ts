@@ -21,8 +21,9 @@ import type { ClusterView, FailoverView } from '../../presentation/cluster-view.
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
+import type { PlanOptions } from '../plan/cluster-source.ts';
 import { type LoadedCluster, settingsFor } from '../plan/cluster-source.ts';
-import { type ExplainedPlan, explainPlan, type PlanOptions } from '../plan/explained-plan.ts';
+import { type ExplainedPlan, explainPlan } from '../plan/explained-plan.ts';
 import { pageAssets } from './assets.ts';
 import { savedDocument } from './document.ts';
 import { publishState, type UiFeed } from './feed.ts';
@@ -73,7 +74,7 @@ export async function explainForUi(
   const plan = { ...explained, conditions: conditionsOf(explained, loaded) };
   const isRequired = plan.policy.spec.placement.failures !== undefined;
   if (!isRequired && examinations === undefined) return plan;
-  const settings = settingsFor(loaded, plan.policy, planOptions.proxlbTags);
+  const settings = settingsFor(plan.policy);
   const examine: LoadedCluster['examine'] = async ({ vmid }) =>
     examinations?.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
   const facts = await loaded.failoverFacts();
@@ -99,7 +100,7 @@ function conditionsOf(
   // Use `Acting`, because other activities add advice about the policy's mode to the condition messages. That
   // advice does not apply without the operator.
   const activity = { kind: 'Acting' } as const;
-  const spec = { ...policy.spec, strategy: made.strategy };
+  const { spec } = policy;
   return [
     ...evaluatedConditions(made, activity, dataProblem(cluster)).map((each) =>
       each.type === 'Ready' && !quorate ? NO_QUORUM : each,
@@ -161,7 +162,7 @@ function viewOfflinePlan(plan: ShownPlan): ClusterView {
   const { name, made, time, failover, conditions, verdicts } = plan;
   const evaluated = formatTime(time);
   const verdict = failover ? [{ ...FAILOVER_CONDITIONS[failover.answer], message: failover.message }] : [];
-  const spec = { ...plan.policy.spec, clusterRef: { name }, strategy: made.strategy };
+  const spec = { ...plan.policy.spec, clusterRef: { name } };
   const status = {
     ...planStatusFields(made, 'offline', evaluated),
     conditions: withConditions([], [...conditions, ...verdict], 0, time),

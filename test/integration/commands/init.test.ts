@@ -51,6 +51,7 @@ describe('cslb init', () => {
   function expectPlan({ code, stdout, stderr }: CslbRun): void {
     expect(code, stderr).to.equal(0);
     expect(stdout).to.match(/guest-10\d.*pve1/);
+    expect(stdout).to.match(/^\d+ of \d+ running guests can move\./m);
   }
 
   /** Asserts that the run failed with one sentence and changed nothing. */

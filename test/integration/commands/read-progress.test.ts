@@ -89,3 +89,32 @@ describe('the progress of a command that reads a live cluster', () => {
     });
   }
 });
+
+describe('the progress of a long search for a plan', () => {
+  const labs = liveLabs();
+
+  /** Runs a command with a clock on which every look at the time takes `stepMs`. */
+  async function stderrOf(args: readonly string[], stepMs: number, isStderrTerminal = true) {
+    const { env, clock } = await labs.start();
+    let elapsedMs = 0;
+    const monotonic = () => {
+      elapsedMs += stepMs;
+      return elapsedMs;
+    };
+    const io = recordedIo({
+      env,
+      clock: { ...clock(() => new Promise(() => {})), monotonic },
+      isStderrTerminal,
+    });
+    await runCommandLine([...args, '--strategy', 'Optimize'], io, COMMANDS);
+    return io.written.stderr;
+  }
+
+  for (const args of [['plan'], ['balance', '--dry-run']]) {
+    it(`is on a terminal during cslb ${args[0]}, but not for a quick search or in a log`, async () => {
+      expect(await stderrOf(args, 2_000)).to.include('Still searching for a plan...\n');
+      expect(await stderrOf(args, 0)).to.equal('');
+      expect(await stderrOf(args, 2_000, false)).to.equal('');
+    });
+  }
+});

@@ -33,6 +33,9 @@ qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
   1  vm-107 (107): excluded by VMID
   1  vm-119 (119): is a template
 
+Up to 12 of 20 running guests can move. 12 were not examined; 7 containers need
+at least \`migration.containers: Restart\` (a restart per move); 1 is excluded.
+
 Not in the snapshot and assumed to be harmless: /cluster/replication.
 Each guest's own configuration and preconditions were not examined and are
 assumed to be harmless.
@@ -90,6 +93,7 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       'problems',
       'fullNodes',
       'unmet',
+      'movability',
     );
     expect(report.imbalance).to.have.all.keys('value', 'tolerance', 'mean', 'deviation', 'resources');
     expect(report).to.deep.include({ problems: [], unmet: { before: 0, after: 0 } });
@@ -178,6 +182,6 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
   it('explains itself with --help', async () => {
     const { code, stdout } = await runPlan(['--help']);
     expect(code).to.equal(0);
-    expect(stdout).to.match(/^Usage: cslb plan --proxmox-node HOST /);
+    expect(stdout).to.match(/^Usage: cslb plan \[OPTIONS\]\n/);
   });
 });

@@ -1,0 +1,102 @@
+import type { Allowance, Hold, Movability } from '../balancing/diagnostics/movability.ts';
+import { countOf, present } from '../lib/text/listing.ts';
+
+/** How a user grants each allowance. */
+export type AllowanceTerms = Readonly<Record<Allowance, string>>;
+
+export const POLICY_ALLOWANCES: AllowanceTerms = {
+  Restart: '`migration.containers: Restart`',
+  LocalDisks: '`migration.localDisks: true`',
+  Replicas: '`migration.replicatedDisks: true`',
+};
+
+const COSTS: AllowanceTerms = {
+  Restart: 'a restart per move',
+  LocalDisks: 'a copy of the disks per move',
+  Replicas: 'a sync of the replica per move',
+};
+
+/** What follows the number of guests, for one guest and for several. */
+const HOLD_PHRASES: Readonly<Record<Hold, readonly [string, string]>> = {
+  Unexamined: ['was not examined', 'were not examined'],
+  Excluded: ['is excluded', 'are excluded'],
+  Devices: ['uses devices', 'use devices'],
+  Volumes: [
+    'has a mount, image or snapshot that cannot move',
+    'have mounts, images or snapshots that cannot move',
+  ],
+  Backups: ['would lose its backups on another node', 'would lose their backups on another node'],
+  Ties: [
+    'depends on a network or another resource of its node',
+    'depend on networks or other resources of their nodes',
+  ],
+  Rules: ['is held by HA or a rule', 'are held by HA or rules'],
+  NoTarget: ['suits no other node', 'suit no other node'],
+};
+/** A newer operator may store a reason that this version does not know. */
+const OTHER_PHRASES = ['stays for another reason', 'stay for other reasons'] as const;
+
+/** At most this fraction of the guests is few. */
+const FEW = 1 / 3;
+
+export interface MovabilitySummary {
+  /** Whether so few guests can move that a user should learn this first. */
+  readonly isFew: boolean;
+  /** How many guests can move, in a sentence. */
+  readonly count: string;
+  /** What the other guests need, in a sentence. Empty if all can move. */
+  readonly others: string;
+}
+
+/** Says how many guests can move, and for the rest which setting would free how many at what cost. */
+export function summarizeMovability(
+  { guests, movable, others }: Movability,
+  terms = POLICY_ALLOWANCES,
+): MovabilitySummary | undefined {
+  if (guests === 0) return undefined;
+  const only = (hold: Hold) => others.find(({ reasons }) => reasons[0] === hold)?.count ?? 0;
+  const unknown = only('Unexamined');
+  // Guests that were not examined may all be able to move, and a user knows about the excluded ones.
+  const wanted = guests - only('Excluded');
+  const isFew = wanted > 0 && movable + unknown <= wanted * FEW;
+  const phrases = others.map((group, position) => {
+    const earlier = others.slice(0, position).flatMap(({ reasons }) => reasons);
+    return describeGroup(group, terms, earlier);
+  });
+  return {
+    isFew,
+    count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} can move.`,
+    others: phrases.length === 0 ? '' : `${phrases.join('; ')}.`,
+  };
+}
+
+export function movabilityText({ count, others }: MovabilitySummary): string {
+  return `${count} ${others}`.trimEnd();
+}
+
+function describeCount(movable: number, unknown: number, isFew: boolean): string {
+  if (unknown > 0) return `${movable === 0 ? 'Up' : movable} to ${movable + unknown}`;
+  if (movable === 0) return 'None';
+  return isFew ? `Only ${movable}` : String(movable);
+}
+
+/** @param earlier The reasons of the groups before this one. A cost is stated once. */
+function describeGroup(
+  { reasons, count }: Movability['others'][number],
+  terms: AllowanceTerms,
+  earlier: readonly string[],
+): string {
+  const needed = reasons.filter((reason): reason is Allowance => Object.hasOwn(COSTS, reason));
+  if (needed.length === 0) {
+    const [one, several] = new Map(Object.entries(HOLD_PHRASES)).get(reasons[0] ?? '') ?? OTHER_PHRASES;
+    return `${count} ${count === 1 ? one : several}`;
+  }
+  return present([
+    needed.includes('Restart') ? countOf(count, 'container') : countOf(count, 'guest'),
+    count === 1 ? 'needs' : 'need',
+    needed.length < reasons.length && 'at least',
+    needed
+      .map((each) => (earlier.includes(each) ? terms[each] : `${terms[each]} (${COSTS[each]})`))
+      .join(' and '),
+  ]).join(' ');
+}
