@@ -48,21 +48,6 @@ function pinnedCpus({ config }: Guest): readonly number[] | undefined {
   return config.affinity === undefined ? undefined : String(config.affinity).split(/[,-]/).map(Number);
 }
 
-/** Returns the distinct networks that the guest is connected to. */
-function networksOf({ config }: Guest): readonly string[] {
-  const devices = Object.entries({ net0: 'bridge=vmbr0', ...config }).filter(([key]) => /^net\d+$/.test(key));
-  return [...new Set(devices.flatMap(([, value]) => /(?:^|,)bridge=([^,]+)/.exec(String(value))?.[1] ?? []))];
-}
-
-/** Returns the error of `pve-bridge` if the node lacks one of the guest's networks, or else undefined. */
-export function networkError(cluster: Cluster, guest: Guest, node: string): string | undefined {
-  const available = cluster.networksOn(node);
-  const missing = networksOf(guest).find((name) => available.every((network) => network.name !== name));
-  if (missing === undefined) return undefined;
-  const isVnet = cluster.scenario.networks.some(({ name, type }) => name === missing && type === 'vnet');
-  return isVnet ? `vnet ${missing} is not allowed on this node` : `bridge '${missing}' does not exist`;
-}
-
 /** Returns the start error if the node lacks the guest's `hookscript` or one of its `cicustom` files. */
 export function snippetError(
   cluster: Cluster,

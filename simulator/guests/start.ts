@@ -3,10 +3,11 @@ import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
 import { moveGuest, setStatus } from '../world/guest-changes.ts';
 import { hasMemoryFor } from '../world/load.ts';
+import { networkError } from '../world/network-cards.ts';
 import { type Node, nextPid } from '../world/node.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { localDevices, missingDevices } from './devices.ts';
-import { missingHardware, networkError, snippetError } from './missing-on-node.ts';
+import { missingHardware, snippetError } from './missing-on-node.ts';
 import { missingVolume } from './volumes.ts';
 
 /** The output lines of a failed guest start. The last line becomes the start task's exit status. */

@@ -115,12 +115,19 @@ const STORAGE = derived(
   (storage) => ({ ...storage, usedBytes: storage.usedBytes ?? Math.round(storage.sizeBytes / 4) }),
 );
 
-/** A network that guests' network interfaces can attach to. */
+/** A network for guests. If it differs between nodes, list it once for each group of `nodes`. */
 const NETWORK = record(
   { name: NAME },
   {
-    /** A `bridge` is configured on each node. A `vnet` is an SDN network whose zone covers `nodes`. */
-    type: or(value({ enum: ['bridge', 'vnet'] }), 'bridge'),
+    /** A `bridge` or `OVSBridge` is configured on each node. A `vnet` is in an SDN zone that covers `nodes`. */
+    type: or(value({ enum: ['bridge', 'OVSBridge', 'vnet'] }), 'bridge'),
+    /** Makes the network VLAN-aware. The ports of a bridge then carry only these VLANs: `10 20 100-199`. */
+    vlans: TEXT,
+    mtu: value({ type: 'integer', minimum: 1280, maximum: 65_520 }),
+    /** Whether a bridge is still waiting for the node's configuration to be applied. */
+    pending: or(FLAG, false),
+    /** Puts a VNet into a VLAN zone on this bridge. */
+    uplink: record({ bridge: NAME, tag: value({ type: 'integer', minimum: 1, maximum: 4094 }) }, {}),
     /** Whether the network is local to each node: a bridge without ports, or a VNet in a simple zone. */
     isolated: or(FLAG, false),
     /** The nodes' address on a bridge. `{n}` becomes the node's number, as in `10.10.{n}.1/24`. */

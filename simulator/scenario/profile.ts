@@ -41,6 +41,8 @@ export type Feature =
   | 'containerPreconditions'
   /** Conntrack state can migrate, with `with-conntrack-state` and `has-dbus-vmstate` (§6.2). */
   | 'conntrackState'
+  /** A VirtIO card without `mtu` takes the MTU of its bridge (§4.14). */
+  | 'inheritedMtu'
   /** Statistics include pressure (PSI) and `memhost`, and rrddata has a finer resolution (§4.6, §4.9). */
   | 'pressure'
   /** A node's status includes `memory.available` (§4.5). */
@@ -61,6 +63,7 @@ const PVE_9_FEATURES: readonly Feature[] = [
   'haRules',
   'containerPreconditions',
   'conntrackState',
+  'inheritedMtu',
   'pressure',
   'availableMemory',
   'networkResources',

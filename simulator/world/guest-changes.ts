@@ -2,6 +2,7 @@ import type { Cluster } from './cluster.ts';
 import type { Guest } from './guest.ts';
 import { updateLoadAverage } from './load.ts';
 import { machineOf } from './machine.ts';
+import { inheritedMtus } from './network-cards.ts';
 
 // These functions change a node's load, so each one updates the node's load averages first.
 
@@ -9,6 +10,7 @@ export function moveGuest(cluster: Cluster, guest: Guest, target: string): void 
   cluster.replication.reverse(guest.vmid, guest.node, target);
   updateLoadAverage(cluster, cluster.node(guest.node));
   updateLoadAverage(cluster, cluster.node(target));
+  if (guest.status !== 'stopped') guest.migratedMtus ??= inheritedMtus(cluster, guest);
   cluster.guestsByNode.get(guest.node)?.delete(guest);
   guest.node = target;
   cluster.guestsByNode.get(target)?.add(guest);
@@ -25,6 +27,7 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
   updateLoadAverage(cluster, node);
   if (guest.status === 'stopped' && status !== 'stopped') {
     guest.startTime = cluster.now();
+    guest.migratedMtus = undefined;
     guest.machine = machineOf(guest.config, node);
   }
   guest.status = status;

@@ -32,6 +32,8 @@ export interface Guest
    * migration.
    */
   machine: string;
+  /** The MTUs that a running VM's cards took from the node on which it started. Set once it has migrated. */
+  migratedMtus?: ReadonlyMap<string, number> | undefined;
   /** The last statistics that pvestatd reported to the cluster. */
   statistics: GuestStatistics | undefined;
 }

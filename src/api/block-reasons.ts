@@ -54,7 +54,7 @@ export const BLOCK_REASONS = {
   TooFewCpus: 'It has more vCPUs than any target has CPUs.',
   TooLittleMemory: 'It has more configured memory than any target has.',
   HardwareMissing: 'No target has the CPUs, NUMA nodes or hugepages in its configuration.',
-  NetworkMissing: 'No target has all its bridges and VNets.',
+  NetworkMissing: 'No target has all its bridges and VNets, with their VLANs and MTU.',
   TargetNotAllowed: 'Proxmox does not allow any of the targets.',
   TargetUnavailable: 'No target accepts guests at the moment.',
   Overcommitted: 'Every target would exceed `spec.placement.overcommit`.',

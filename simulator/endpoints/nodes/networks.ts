@@ -16,44 +16,45 @@ function list(call: Call) {
     .filter(
       (network) =>
         isVisible(call, network) &&
-        (type === 'any_bridge' ||
-          type === (network.type === 'vnet' ? 'vnet' : 'bridge') ||
-          isLocal(type, network)),
+        (type === 'any_bridge' || type === network.type || isLocal(type, network)),
     );
   return call.shuffle(wanted.map((network) => ({ iface: network.name, ...describe(call, network) })));
 }
 
 function isLocal(type: string, network: NetworkSpecification): boolean {
-  return type === 'any_local_bridge' && network.type === 'bridge';
+  return type === 'any_local_bridge' && network.type !== 'vnet';
 }
 
 function isVisible(call: Call, network: NetworkSpecification): boolean {
   return call.hasPrivilege(`/sdn/zones/${zoneOf(network)}/${network.name}`, 'SDN.Audit', 'SDN.Use');
 }
 
-function zoneOf({ type, isolated }: NetworkSpecification): string {
-  if (type === 'bridge') return 'localnetwork';
+function zoneOf({ type, isolated, uplink }: NetworkSpecification): string {
+  if (type !== 'vnet') return 'localnetwork';
+  if (uplink) return `on${uplink.bridge}`;
   return isolated ? 'isolated' : 'simulated';
 }
 
 function allVnets({ cluster }: Call) {
-  return cluster.scenario.networks
-    .filter(({ type }) => type === 'vnet')
-    .map((network) => ({ vnet: network.name, type: 'vnet', zone: zoneOf(network) }));
+  return cluster.scenario.networks.filter(({ type }) => type === 'vnet');
 }
 
 /** GET /cluster/sdn/vnets: the VNets that the caller may audit. */
 function vnets(call: Call) {
-  return allVnets(call).filter(({ zone, vnet }) =>
-    call.hasPrivilege(`/sdn/zones/${zone}/${vnet}`, 'SDN.Audit', 'SDN.Allocate'),
-  );
+  return allVnets(call)
+    .map((each) => ({ vnet: each.name, type: 'vnet', zone: zoneOf(each), tag: each.uplink?.tag }))
+    .filter(({ zone, vnet }) => call.hasPrivilege(`/sdn/zones/${zone}/${vnet}`, 'SDN.Audit', 'SDN.Allocate'));
 }
 
 /** GET /cluster/sdn/zones: the zones that the caller may audit. */
 function zones(call: Call) {
-  return [...new Set(allVnets(call).map(({ zone }) => zone))]
-    .filter((zone) => call.hasPrivilege(`/sdn/zones/${zone}`, 'SDN.Audit', 'SDN.Allocate'))
-    .map((zone) => ({ zone, type: zone === 'isolated' ? 'simple' : 'vxlan' }));
+  return [...new Map(allVnets(call).map((vnet) => [zoneOf(vnet), vnet]))]
+    .filter(([zone]) => call.hasPrivilege(`/sdn/zones/${zone}`, 'SDN.Audit', 'SDN.Allocate'))
+    .map(([zone, { uplink, isolated, mtu }]) =>
+      uplink
+        ? { zone, type: 'vlan', bridge: uplink.bridge, mtu }
+        : { zone, type: isolated ? 'simple' : 'vxlan', mtu },
+    );
 }
 
 /**
@@ -62,20 +63,26 @@ function zones(call: Call) {
 function readInterface(call: Call) {
   const name = call.parameters.text('iface');
   const network = call.cluster.networksOn(call.node.name).find((each) => each.name === name);
-  if (network?.type !== 'bridge') throw parameterError({ iface: 'interface does not exist' });
+  if (network === undefined || network.type === 'vnet')
+    throw parameterError({ iface: 'interface does not exist' });
   return describe(call, network);
 }
 
-function describe(call: Call, { type, isolated, cidr }: NetworkSpecification) {
-  if (type === 'vnet') return { type, active: '1', ipam: 0, vlanaware: 0 };
-  return {
-    type,
-    active: 1,
-    autostart: 1,
+function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: NetworkSpecification) {
+  if (type === 'vnet') return { type, active: '1', ipam: 0, vlanaware: vlans === undefined ? 0 : 1 };
+  const linuxBridge = {
     bridge_fd: '0',
     bridge_ports: isolated ? '' : 'eno1',
-    cidr: cidr?.replace('{n}', String(call.node.number)),
     bridge_stp: 'off',
+    ...(vlans !== undefined && { bridge_vlan_aware: 1, bridge_vids: vlans }),
+  };
+  return {
+    type,
+    ...(!pending && { active: 1 }),
+    autostart: 1,
+    ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : 'eno1' }),
+    cidr: cidr?.replace('{n}', String(call.node.number)),
+    mtu: mtu?.toString(),
     families: ['inet'],
     method: cidr === undefined ? 'manual' : 'static',
     method6: 'manual',

@@ -77,7 +77,14 @@ function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex):
   );
 }
 
-/** Returns a warning for each guest whose node ties the migration breaks. */
+function hiddenNetworkDetails(guest: Guest): readonly string[] {
+  return (examined(guest)?.hiddenNetworks ?? []).map(
+    (name) =>
+      `it is unknown whether its network ${name} works there, because seeing a VNet needs SDN.Audit on /sdn/zones`,
+  );
+}
+
+/** Returns a warning for each guest whose node ties the migration breaks, or whose network is unknown. */
 export function tieWarnings(
   { vmid, companions, target }: PlannedMigration,
   { guests }: Pick<Cluster, 'guests'>,
@@ -86,7 +93,10 @@ export function tieWarnings(
   return guests
     .filter((guest) => guest.vmid === vmid || companions.some((each) => each.vmid === guest.vmid))
     .flatMap((guest) => {
-      const details = tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail);
+      const details = [
+        ...tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail),
+        ...(ignoredTies?.includes('LocalNetwork') ? [] : hiddenNetworkDetails(guest)),
+      ];
       return details.length === 0
         ? []
         : [
@@ -100,7 +110,7 @@ export function tieWarnings(
  * approve the plan.
  */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
-  const guests = cluster.guests.filter((guest) => examined(guest)?.ties !== undefined);
+  const guests = cluster.guests.filter((guest) => examined(guest)?.ties ?? examined(guest)?.hiddenNetworks);
   if (guests.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
     const warnings = tieWarnings(migration, { guests }, settings);

@@ -9,7 +9,11 @@ import {
   requiredMemoryBytes,
 } from '../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../model/exclusions.ts';
-import type { ExaminedGuest, HardwareRequirements } from '../model/guest-examination.ts';
+import {
+  type ExaminedGuest,
+  type HardwareRequirements,
+  isNeededToStart,
+} from '../model/guest-examination.ts';
 import type { Placement } from '../model/placement.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -205,10 +209,12 @@ function startBlock(
   if (needsGigabytePages(examined?.needs, source, stats) && source !== undefined && !isPinned()) {
     return { kind: 'HardwareMissing', what: GIGABYTE_PAGES, unknown: true };
   }
-  const lack = examined?.lacks.find(({ node }) => node === name);
+  const lack = examined?.lacks.find(
+    (each) => each.node === name && (guest.status !== 'stopped' || isNeededToStart(each)),
+  );
   if (lack === undefined) return undefined;
   return lack.kind === 'Network'
-    ? { kind: 'NetworkMissing', network: lack.network }
+    ? { kind: 'NetworkMissing', network: lack.network, ...(lack.defect && { defect: lack.defect }) }
     : { kind: 'QemuTooOld', machine: lack.machine, newest: lack.newest };
 }
 

@@ -1,6 +1,7 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume } from './guest-examination.ts';
+import { describeLack, type NetworkLack } from './network-defect.ts';
 
 /**
  * A block is a reason why a guest cannot migrate. This file declares the details and the message of each kind
@@ -117,7 +118,7 @@ const TARGET_MESSAGES = messageTable({
       ? `it needs ${what}, and no Pin says that ${target} has them`
       : `${target} lacks ${what}, which it needs`,
   TiedToNode: describeTie,
-  NetworkMissing: ({ network }: { network: string }, target) => `${target} lacks ${network}, which it needs`,
+  NetworkMissing: (lack: NetworkLack, target) => `${target} lacks ${describeLack(lack)}, which it needs`,
   /** `isReserved` is set if the guest would fit only by using the target's memory reserve. */
   NoRoom: ({ isReserved }: { isReserved?: true }, target) =>
     `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`,

@@ -1,3 +1,5 @@
+import type { NetworkLack } from './network-defect.ts';
+
 /**
  * The result of examining one guest: its configuration and PVE's migration precondition check. Each
  * examination costs requests, so the operator caches the results and the CLI examines only the guests it
@@ -32,6 +34,8 @@ export interface ExaminedGuest {
   };
   /** The nodes on which the guest's networks could not be verified. */
   readonly unverifiedNodes?: readonly string[];
+  /** The guest's networks that are neither a bridge nor a VNet whose zone the Proxmox user can see. */
+  readonly hiddenNetworks?: readonly string[];
   readonly volumes: readonly GuestVolume[];
   /** The VM's CPU type. Undefined for a container. */
   readonly cpu: GuestCpu | undefined;
@@ -85,12 +89,17 @@ export interface HardwareRequirements {
   readonly acceptsSmallPages?: boolean;
 }
 
-/** Something that a node lacks in order to start the guest. `Network` means a missing bridge or VNet. */
+/** Something that a node lacks in order to start the guest. */
 export type UnmetRequirement = { readonly node: string } & (
-  | { readonly kind: 'Network'; readonly network: string }
+  | ({ readonly kind: 'Network' } & NetworkLack)
   /** The VM's machine version, such as `10.1` or `9.2+pve1`, is newer than the node's QEMU supports. */
   | { readonly kind: 'Machine'; readonly machine: string; readonly newest: string }
 );
+
+/** Whether the guest also needs this to start, rather than only to arrive by live migration. */
+export function isNeededToStart(lack: UnmetRequirement): boolean {
+  return lack.kind !== 'Network' || lack.defect?.effect !== 'FailsLiveMigration';
+}
 
 /** A node that PVE rejects as a target, with a phrase for each reason. */
 export interface NodeRejection {

@@ -1,6 +1,6 @@
 import { nodesWithGuests } from '../load/load.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
-import type { ExaminedGuest } from '../model/guest-examination.ts';
+import { type ExaminedGuest, isNeededToStart } from '../model/guest-examination.ts';
 import { compareGuests, compareNames } from '../model/order.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { cloneRejections } from './clone.ts';
@@ -197,6 +197,6 @@ function examinationOf(
     cpu: known?.cpu?.kind === 'Named' ? known.cpu : undefined,
     // The NUMA requirement is dropped, because Proxmox does not report the NUMA nodes of a host.
     needs: known?.needs && { ...known.needs, vcpus: cpuCount ?? known.needs.vcpus, numaNodes: 0 },
-    lacks: known?.lacks ?? [],
+    lacks: known?.lacks.filter(isNeededToStart) ?? [],
   };
 }

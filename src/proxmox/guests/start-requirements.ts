@@ -1,14 +1,7 @@
 import type { UnmetRequirement } from '../../balancing/model/guest-examination.ts';
 import { compareVersions } from '../responses/lenient.ts';
-import { apiPath } from '../responses/reader.ts';
 import { list, object, text } from '../responses/schema.ts';
-import {
-  type CachedReader,
-  LONG_TTL_MS,
-  parsedOnce,
-  type ResponseCache,
-  SHORT_TTL_MS,
-} from './response-cache.ts';
+import { type CachedReader, LONG_TTL_MS, parsedOnce, SHORT_TTL_MS } from './response-cache.ts';
 
 /**
  * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15). Versions look like
@@ -22,93 +15,30 @@ const machineVersionsIn = parsedOnce(
     return { known: new Set(known), newest };
   },
 );
-/** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
-const interfacesIn = parsedOnce(
-  list(object({ iface: text() })),
-  (interfaces) => new Set(interfaces.map(({ iface }) => iface)),
-);
 
-/** What a guest needs on a node to start, besides hardware and storages. */
-export interface StartRequirements {
-  readonly node: string;
-  /**
-   * The machine version, such as `10.1` or `9.2+pve1`. Undefined for a container, and for a stopped VM
-   * without a pinned version.
-   */
-  readonly machine: string | undefined;
-  /** The bridges and VNets that the guest is connected to. */
-  readonly networks: readonly string[];
-  /**
-   * The node that the guest is about to migrate to. Cached responses from this node are used for at most five
-   * minutes.
-   */
+/** The machine version that a VM needs on another node. */
+export interface MachineRequirement {
+  /** Such as `10.1` or `9.2+pve1`. */
+  readonly machine: string;
+  /** The other online nodes. */
+  readonly nodes: readonly string[];
+  /** The node that the VM is about to migrate to. */
   readonly target: string | undefined;
 }
 
-/** Asks other nodes whether they have what a guest needs. */
-export function createRequirementChecks(responses: ResponseCache) {
-  let nodes: readonly string[] = [];
-  return {
-    /** Sets the nodes to check. */
-    setNodes(names: readonly string[]): void {
-      nodes = names;
-    },
-    /**
-     * Returns the guest's requirements that other nodes do not meet. A node that is unreachable or denies
-     * access is skipped; see `findUnverified`. A node's result is cached for an hour if the node meets all
-     * requirements, and for five minutes otherwise.
-     *
-     * @param now Proxmox time, in milliseconds since the epoch.
-     */
-    async find(
-      needs: StartRequirements,
-      now: number,
-      signal: AbortSignal,
-    ): Promise<readonly UnmetRequirement[]> {
-      const missingOn = (some: readonly string[], maxAgeMs: number) =>
-        findMissing(responses.reader({ now, maxAgeMs: () => maxAgeMs, signal }), some, needs);
-      const others = nodes.filter((name) => name !== needs.node);
-      const suspected = await missingOn(
-        others.filter((name) => name !== needs.target),
-        LONG_TTL_MS,
-      );
-      const doubtful = new Set([needs.target, ...suspected.map(({ node }) => node)]);
-      return await missingOn(
-        others.filter((name) => doubtful.has(name)),
-        SHORT_TTL_MS,
-      );
-    },
-    /**
-     * Returns the nodes on which one of the guest's networks could not be verified, because a request failed
-     * or the user may not see the VNet.
-     */
-    async findUnverified({ node: source, networks }: StartRequirements, now: number, signal: AbortSignal) {
-      const cached = responses.reader({ now, maxAgeMs: () => LONG_TTL_MS, signal });
-      const others = nodes.filter((name) => name !== source);
-      const results = await Promise.all(
-        networks.map((network) => checkNetwork(cached, others, source, network)),
-      );
-      const unverified = new Set(results.flatMap((result) => result.unverified));
-      return others.filter((name) => unverified.has(name));
-    },
-  };
-}
-
-/** Returns what these nodes lack, in the order of the nodes. */
-async function findMissing(
-  cached: CachedReader,
-  nodes: readonly string[],
-  { node: source, machine, networks }: StartRequirements,
+/**
+ * Returns the nodes whose QEMU is too old. A node that is unreachable or denies access is skipped. A response
+ * is used for an hour, or for five minutes if it rules the node out or the node is the `target`.
+ */
+export async function findTooOldNodes(
+  { machine, nodes, target }: MachineRequirement,
+  readerFor: (maxAgeMs: number) => CachedReader,
 ): Promise<readonly UnmetRequirement[]> {
-  const missing = await Promise.all([
-    machine === undefined ? [] : checkMachineVersion(cached, nodes, machine),
-    ...networks.map(async (network): Promise<readonly UnmetRequirement[]> => {
-      const { lacking } = await checkNetwork(cached, nodes, source, network);
-      return lacking.map((node) => ({ node, kind: 'Network', network }));
-    }),
-  ]);
-  const byNode = Map.groupBy(missing.flat(), ({ node }) => node);
-  return byNode.size === 0 ? [] : nodes.flatMap((node) => byNode.get(node) ?? []);
+  const others = nodes.filter((name) => name !== target);
+  const suspected = await checkMachineVersion(readerFor(LONG_TTL_MS), others, machine);
+  const doubtful = new Set([target, ...suspected.map(({ node }) => node)]);
+  const rechecked = nodes.filter((name) => doubtful.has(name));
+  return await checkMachineVersion(readerFor(SHORT_TTL_MS), rechecked, machine);
 }
 
 async function checkMachineVersion(
@@ -123,37 +53,6 @@ async function checkMachineVersion(
     unmet.push({ node: response.node, kind: 'Machine', machine, newest: versions.newest });
   }
   return unmet;
-}
-
-/** Returns the nodes that lack a bridge or VNet, and those on which a failed or filtered response hides it. */
-async function checkNetwork(cached: CachedReader, nodes: readonly string[], source: string, network: string) {
-  const { absent, unread } = await findNetwork(cached, nodes, network);
-  // Report the network as missing only if the guest's current node lists it. Otherwise, the network is merely
-  // hidden from this user.
-  const isVisible = absent.length > 0 && (await findNetwork(cached, [source], network)).isOnAny;
-  return isVisible
-    ? { lacking: absent, unverified: unread }
-    : { lacking: [], unverified: [...unread, ...absent] };
-}
-
-/**
- * Looks for a bridge or VNet on each node. A bridge can be requested by name, which needs Sys.Audit. A VNet
- * appears only in the node's interface list, and only if the user has SDN privileges.
- */
-async function findNetwork(cached: CachedReader, nodes: readonly string[], network: string) {
-  const namesOf = (responses: readonly { readonly node: string }[]) => responses.map(({ node }) => node);
-  const bridges = await cached.ofNodes(nodes, apiPath('network', network));
-  const withoutBridge = namesOf(bridges.filter(({ kind }) => kind === 'Missing'));
-  const lists = await cached.ofNodes(withoutBridge, '/network', { type: 'any_bridge' });
-  return {
-    isOnAny:
-      bridges.some(({ kind }) => kind === 'Data') || lists.some((each) => interfacesIn(each)?.has(network)),
-    absent: namesOf(lists.filter((each) => interfacesIn(each)?.has(network) === false)),
-    unread: namesOf([
-      ...bridges.filter(({ kind }) => kind === 'Failed'),
-      ...lists.filter((each) => interfacesIn(each) === undefined),
-    ]),
-  };
 }
 
 /**

@@ -1,16 +1,17 @@
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { ExaminedGuest, NodeTie } from '../../balancing/model/guest-examination.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { type GuestConfig, networksOf } from '../responses/guest-responses.ts';
+import type { GuestConfig } from '../responses/guest-responses.ts';
 import type { OpenAccount } from '../responses/memory-budget.ts';
 import type { ProxmoxReader } from '../responses/reader.ts';
 import type { GuestToExamine } from './guest.ts';
+import { checkNetworks } from './networks/check-networks.ts';
+import { cardsOf } from './networks/network-card.ts';
 import { createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
-import { createRequirementChecks } from './start-requirements.ts';
+import { findTooOldNodes } from './start-requirements.ts';
 import { backupTies } from './ties/backup-jobs.ts';
 import { keysOf } from './ties/guest-options.ts';
 import { createKnownOutages } from './ties/known-outages.ts';
-import { networkTies } from './ties/local-networks.ts';
 import { snippetTies } from './ties/snippets.ts';
 import type { TieContext } from './ties/tie-context.ts';
 
@@ -29,71 +30,88 @@ export type TargetChecks = ReturnType<typeof createTargetChecks>;
 /** Compares what a guest needs with what the other nodes have. All guests share one response cache. */
 export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAccount) {
   const responses = createResponseCache(reader, openAccount);
-  const requirementChecks = createRequirementChecks(responses);
   const knownOutages = createKnownOutages();
-  let nodes: readonly string[] = [];
+  /** The Proxmox VE version of each online node. */
+  let nodes: ReadonlyMap<string, string> = new Map();
   let storages: TieContext['storages'] = new Map();
   let pools: ReadonlyMap<number, string> = new Map();
 
-  async function findTies(guest: GuestToExamine, config: GuestConfig, now: number, signal: AbortSignal) {
-    const targets = nodes.filter((name) => name !== guest.node);
-    if (targets.length === 0) return [];
+  async function check(
+    guest: GuestToExamine,
+    { config, machine, proxmoxTime: now }: GuestFacts,
+    signal: AbortSignal,
+  ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks'>> {
+    const targets = [...nodes.keys()].filter((name) => name !== guest.node);
+    if (targets.length === 0) return { lacks: [] };
     const isForPreflight = (node: string | undefined) =>
       guest.target !== undefined && [undefined, guest.node, guest.target].includes(node);
     const failedNodes = new Set<string>();
-    const context = (maxAgeMs: number): TieContext => ({
+    /** `maxAgeMs` applies to the responses of the cluster, the guest's node, and these targets. */
+    const context = (maxAgeMs: number, ofTargets?: ReadonlySet<string>): TieContext => ({
       ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages },
       cached: responses.reader({
         now,
-        maxAgeMs: (node) => (isForPreflight(node) ? MAX_PREFLIGHT_AGE_MS : maxAgeMs),
+        maxAgeMs(node) {
+          if (isForPreflight(node)) return MAX_PREFLIGHT_AGE_MS;
+          return node === undefined || node === guest.node || (ofTargets?.has(node) ?? true)
+            ? maxAgeMs
+            : LONG_TTL_MS;
+        },
         signal,
         onFailed: (node) => failedNodes.add(node ?? guest.node),
       }),
     });
-    // A tie is a dependency of the guest on its node. If cached data shows a tie, check again with recent
-    // data, so that a user's fix does not take an hour to be noticed.
-    const confirmed = async (find: typeof snippetTies) =>
-      (await find(context(LONG_TTL_MS))).length === 0 ? [] : await find(context(SHORT_TTL_MS));
-    const ties = await Promise.all([
-      confirmed(networkTies),
-      confirmed(snippetTies),
+    // If cached data shows a problem, check again with recent data, so that a user's fix does not take an hour
+    // to be noticed.
+    async function confirmedSnippets() {
+      return (await snippetTies(context(LONG_TTL_MS))).length === 0
+        ? []
+        : await snippetTies(context(SHORT_TTL_MS));
+    }
+    async function confirmedNetworks() {
+      const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
+      const found = await checkNetworks(cards, context(LONG_TTL_MS));
+      const doubtful = new Set([
+        ...found.lacks.map(({ node }) => node),
+        ...found.ties.flatMap((tie) => tie.nodes),
+      ]);
+      return doubtful.size === 0 ? found : await checkNetworks(cards, context(SHORT_TTL_MS, doubtful));
+    }
+    const readerFor = (maxAgeMs: number) => responses.reader({ now, maxAgeMs: () => maxAgeMs, signal });
+    const [networks, snippets, backups, tooOld] = await Promise.all([
+      confirmedNetworks(),
+      confirmedSnippets(),
       backupTies(context(MAX_BACKUP_JOBS_AGE_MS)),
+      machine === undefined
+        ? []
+        : findTooOldNodes({ machine, nodes: targets, target: guest.target }, readerFor),
     ]);
+    const { unverifiedNodes, hiddenNetworks } = networks;
     const hasFailed = (target: string) => failedNodes.has(target) || failedNodes.has(guest.node);
-    return [
-      ...knownOutages.merge(guest, ties.flat(), hasFailed),
+    const ties = [
+      ...knownOutages.merge(guest, [...networks.ties, ...snippets, ...backups], hasFailed),
       ...hostResourceTies(keysOf(guest.type, config, 'HostResource'), targets),
     ];
+    return {
+      // A network comes first, because the failover check is certain of it, but not of a machine version.
+      lacks: [...knownOutages.mergeLacks(guest, networks), ...tooOld],
+      ...(ties.length > 0 && { ties }),
+      ...(unverifiedNodes.length > 0 && { unverifiedNodes }),
+      ...(hiddenNetworks.length > 0 && { hiddenNetworks }),
+    };
   }
 
   return {
     /** Sets the cluster whose online nodes are checked from now on. */
     setCluster(cluster: Cluster): void {
-      nodes = onlineNodes(cluster).map(({ name }) => name);
+      nodes = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.pveVersion]));
       storages = new Map(
         cluster.storages.map(({ name, shared, nodes }) => [name, { name, shared, nodes: new Set(nodes) }]),
       );
       pools = new Map(cluster.guests.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[vmid, pool]])));
-      requirementChecks.setNodes(nodes);
       knownOutages.retain(cluster.guests);
     },
-    async check(
-      guest: GuestToExamine,
-      { config, machine, proxmoxTime }: GuestFacts,
-      signal: AbortSignal,
-    ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes'>> {
-      const needs = { node: guest.node, target: guest.target, machine, networks: networksOf(config) };
-      const [ties, lacks] = await Promise.all([
-        findTies(guest, config, proxmoxTime, signal),
-        requirementChecks.find(needs, proxmoxTime, signal),
-      ]);
-      const unverifiedNodes = await requirementChecks.findUnverified(needs, proxmoxTime, signal);
-      return {
-        lacks,
-        ...(ties.length > 0 && { ties }),
-        ...(unverifiedNodes.length > 0 && { unverifiedNodes }),
-      };
-    },
+    check,
   };
 }
 

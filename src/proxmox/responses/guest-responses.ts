@@ -52,14 +52,6 @@ export const containerConfig = schema<GuestConfig>({
   },
 });
 
-/** Returns the distinct bridges and VNets in values such as `virtio=BC:24:11:00:00:01,bridge=vmbr0`. */
-export function networksOf(config: GuestConfig): readonly string[] {
-  const devices = Object.entries(config).filter(([key]) => /^net\d+$/.test(key));
-  return [
-    ...new Set(devices.flatMap(([, value]) => /(?:^|,)bridge=([^,]+)/.exec(String(value))?.[1] ?? [])),
-  ].sort();
-}
-
 /** The reasons for rejecting each target node. An empty object means that the node is allowed. */
 const REFUSALS = record(record(ANYTHING));
 const DEPENDENTS = anyOf(list(text()), NULL);

@@ -1,10 +1,10 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
 import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
-import { subnetOf } from '../guests/ties/local-networks.ts';
 import { formatUpid, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn } from '../tasks/task-log.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { FAILOVER_SCRUBBERS } from './failover-scrubbers.ts';
+import { NETWORK_SCRUBBERS, networkCard } from './network-scrubbers.ts';
 import {
   byFixedKey,
   byName,
@@ -133,12 +133,6 @@ function volumePart(part: string, rename: Rename): string {
   return owner + rename('volume', part.slice(owner.length));
 }
 
-const network = text((value, rename) => {
-  const bridge = /(?:^|,)bridge=([^,]+)/.exec(value)?.[1];
-  const link = value.includes('link_down=1') ? ',link_down=1' : '';
-  return bridge === undefined ? '' : `bridge=${rename('net', bridge)}${link}`;
-});
-
 /**
  * Scrubs values such as `local:snippets/start.sh` and
  * `user=local:snippets/a.yaml,meta=local:snippets/b.yaml`.
@@ -165,15 +159,6 @@ const rawOptions: Scrubber = (pairs) =>
     if (has('HostResource')) return [[key, key === 'lxc.idmap' ? value : '/path']];
     return has('DeviceHook') ? [[key, 'command']] : [];
   });
-
-const ports = text((value) => (['', 'none'].includes(value.trim()) ? '' : 'port'));
-
-const bridge = record({
-  ...keep('type', 'method'),
-  bridge_ports: ports,
-  ovs_ports: ports,
-  cidr: text((cidr, rename) => rename('subnet', subnetOf(cidr))),
-});
 
 const backupJob = record({
   ...keep('vmid', 'exclude', 'all', 'enabled'),
@@ -208,7 +193,7 @@ const guestConfig = record(
   },
   [
     [/^numa\d*$/, verbatim],
-    [/^net\d+$/, network],
+    [/^net\d+$/, networkCard],
     [/^dev\d+$/, text((value) => (hasDependency('lxc', 'dev0', value, 'Device') ? 'device' : undefined))],
     [/^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused|mp)\d+$|^rootfs$/, volumeValue],
   ],
@@ -241,6 +226,7 @@ const precondition = record({
 /** The scrubber for each response that a plan needs, by path. */
 const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   ...FAILOVER_SCRUBBERS,
+  ...NETWORK_SCRUBBERS,
   [/^\/version$/, record(keep('version', 'release'))],
   [
     /^\/storage$/,
@@ -256,18 +242,11 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/cluster\/replication$/, listOf(record({ ...keep('remove_job'), target: node, source: node }))],
   [/^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/, record(keep('reported-model', 'flags'))],
   [/^\/cluster\/backup$/, listOf(backupJob)],
-  [/^\/cluster\/sdn\/vnets$/, listOf(record({ vnet: nameOf('net'), zone: nameOf('zone') }))],
-  [
-    /^\/cluster\/sdn\/zones$/,
-    listOf(record({ ...keep('type'), zone: nameOf('zone'), bridge: nameOf('net') })),
-  ],
   [/^\/cluster\/ha\/status\/manager_status$/, haManager],
   [/^\/cluster\/ha\/resources$/, listOf(record({ ...keep('sid', 'type', 'state'), group: nameOf('rule') }))],
   [/^\/cluster\/ha\/(rules|groups)$/, listOf(haRule)],
   [/^\/nodes\/[^/]+\/status$/, nodeStatus],
   [/^\/nodes\/[^/]+\/rrddata$/, listOf(record({}))],
-  [/^\/nodes\/[^/]+\/network$/, listOf(record({ ...keep('type'), iface: nameOf('net') }))],
-  [/^\/nodes\/[^/]+\/network\/[^/]+$/, bridge],
   [/^\/nodes\/[^/]+\/storage\/[^/]+\/content$/, listOf(record({ volid: snippets }))],
   [/^\/nodes\/[^/]+\/qemu$/, listOf(record(keep('vmid')))],
   [/^\/nodes\/[^/]+\/capabilities\/qemu\/machines$/, listOf(record(keep('id', 'type', 'version')))],

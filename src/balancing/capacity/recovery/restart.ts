@@ -1,7 +1,7 @@
 import { tiesAtRestart } from '../../constraints/node-ties.ts';
 import { isInUse, isLocal } from '../../constraints/volumes.ts';
 import { examined, type Guest } from '../../model/cluster.ts';
-import type { GuestVolume } from '../../model/guest-examination.ts';
+import { type GuestVolume, isNeededToStart } from '../../model/guest-examination.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import type { BoundBy } from '../model/verdict.ts';
 
@@ -62,6 +62,7 @@ export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
       refusals: [],
       dependents: undefined,
       devices: [],
+      lacks: examination.lacks.filter(isNeededToStart),
       ...(examination.ties && { ties: tiesAtRestart(examination.ties) }),
       volumes: volumes
         .filter((volume) => !isHidden(volume, index))

@@ -1,6 +1,7 @@
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { describeTargetBlock } from '../../model/block.ts';
 import { examined, type Guest, type OnlineNode } from '../../model/cluster.ts';
+import { lackRemedy } from '../../model/network-defect.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import type { BoundBy, Obstacle } from '../model/verdict.ts';
 
@@ -35,7 +36,8 @@ export function startObstacle(
     case 'StorageUnavailable':
       return { why, remedy: `make storage ${block.volume.storage} available on ${name}` };
     case 'NetworkMissing':
-      return { why, remedy: `create ${block.network} on ${name}`, allowsRelocation: true };
+      // HA does not notice that a guest is cut off, and leaves it there.
+      return { why, remedy: lackRemedy(block, name), allowsRelocation: block.defect?.effect !== 'CutsOff' };
     case 'TargetNotAllowed': {
       const mappings = examined(guest)
         ?.mappedDevices?.devices.map(({ mapping }) => mapping)

@@ -38,7 +38,6 @@ const COMMON_DIRECTORY =
   '(?:(?:/usr)?/lib/modules|/boot|/proc|/sys/kernel/\\w+|/sys/fs/(?:bpf|cgroup|fuse))/?';
 /** File systems that the kernel creates anew for each mount. */
 const VIRTUAL_FILE_SYSTEM = '(?:tmpfs|proc|sysfs|mqueue|devpts|cgroup2?|bpf|securityfs|binfmt_misc)';
-const isPluggedIn = except(/(?:^|,)link_down=1(?:,|$)/);
 
 /**
  * Maps each guest option to the node dependency that it causes. The `cluster` rows do the same for cluster
@@ -56,7 +55,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['Hardware', 'affinity arch args cores cpu hugepages machine memory numa numa[n] smp sockets vcpus'],
     ['Hardware', 'vga', matching(/\bclipboard=vnc\b/)],
     ['Snippet', 'hookscript cicustom'],
-    ['LocalNetwork', 'net[n]', isPluggedIn],
+    ['LocalNetwork', 'net[n]'],
     ['HostResource', 'rng0', matching(/\/dev\/hwrng/)],
     // VirGL renders on the node's GPU.
     ['HostResource', 'vga', matching(/\bvirtio-gl\b/)],
@@ -86,7 +85,7 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['Volume', 'rootfs mp[n] unused[n] parent'],
     ['Hardware', 'arch memory'],
     ['Snippet', 'hookscript'],
-    ['LocalNetwork', 'net[n]', isPluggedIn],
+    ['LocalNetwork', 'net[n]'],
     // The `lxc` option is a list of raw LXC options, which `rawLxc` below classifies individually.
     ['None', 'lxc'],
     // These options are only upper limits, so a container also starts on a node with fewer resources.

@@ -1,5 +1,6 @@
-import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
 import type { GuestOnNode } from '../../responses/guest-responses.ts';
+import type { NetworkFindings } from '../networks/check-networks.ts';
 
 /**
  * Remembers each guest's ties (dependencies on its node) that are certain to cause an outage if the guest
@@ -8,13 +9,31 @@ import type { GuestOnNode } from '../../responses/guest-responses.ts';
  */
 export function createKnownOutages() {
   const outages = new Map<string, readonly NodeTie[]>();
+  const networkLacks = new Map<string, readonly UnmetRequirement[]>();
   const keyOf = ({ vmid, node }: GuestOnNode) => `${vmid} ${node}`;
   return {
     /** Forgets the guests that have moved or are gone. */
     retain(guests: readonly GuestOnNode[]): void {
-      if (outages.size === 0) return;
+      if (outages.size + networkLacks.size === 0) return;
       const present = new Set(guests.map(keyOf));
-      for (const key of outages.keys()) if (!present.has(key)) outages.delete(key);
+      for (const known of [outages, networkLacks]) {
+        for (const key of known.keys()) if (!present.has(key)) known.delete(key);
+      }
+    },
+    /** Returns the networks that targets lack, including what was known of targets that are unreadable now. */
+    mergeLacks(guest: GuestOnNode, { lacks, ties, unverifiedNodes }: NetworkFindings) {
+      const unread = new Set([
+        ...unverifiedNodes,
+        ...ties.flatMap(({ harm, nodes }) => (harm === 'Unread' ? nodes : [])),
+      ]);
+      for (const { node } of lacks) unread.delete(node);
+      const all = [
+        ...lacks,
+        ...(networkLacks.get(keyOf(guest)) ?? []).filter(({ node }) => unread.has(node)),
+      ];
+      if (all.length > 0) networkLacks.set(keyOf(guest), structuredClone(all));
+      else networkLacks.delete(keyOf(guest));
+      return all;
     },
     /**
      * Returns the ties in `found`, plus any remembered outage ties that could not be confirmed this time

@@ -28,18 +28,41 @@ interface ReportedLoss {
   readonly waiting: readonly { readonly vmid: number }[];
 }
 
+const withCard = (net0: string) => ({ config: { net0 } });
+
+/** The variants of vmbr0, each with the kinds of guests whose cards do not work on it. */
+const BRIDGES = [
+  { bridge: { vlans: '2-4094', mtu: 9000 }, breaks: [] },
+  { bridge: { type: 'OVSBridge', mtu: 9000 }, breaks: [] },
+  { bridge: { vlans: '10 20-30' }, breaks: ['jumbo'] },
+  { bridge: { vlans: '10 20', mtu: 9000 }, breaks: ['tagged', 'trunks'] },
+  { bridge: { mtu: 1500 }, breaks: ['trunks', 'jumbo'] },
+] as const;
+
 const TRAITS = {
   plain: {},
   container: { type: 'lxc' },
   replica: diskOn('tank'),
   san: diskOn('san'),
   bridge: ON_VMBR1,
+  tagged: withCard('virtio,bridge=vmbr0,tag=30'),
+  trunks: { type: 'lxc', ...withCard('bridge=vmbr0,trunks=10;30') },
+  jumbo: { type: 'lxc', ...withCard('bridge=vmbr0,mtu=9000') },
   gpu: WITH_GPU,
   local: diskOn('tank'),
   passthrough: { config: { hostpci0: '0000:41:00' } },
 } as const;
 type Kind = keyof typeof TRAITS;
-const HEALTHY: readonly Kind[] = ['plain', 'container', 'replica', 'san', 'bridge'];
+const HEALTHY: readonly Kind[] = [
+  'plain',
+  'container',
+  'replica',
+  'san',
+  'bridge',
+  'tagged',
+  'trunks',
+  'jumbo',
+];
 
 /** A healthy cluster has ample memory, spare votes and replicas, and everything on every node. */
 function scenarios(isHealthy: boolean): fc.Arbitrary<Partial<ScenarioDocument>> {
@@ -63,12 +86,15 @@ function scenarios(isHealthy: boolean): fc.Arbitrary<Partial<ScenarioDocument>> 
       cephSize: fc.constantFrom(0, 0, 3, 3, isHealthy ? 3 : 2),
       cephNodes: some(Math.min(3, count)),
       special: some(count - 1),
+      bridges: fc.tuple(...names.map(() => fc.constantFrom(...BRIDGES.slice(0, isHealthy ? 2 : undefined)))),
       spareGibs: fc.tuple(
         ...names.map(() => (isHealthy ? fc.constant(256) : fc.integer({ min: 5, max: 40 }))),
       ),
       guests: fc.array(guest, { minLength: count, maxLength: 2 * count }),
     });
-    return drawn.map(({ version, scheduler, qdevice, cephSize, cephNodes, special, spareGibs, guests }) => {
+    return drawn.map((values) => {
+      const { version, scheduler, qdevice, cephSize, cephNodes, special, bridges, spareGibs, guests } =
+        values;
       const used = (node: number) =>
         guests.reduce((sum, { home, gibs }) => sum + (home === node ? gibs : 0), 0);
       const hasCeph = cephSize > 0 && count > 2;
@@ -77,9 +103,14 @@ function scenarios(isHealthy: boolean): fc.Arbitrary<Partial<ScenarioDocument>> 
         options: { crs: { ha: scheduler } },
         nodes: nodesOf(...spareGibs.map((spare, each) => spare + used(each + 1))),
         ...equipped(special),
+        networks: [
+          ...bridges.map(({ bridge }, each) => ({ name: 'vmbr0', nodes: [`pve${each + 1}`], ...bridge })),
+          { name: 'vmbr1', nodes: special },
+        ],
         ...(hasCeph && { ceph: { nodes: cephNodes, pools: [{ name: 'vm', size: cephSize, minSize: 2 }] } }),
         guests: guests.map(({ home, gibs, kind, maxRelocate }, each) => {
-          const isPossible = special.includes(`pve${home}`) || !['san', 'bridge', 'gpu'].includes(kind);
+          const isEquipped = special.includes(`pve${home}`) || !['san', 'bridge', 'gpu'].includes(kind);
+          const isPossible = isEquipped && !bridges[home - 1]?.breaks.some((broken) => broken === kind);
           return vm(100 * home + each, gibs, {
             ...(isPossible && TRAITS[kind]),
             ...(maxRelocate !== undefined && { ha: { maxRelocate } }),
@@ -122,6 +153,16 @@ function expectSurvival(
     down.map(({ vmid }) => vmid),
     `guests that are down without ${name}`,
   ).to.have.members(waiting.map(({ vmid }) => vmid));
+  const cutOff = [...world.guests.values()].filter(
+    ({ config, node, status }) =>
+      status === 'running' &&
+      /(tag=|trunks=10;)30/.test(String(config.net0)) &&
+      world.networksOn(node).some(({ vlans }) => vlans === '10 20'),
+  );
+  expect(
+    cutOff.map(({ vmid }) => vmid),
+    `guests that lose VLAN 30 without ${name}`,
+  ).to.deep.equal([]);
 }
 
 describe('cslb check', () => {

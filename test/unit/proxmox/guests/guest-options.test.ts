@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { CARD_OPTIONS } from '../../../../src/proxmox/guests/networks/network-card.ts';
 import { keysOf, NODE_DEPENDENCIES } from '../../../../src/proxmox/guests/ties/guest-options.ts';
 import { DRIVES } from '../../../../src/proxmox/guests/volume-value.ts';
 
@@ -16,6 +17,10 @@ describe('the table of dependencies on a node', () => {
       expect([...names]).to.have.members([...SCHEMA[scope], ...undeclared]);
     });
   }
+
+  it("has exactly the names of Proxmox's schema for network cards", () => {
+    expect([...CARD_OPTIONS.deciding, ...CARD_OPTIONS.inert]).to.have.members(SCHEMA.card);
+  });
 
   it('lists the same drives that an examination reads', () => {
     const keys: string[] = SCHEMA.qemu.map((name: string) => name.replace('[n]', '0'));
@@ -35,7 +40,6 @@ describe('the table of dependencies on a node', () => {
     ['qemu', 'vga', 'HostResource', 'virtio-gl,memory=64', 'virtio'],
     ['qemu', 'args', 'HostResource', '-fw_cfg name=opt/a,file=/root/a', '-fw_cfg name=opt/a,file=/etc/pve/a'],
     ['qemu', 'args', 'HostResource', '-device vfio-pci,host=01:00.0', '-cpu host,+invtsc'],
-    ['qemu', 'net12', 'LocalNetwork', 'bridge=vmbr1', 'bridge=vmbr1,link_down=1'],
     ['lxc', 'dev0', 'Device', '/dev/ttyUSB0', '/dev/net/tun'],
     ['lxc', 'dev1', 'Device', '/dev/fuse0', 'mode=0666,path=/dev/fuse'],
     ['lxc', 'lxc.mount.entry', 'Device', '/dev/dri dev/dri none bind', '/dev/net/tun dev/net/tun none bind'],

@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
-import { createResponseCache } from '../../../../src/proxmox/guests/response-cache.ts';
-import {
-  createRequirementChecks,
-  type StartRequirements,
-} from '../../../../src/proxmox/guests/start-requirements.ts';
+import { createTargetChecks } from '../../../../src/proxmox/guests/target-checks.ts';
+import type { OpenAccount } from '../../../../src/proxmox/responses/memory-budget.ts';
 import type { ProxmoxReader, ProxmoxResponse } from '../../../../src/proxmox/responses/reader.ts';
+import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
 import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
 
@@ -19,15 +17,20 @@ const MISSING = new ProxmoxError('InvalidRequest', 'interface does not exist', {
   proxmoxTime: NOW,
 });
 
-const NEEDS: StartRequirements = { node: 'pve1', target: undefined, machine: undefined, networks: [] };
-
 type Answers = Readonly<Record<string, unknown>>;
 
-/** What a guest on pve1 finds missing on pve2. */
-function lacksOf(answers: Answers, needs: Partial<StartRequirements>) {
-  const lacks = createRequirementChecks(createResponseCache(fakeReader(answers)));
-  lacks.setNodes(['pve1', 'pve2']);
-  return lacks.find({ ...NEEDS, ...needs }, NOW, signal);
+const ON_NET = { config: { net0: 'bridge=net' }, machine: undefined };
+
+/** Returns a function that finds what a guest on pve1 is missing on pve2. */
+function lackFinder(
+  reader: ProxmoxReader,
+  facts: { config: Answers; machine: string | undefined },
+  openAccount?: OpenAccount,
+) {
+  const checks = createTargetChecks(reader, openAccount);
+  checks.setCluster(cluster({ nodes: [node('pve1'), node('pve2')], guests: [guest(100, 'pve1')] }));
+  return async (proxmoxTime = NOW, until = signal, preflight: { target?: string } = {}) =>
+    (await checks.check({ ...guest(100, 'pve1'), ...preflight }, { ...facts, proxmoxTime }, until)).lacks;
 }
 
 function versions(...found: readonly string[]): Answers {
@@ -55,7 +58,9 @@ describe('what a node lacks', () => {
   for (const [machine, known, newest] of machines) {
     it(`machine ${machine} where QEMU knows ${known.join(', ') || 'none'}`, async () => {
       const expected = newest === undefined ? [] : [{ node: 'pve2', kind: 'Machine', machine, newest }];
-      expect(await lacksOf(versions(...known), { machine })).to.deep.equal(expected);
+      expect(await lackFinder(fakeReader(versions(...known)), { config: {}, machine })()).to.deep.equal(
+        expected,
+      );
     });
   }
 
@@ -109,7 +114,7 @@ describe('what a node lacks', () => {
   for (const [what, answers, missing] of networks) {
     it(what, async () => {
       const expected = missing ? [{ node: 'pve2', kind: 'Network', network: 'net' }] : [];
-      expect(await lacksOf(answers, { networks: ['net'] })).to.deep.equal(expected);
+      expect(await lackFinder(fakeReader(answers), ON_NET)()).to.deep.equal(expected);
     });
   }
 
@@ -118,14 +123,13 @@ describe('what a node lacks', () => {
     const hidden = fixtureError('596_node_hangs');
 
     /** Checks once a minute, and returns the minutes until the request is repeated. */
-    async function minutesUntilAsked(answer: unknown, target?: string): Promise<number> {
+    async function minutesUntilAsked(answer: unknown, preflight: { target?: string } = {}): Promise<number> {
       const source = { '/nodes/pve1/network/net': bridge };
       const reader = fakeReader({ ...source, '/nodes/pve2/network/net': answer, '/nodes/pve2/network': [] });
-      const lacks = createRequirementChecks(createResponseCache(reader));
-      lacks.setNodes(['pve1', 'pve2']);
+      const find = lackFinder(reader, ON_NET);
       const asked = () => reader.calls.filter(({ path }) => path === '/nodes/pve2/network/net').length;
       for (let minutes = 0; ; minutes += 1) {
-        await lacks.find({ ...NEEDS, networks: ['net'], target }, NOW + minutes * MINUTE, signal);
+        await find(NOW + minutes * MINUTE, signal, preflight);
         if (asked() > 1) return minutes;
       }
     }
@@ -139,22 +143,18 @@ describe('what a node lacks', () => {
       expect(await minutesUntilAsked(hidden)).to.equal(5);
     });
 
-    it('after five minutes if the guest is about to migrate there', async () => {
-      expect(await minutesUntilAsked(bridge, 'pve2')).to.equal(5);
+    it('at once if the guest is about to migrate there', async () => {
+      expect(await minutesUntilAsked(bridge, { target: 'pve2' })).to.equal(1);
     });
   });
 
   it('throws what concerns the whole cluster, and does not remember it', async () => {
     let answer: unknown = new OperatorError('Unreachable', 'nobody answers');
-    const lacks = createRequirementChecks(
-      createResponseCache(fakeReader({ '/nodes/pve2/network/net': () => answer })),
-    );
-    lacks.setNodes(['pve2']);
-    const needs = { ...NEEDS, networks: ['net'] };
-    const outcome = await lacks.find(needs, NOW, signal).catch((error: unknown) => error);
+    const find = lackFinder(fakeReader({ '/nodes/pve2/network/net': () => answer }), ON_NET);
+    const outcome = await find().catch((error: unknown) => error);
     expect(outcome).to.equal(answer);
     answer = bridge;
-    expect(await lacks.find(needs, NOW, signal)).to.deep.equal([]);
+    expect(await find()).to.deep.equal([]);
   });
 
   describe('with several who wait for the same response', () => {
@@ -163,15 +163,14 @@ describe('what a node lacks', () => {
       const requests: PromiseWithResolvers<ProxmoxResponse>[] = [];
       const { openAccount, open } = countAccounts();
       const reader: ProxmoxReader = {
-        get() {
+        get(path) {
+          if (path !== '/nodes/pve2/network/net') return fakeReader({}).get(path);
           const request = Promise.withResolvers<ProxmoxResponse>();
           requests.push(request);
           return request.promise;
         },
       };
-      const lacks = createRequirementChecks(createResponseCache(reader, openAccount));
-      lacks.setNodes(['pve1', 'pve2']);
-      const find = (now: number, until = signal) => lacks.find({ ...NEEDS, networks: ['net'] }, now, until);
+      const find = lackFinder(reader, ON_NET, openAccount);
       return { requests, open, find };
     }
     const answer = { data: bridge, proxmoxTime: NOW };
@@ -195,7 +194,8 @@ describe('what a node lacks', () => {
       const fault = new OperatorError('Unreachable', 'nobody answers');
       requests[0]?.reject(fault);
       expect(await first).to.equal(fault);
-      expect(open()).to.equal(1);
+      // The newer request, the source's bridge and the backup jobs.
+      expect(open()).to.equal(3);
       requests[1]?.resolve(answer);
       expect(await second).to.deep.equal([]);
       await find(NOW + 300_001);

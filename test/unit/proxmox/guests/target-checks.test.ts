@@ -81,6 +81,7 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
   }
 
   const uplink = { bridge_ports: 'eno1' };
+  const aware = { ...uplink, bridge_vlan_aware: 1, bridge_vids: '2-4094' };
   const nat = (cidr: string) => ({ bridge_ports: '', cidr });
   for (const [title, source, target, harm] of [
     ['bridges with ports', uplink, { method: 'manual', ovs_ports: 'bond0' }, 'none'],
@@ -89,6 +90,10 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
     ['NAT bridges in one subnet', nat('10.0.1.1/16'), nat('10.0.2.1/16'), 'Possible'],
     ['OVS bridges without ports', { method: 'manual' }, { method: 'manual' }, 'Possible'],
     ['bridges in an old anonymised snapshot', { type: 'bridge' }, { type: 'bridge' }, 'none'],
+    ['ports in different VLANs', { bridge_ports: 'eno1.10' }, { bridge_ports: 'bond0.20' }, 'Possible'],
+    ['different ports in one VLAN', { bridge_ports: 'eno1.10' }, { bridge_ports: 'bond0.10' }, 'none'],
+    ['another untagged VLAN', aware, { ...aware, options: ['bridge-pvid 10'] }, 'Possible'],
+    ['a default that is spelt out', aware, { ...aware, options: ['bridge-pvid 1', 'post-up true'] }, 'none'],
     ['a bridge that cannot be read', uplink, FAILS, 'Unread'],
   ] as const) {
     it(`is ${harm} with ${title}`, async () => {
@@ -113,6 +118,50 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
     });
   }
 
+  for (const [title, options, source, target, harm] of [
+    ['a target that lists no VLANs', 'tag=30', aware, { ...aware, bridge_vids: undefined }, 'Possible'],
+    ['VLAN 1 and a target that would tag it', 'tag=1', aware, uplink, 'Possible'],
+    ['an unplugged card and no ports', 'link_down=1', uplink, { bridge_ports: '' }, 'none'],
+  ] as const) {
+    it(`is ${harm} with ${title}`, async () => {
+      const bridges = { '/nodes/pve1/network/net': source, '/nodes/pve2/network/net': target };
+      expect(await harmOf(bridges, { net0: `bridge=net,${options}` })).to.equal(harm);
+    });
+  }
+
+  for (const [title, options, source, target, defect] of [
+    ['an MTU that both bridges take from their ports', 'mtu=9000', uplink, uplink, undefined],
+    ['a target with an MTU of its own', 'mtu=9000', uplink, { ...uplink, mtu: '1500' }, 'Mtu'],
+    ['a bond of that name', 'rate=1', uplink, { type: 'bond' }, 'Inactive'],
+    ['a source that cannot be read', 'tag=30', FAILS, { ...aware, bridge_vids: '10' }, 'Vlans'],
+  ] as const) {
+    it(`${defect ? 'rules' : 'does not rule'} out the target with ${title}`, async () => {
+      const bridges = { '/nodes/pve1/network/net': source, '/nodes/pve2/network/net': target };
+      const [lack] = (await checker(bridges, { net0: `virtio,bridge=net,${options}` })()).lacks;
+      expect(lack?.kind === 'Network' ? lack.defect?.kind : undefined).to.equal(defect);
+    });
+  }
+
+  it('keeps a target without the VLAN ruled out while it is unreadable, until it has the VLAN', async () => {
+    const responses: Fields = { '/nodes/pve1/network/net': aware };
+    const check = checker(responses, { net0: 'bridge=net,tag=30' });
+    const counts = [];
+    for (const [minute, response] of [{ ...aware, bridge_vids: '10' }, FAILS, FAILS, aware].entries()) {
+      responses['/nodes/pve2/network/net'] = response;
+      counts.push((await check(minute * 60_000, { target: 'pve2' })).lacks.length);
+    }
+    expect(counts).to.deep.equal([1, 1, 1, 0]);
+  });
+
+  it('is found by a preflight check if the target has just lost the VLAN', async () => {
+    const responses: Fields = { '/nodes/pve1/network/net': aware, '/nodes/pve2/network/net': aware };
+    const check = checker(responses, { net0: 'bridge=net,tag=30' });
+    await check();
+    responses['/nodes/pve2/network/net'] = { ...aware, bridge_vids: '10' };
+    expect((await check(2_000)).lacks).to.deep.equal([]);
+    expect((await check(2_000, { target: 'pve2' })).lacks).to.have.lengthOf(1);
+  });
+
   const vnet = {
     '/nodes/pve1/network/net': MISSING,
     '/nodes/pve2/network/net': MISSING,
@@ -130,6 +179,20 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
       expect(await harmOf({ ...vnet, '/cluster/sdn/zones': zones }, NETWORKED)).to.equal(harm);
     });
   }
+
+  it("rules out a target that lacks the outer VLAN of a QinQ zone, whatever the VNet's own tag", async () => {
+    const { lacks } = await checker(
+      {
+        ...vnet,
+        '/cluster/sdn/vnets': [{ vnet: 'net', zone: 'z', tag: 10 }],
+        '/cluster/sdn/zones': [{ zone: 'z', type: 'qinq', bridge: 'vmbr1', tag: 30 }],
+        '/nodes/pve1/network/vmbr1': aware,
+        '/nodes/pve2/network/vmbr1': { ...aware, bridge_vids: '10' },
+      },
+      NETWORKED,
+    )();
+    expect(lacks).to.have.nested.property('[0].defect.vlans', '30');
+  });
 
   it('leaves the target unverified if the VNet is hidden', async () => {
     const hidden = { ...vnet, '/nodes/pve1/network': [], '/nodes/pve2/network': [] };

@@ -1,0 +1,134 @@
+import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
+import { apiPath } from '../../responses/reader.ts';
+import { DECIMAL, list, object, text } from '../../responses/schema.ts';
+import { type CachedReader, parsedOnce } from '../response-cache.ts';
+import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
+import { type BridgeReading, bridgeOf } from './bridge.ts';
+import { type CardFacts, judgeCard, type Zone } from './judge-card.ts';
+import type { NetworkCard } from './network-card.ts';
+import { parseVlans } from './vlan-set.ts';
+
+/** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
+const interfacesIn = parsedOnce(
+  list(object({ iface: text() })),
+  (interfaces) => new Set(interfaces.map(({ iface }) => iface)),
+);
+/** GET /cluster/sdn/vnets and /cluster/sdn/zones. Both list only what the user has SDN.Audit for. */
+const vnetsIn = parsedOnce(
+  list(object({ vnet: text() }, { zone: text(), tag: DECIMAL })),
+  (vnets) => new Map(vnets.map(({ vnet, zone, tag }) => [vnet, { zone, tag }])),
+);
+const zonesIn = parsedOnce(
+  list(object({ zone: text(), type: text() }, { bridge: text(), tag: DECIMAL, mtu: DECIMAL })),
+  (zones) => zones,
+);
+
+export interface NetworkFindings {
+  /** The networks that do not work on a target, the worst effect first. */
+  readonly lacks: readonly UnmetRequirement[];
+  readonly ties: readonly NodeTie[];
+  readonly unverifiedNodes: readonly string[];
+  readonly hiddenNetworks: readonly string[];
+}
+
+type NetworkContext = Pick<TieContext, 'guest' | 'targets' | 'cached'>;
+
+const EFFECTS = ['FailsStart', 'CutsOff', 'FailsLiveMigration'] as const;
+
+/** Judges each of a guest's cards on each target. */
+export async function checkNetworks(
+  cards: readonly NetworkCard[],
+  context: NetworkContext,
+): Promise<NetworkFindings> {
+  const { targets } = context;
+  const results = await Promise.all(
+    cards.map(async (card) => {
+      const { facts, isHidden } = await readFacts(card, context);
+      return { card, isHidden, verdicts: facts.map((each) => judgeCard(card, each)) };
+    }),
+  );
+  const lacks = targets.flatMap((node, at) =>
+    results.flatMap(({ verdicts }) => {
+      const lack = verdicts[at]?.lack;
+      return lack ? [{ node, kind: 'Network', ...lack } as const] : [];
+    }),
+  );
+  return {
+    lacks: EFFECTS.flatMap((effect) =>
+      lacks.filter(({ defect }) => (defect?.effect ?? 'FailsStart') === effect),
+    ),
+    ties: results.flatMap(({ verdicts }) =>
+      tiesByTarget('LocalNetwork', targets, (_, at) => verdicts[at]?.tie),
+    ),
+    unverifiedNodes: targets.filter((_, at) => results.some(({ verdicts }) => verdicts[at]?.isUnverified)),
+    hiddenNetworks: [...new Set(results.filter(({ isHidden }) => isHidden).map(({ card }) => card.network))],
+  };
+}
+
+/** Reads what `judgeCard` needs for each target, in the order of the targets. */
+async function readFacts({ network, isPluggedIn }: NetworkCard, context: NetworkContext) {
+  const [source = 'Failed', ...bridges] = await readBridges(network, context);
+  const presences = await readPresences(network, source, bridges, context);
+  const seenZone = source === 'Missing' && isPluggedIn ? await readZone(network, context.cached) : OTHER_ZONE;
+  const zone = seenZone ?? OTHER_ZONE;
+  const [sourceUplink, ...uplinks] = zone.kind === 'OnBridge' ? await readBridges(zone.bridge, context) : [];
+  const facts = bridges.map((target, at): CardFacts => {
+    const uplink = sourceUplink && { source: sourceUplink, target: uplinks[at] ?? 'Failed' };
+    const presence = uplink?.target === 'Failed' && presences[at] === 'Present' ? 'Unknown' : presences[at];
+    return { source, target, presence: presence ?? 'Unknown', zone, uplink };
+  });
+  return { facts, isHidden: seenZone === undefined };
+}
+
+/** Reads a bridge on the guest's node, and then on each target. */
+async function readBridges(name: string, { guest, targets, cached }: NetworkContext) {
+  return (await cached.ofNodes([guest.node, ...targets], apiPath('network', name))).map(bridgeOf);
+}
+
+/**
+ * Looks for a bridge or VNet on each target. A bridge can be requested by name, which needs Sys.Audit. A VNet
+ * appears only in the node's interface list, and only if the user has SDN privileges.
+ */
+async function readPresences(
+  network: string,
+  source: BridgeReading,
+  bridges: readonly BridgeReading[],
+  { guest, targets, cached }: NetworkContext,
+): Promise<readonly CardFacts['presence'][]> {
+  async function readLists(nodes: readonly string[]) {
+    const lists = await cached.ofNodes(nodes, '/network', { type: 'any_bridge' });
+    return new Map(lists.map((each) => [each.node, interfacesIn(each)?.has(network)]));
+  }
+  const isListed = await readLists(targets.filter((_, at) => bridges[at] === 'Missing'));
+  // A network is absent only if the guest's own node shows it. Otherwise, it is merely hidden from this user.
+  const isVisible =
+    source === 'Missing' && [...isListed.values()].includes(false)
+      ? (await readLists([guest.node])).get(guest.node)
+      : typeof source === 'object';
+  return targets.map((node, at) => {
+    if (bridges[at] === 'Failed') return 'Unknown';
+    if (bridges[at] !== 'Missing' || isListed.get(node)) return 'Present';
+    return isListed.get(node) === false && isVisible ? 'Absent' : 'Unknown';
+  });
+}
+
+const OTHER_ZONE: Zone = { kind: 'Other' };
+
+/** Returns undefined if the user can see no such VNet, or not its zone. */
+async function readZone(name: string, cached: CachedReader): Promise<Zone | undefined> {
+  const [vnetList, zoneList] = await Promise.all([
+    cached.ofCluster('/cluster/sdn/vnets', { running: 1 }),
+    cached.ofCluster('/cluster/sdn/zones', { running: 1 }),
+  ]);
+  if (vnetList.kind === 'Unavailable' || zoneList.kind === 'Unavailable') return OTHER_ZONE;
+  const [vnets, zones] = [vnetsIn(vnetList), zonesIn(zoneList)];
+  if (vnets === undefined || zones === undefined) return { kind: 'Unread' };
+  const vnet = vnets.get(name);
+  const zone = zones.find((each) => each.zone === vnet?.zone);
+  if (zone === undefined) return undefined;
+  if (zone.type === 'simple') return { kind: 'Simple' };
+  if (zone.bridge === undefined) return OTHER_ZONE;
+  // A QinQ zone wraps the VNet's tag in its own.
+  const tag = parseVlans(zone.type === 'qinq' ? zone.tag : vnet?.tag);
+  return { kind: 'OnBridge', bridge: zone.bridge, tag, mtu: Number(zone.mtu) || undefined };
+}

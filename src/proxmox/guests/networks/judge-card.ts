@@ -1,0 +1,195 @@
+import type { NetworkDefect, NetworkLack } from '../../../balancing/model/network-defect.ts';
+import type { Finding } from '../ties/tie-context.ts';
+import type { Bridge, BridgeReading } from './bridge.ts';
+import type { NetworkCard } from './network-card.ts';
+import { ALL_VLANS, formatVlans, hasSeveralVlans, NO_VLANS, parseVlans, type VlanSet } from './vlan-set.ts';
+
+/** Whether a card works on a target. It does if no field is set. */
+export interface CardVerdict {
+  /** Rules the target out, whatever the policy says. */
+  readonly lack?: NetworkLack;
+  /** The target has all that the card asks for, but it may be another network there. */
+  readonly tie?: Finding;
+  /** Set if the card's network could not be read on the target, or is hidden from the user. */
+  readonly isUnverified?: true;
+}
+
+/** A card's network as the guest's node and one target report it. */
+export interface NetworkPair {
+  readonly source: BridgeReading;
+  readonly target: BridgeReading;
+}
+
+/** The SDN zone of a card's VNet. Its settings are the same on all nodes. */
+export type Zone =
+  /** The zone is hidden, or connects the nodes by itself, as VXLAN and EVPN do. */
+  | { readonly kind: 'Other' }
+  | { readonly kind: 'Unread' }
+  | { readonly kind: 'Simple' }
+  /** A VLAN or QinQ zone, which sends the VNet's frames over a bridge with this outer tag. */
+  | {
+      readonly kind: 'OnBridge';
+      readonly bridge: string;
+      readonly tag: VlanSet;
+      readonly mtu: number | undefined;
+    };
+
+/** What is known about a card's network on one target. */
+export interface CardFacts extends NetworkPair {
+  /** Whether the target has a bridge or VNet of that name. */
+  readonly presence: 'Present' | 'Absent' | 'Unknown';
+  readonly zone: Zone;
+  /** The bridge of an `OnBridge` zone. */
+  readonly uplink: NetworkPair | undefined;
+}
+
+const DEFAULT_MTU = 1500;
+const UNTAGGED = parseVlans(1);
+
+/**
+ * Decides whether a guest's card works on a target (docs/development/proxmox-api.md §4.14). Proxmox checks none
+ * of this before a migration.
+ */
+export function judgeCard(card: NetworkCard, facts: CardFacts): CardVerdict {
+  if (facts.presence === 'Absent') return { lack: { network: card.network } };
+  const verdict = facts.source === 'Missing' ? judgeVnet(card, facts) : judgeBridge(card, facts);
+  return facts.presence === 'Unknown' ? { ...verdict, isUnverified: true } : verdict;
+}
+
+function judgeVnet(card: NetworkCard, { zone, uplink }: CardFacts): CardVerdict {
+  if (zone.kind === 'Unread') return { tie: unreadable(card.network) };
+  if (zone.kind === 'Simple') {
+    return { tie: possibleLoss(`VNet ${card.network} is in a simple zone, which does not connect nodes`) };
+  }
+  if (zone.kind === 'Other' || uplink === undefined) return {};
+  const { bridge: network, tag, mtu } = zone;
+  if (uplink.target === 'Missing' && typeof uplink.source === 'object') {
+    return { lack: { network, defect: { kind: 'Inactive', effect: 'CutsOff' } } };
+  }
+  // The VNet is itself a card on the zone's bridge. Proxmox starts a guest on it whatever that bridge lacks.
+  const vnet = { ...card, network, tag, trunks: NO_VLANS, isAttached: false };
+  const verdict = judgeBridge(mtu === undefined ? vnet : { ...vnet, mtu, keepsBridgeMtu: false }, uplink);
+  const defect = verdict.lack?.defect;
+  return defect?.effect === 'FailsStart'
+    ? { lack: { network, defect: { ...defect, effect: 'CutsOff' } } }
+    : verdict;
+}
+
+function judgeBridge(card: NetworkCard, pair: NetworkPair): CardVerdict {
+  if (pair.target === 'Missing') return {};
+  const [source, target] = [pair.source, pair.target].map((each) =>
+    typeof each === 'object' ? each : undefined,
+  );
+  const defect =
+    target &&
+    (startDefect(card, source, target) ??
+      vlanDefect(card, source, target) ??
+      liveDefect(card, source, target));
+  const lack = defect && { lack: { network: card.network, defect } };
+  // A guest that only cannot arrive live may still restart on the target, where its ties matter.
+  if (!card.isPluggedIn || (defect && defect.effect !== 'FailsLiveMigration')) return { ...lack };
+  const isUnread = pair.source === 'Failed' || pair.target === 'Failed';
+  const tie = isUnread
+    ? unreadable(card.network)
+    : (portTie(card, source, target) ?? vlanTie(card, source, target));
+  return { ...lack, ...(tie && { tie }) };
+}
+
+function startDefect(
+  card: NetworkCard,
+  source: Bridge | undefined,
+  target: Bridge,
+): NetworkDefect | undefined {
+  const effect = 'FailsStart';
+  // A missing `active` counts only if the source shows that the responses have this field.
+  if (!target.isBridge || (!target.isActive && source?.isActive)) return { kind: 'Inactive', effect };
+  const needsAwareness = card.trunks !== NO_VLANS || (card.tag !== NO_VLANS && target.hasNoPorts);
+  if (card.isAttached && needsAwareness && !target.isVlanAware) return { kind: 'NotVlanAware', effect };
+  const { mtu } = card;
+  return mtu !== undefined && exceedsMtu(mtu, source, target) ? { kind: 'Mtu', mtu, effect } : undefined;
+}
+
+/** If neither bridge has an MTU of its own, both are taken to get the same one from their ports. */
+function exceedsMtu(mtu: number, source: Bridge | undefined, target: Bridge): boolean {
+  const areAlike = source !== undefined && source.mtu === undefined && target.mtu === undefined;
+  return !areAlike && mtu > (target.mtu ?? DEFAULT_MTU);
+}
+
+/** Finds the card's VLANs that leave the source, but would not leave the target. */
+function vlanDefect(
+  card: NetworkCard,
+  source: Bridge | undefined,
+  target: Bridge,
+): NetworkDefect | undefined {
+  if (!card.isPluggedIn || source?.hasNoPorts || target.hasNoPorts || target.vlans === undefined)
+    return undefined;
+  const lost = (card.tag | card.trunks) & (source?.vlans ?? ALL_VLANS) & ~target.vlans;
+  if (lost === NO_VLANS) return undefined;
+  return { kind: 'Vlans', vlans: formatVlans(lost), isSeveral: hasSeveralVlans(lost), effect: 'CutsOff' };
+}
+
+function liveDefect(
+  card: NetworkCard,
+  source: Bridge | undefined,
+  target: Bridge,
+): NetworkDefect | undefined {
+  if (!card.keepsBridgeMtu || source === undefined) return undefined;
+  const mtu = source.mtu ?? DEFAULT_MTU;
+  return exceedsMtu(mtu, source, target) ? { kind: 'Mtu', mtu, effect: 'FailsLiveMigration' } : undefined;
+}
+
+function portTie(
+  { network }: NetworkCard,
+  source: Bridge | undefined,
+  target: Bridge | undefined,
+): Finding | undefined {
+  if (!source?.hasNoPorts && !target?.hasNoPorts) return undefined;
+  return source && target && isCutOff(source, target)
+    ? {
+        harm: 'Outage',
+        detail: `it would lose its network, because bridge ${network} has no ports on the target and is another network there`,
+      }
+    : possibleLoss(`bridge ${network} has no ports that connect the nodes`);
+}
+
+/**
+ * Whether a migration would certainly cut the guest off from its uplink or gateway. False if both nodes have
+ * a NAT bridge with the same subnet, because that setup may still work.
+ */
+function isCutOff(source: Bridge, target: Bridge): boolean {
+  if (!target.hasNoPorts) return false;
+  if (target.subnet === undefined) return !source.hasNoPorts;
+  return source.subnet !== undefined && source.subnet !== target.subnet;
+}
+
+/** Finds differences whose effect depends on the switch or on other guests, which no API shows. */
+function vlanTie(
+  { network, tag, trunks }: NetworkCard,
+  source: Bridge | undefined,
+  target: Bridge | undefined,
+): Finding | undefined {
+  if (source === undefined || target === undefined) return undefined;
+  if (target.vlans === undefined && source.vlans !== undefined && (tag | trunks) !== NO_VLANS) {
+    return possibleLoss(`bridge ${network} does not list its VLANs on the target`);
+  }
+  if (target.vlans !== undefined && (tag & ~target.vlans) !== NO_VLANS) {
+    return possibleLoss(`bridge ${network} does not carry VLAN ${formatVlans(tag)} between the nodes`);
+  }
+  const arePortsApart =
+    source.portVlans !== NO_VLANS &&
+    target.portVlans !== NO_VLANS &&
+    (source.portVlans & target.portVlans) === NO_VLANS;
+  // VLAN 1 leaves a VLAN-aware bridge without a tag, and any other bridge with one.
+  const changesTag = tag === UNTAGGED && source.isVlanAware !== target.isVlanAware;
+  return arePortsApart || changesTag || source.tagging !== target.tagging
+    ? possibleLoss(`bridge ${network} tags its frames differently on the target`)
+    : undefined;
+}
+
+function possibleLoss(why: string): Finding {
+  return { harm: 'Possible', detail: `it may lose its network, because ${why}` };
+}
+
+function unreadable(network: string): Finding {
+  return { harm: 'Unread', detail: `the configuration of its network ${network} could not be read` };
+}
