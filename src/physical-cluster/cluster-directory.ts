@@ -26,7 +26,7 @@ export interface ReachableCluster extends ClusterIdentity {
 
 /** A probe result, with the `uid` and `generation` of the probed PveCluster. */
 export type ClusterState = { readonly uid: string; readonly generation: number } & (
-  | ({ readonly kind: 'Ready' } & ReachableCluster)
+  | ({ readonly kind: 'Ready'; readonly offlineNodes: readonly string[] } & ReachableCluster)
   | {
       readonly kind: 'NotReady';
       readonly reason: Reason;

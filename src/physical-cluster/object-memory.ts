@@ -1,12 +1,17 @@
 import { createMigrationMemory } from '../migrations/migration-memory.ts';
 import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
 import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
+import type { Situation } from './situation.ts';
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
 export interface ObjectMemory extends PolicyMemory {
   /** The reason and message of the last failure reported in an Event. */
   announcedFailure: string | undefined;
   readonly reports: ReportCache;
+  /** The situation in which a policy's status was last evaluated or refreshed. */
+  reportedSituation: Situation | undefined;
+  /** The monotonic time before which a policy's outdated status is not refreshed. */
+  refreshAfter: number | undefined;
 }
 
 function createObjectMemory(): ObjectMemory {
@@ -14,6 +19,8 @@ function createObjectMemory(): ObjectMemory {
     ...createMigrationMemory(),
     announcedFailure: undefined,
     reports: createReportCache(),
+    reportedSituation: undefined,
+    refreshAfter: undefined,
   };
 }
 

@@ -33,3 +33,12 @@ export interface PolicyStore extends StatusStore<BalancePolicyStatus> {
 export function withInFlightCount(status: BalancePolicyStatus): BalancePolicyStatus {
   return status.migrations ? { ...status, inFlight: status.migrations.length } : status;
 }
+
+/**
+ * Whether the policy has started balancing and should keep going, even if the imbalance is now within the
+ * tolerance. This applies only in Automatic mode, so that users are never asked to approve a plan for a
+ * cluster that is already within the tolerance.
+ */
+export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
+  return spec.mode === 'Automatic' && status.balancingSince !== undefined;
+}

@@ -14,7 +14,8 @@ import {
   type VisibleObjects,
 } from './cluster-facts.ts';
 import { summarizeCluster } from './cluster-headline.ts';
-import type { ClusterView, PolicyView } from './cluster-view.ts';
+import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
+import { currentNodes } from './current-nodes.ts';
 import { viewFailover } from './view-failover.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
@@ -44,7 +45,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   const view = {
     name,
     ...summarizeCluster(facts, now),
-    plan: viewPlan(facts),
+    plan: withOfflineNodes(viewPlan(facts), facts),
     maintenances: maintenances.map(viewMaintenance),
     ...((policy || maintenances.length > 0) && { history: viewHistory(facts) }),
   };
@@ -60,6 +61,18 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
     loadSeries: viewLoadSeries(status, parseDuration(policy.spec.interval) ?? 0),
     blocked: status.plan?.blocked ?? [],
   };
+}
+
+/** Marks the waiting migrations that need an offline node. A plan that runs or awaits approval keeps them. */
+function withOfflineNodes(plan: PlanView | undefined, facts: ClusterFacts): PlanView | undefined {
+  const offline = currentNodes(facts).filter(({ role }) => role === 'Offline');
+  const steps = (plan?.steps ?? []).map((step) => {
+    const node = offline.find(({ name }) => name === step.source || name === step.target);
+    return node && step.state === 'Waiting'
+      ? { ...step, error: `It is skipped while ${node.name} is offline.` }
+      : step;
+  });
+  return plan && { ...plan, steps };
 }
 
 /**

@@ -58,7 +58,7 @@ export interface FailoverSources extends Partial<ClusterFacts> {
  */
 export function viewNodeFailover(
   sources: FailoverSources,
-  { role, failover }: NodeEntry,
+  { role, failover }: Pick<NodeEntry, 'role' | 'failover'>,
   now: number,
 ): NodeFailoverView | undefined {
   const { policy } = sources;

@@ -1,8 +1,9 @@
-import type { BalancePolicyStatus, NodeEntry } from '../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './charts/node-view.ts';
+import { type CurrentNode, currentNodes } from './current-nodes.ts';
 import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
 import { nodesInMaintenance } from './view-maintenance.ts';
 
@@ -19,15 +20,17 @@ const LOADS = {
 const ROUNDING = 0.0006;
 
 /** A node with the progress of the planned migrations from and to it. */
-type NodeInPlan = NodeEntry & ReturnType<typeof planProgress> & { readonly state: NodeState };
+type NodeInPlan = CurrentNode & ReturnType<typeof planProgress> & { readonly state: NodeState };
 
 /** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
 export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   const { spec, status = {} } = sources.policy;
   const maintained = nodesInMaintenance(sources.maintenances ?? []);
-  const nodes = (status.nodes ?? []).map((node) => ({
+  const current = currentNodes(sources);
+  const offline = current.filter(({ role }) => role === 'Offline').map(({ name }) => name);
+  const nodes = current.map((node) => ({
     ...node,
-    ...planProgress(node.name, status),
+    ...planProgress(node.name, status, offline),
     state: stateOf(node, spec.placement.drainNodes, maintained),
   }));
   // Node weights (load scores) indicate the Cslb strategy. Unlike Optimize, Cslb includes draining nodes when
@@ -62,7 +65,7 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
 }
 
 function stateOf(
-  { name, role }: NodeEntry,
+  { name, role }: CurrentNode,
   drainNodes: readonly string[],
   maintained: readonly string[],
 ): NodeState {
@@ -141,12 +144,13 @@ function parseLoad(load: string | number | undefined): number | undefined {
 
 /**
  * Returns the fraction of a node's planned migrations that have succeeded, weighted by memory, and whether
- * any have failed.
+ * any have failed or need a node that is offline.
  */
-function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus) {
+function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus, offline: readonly string[]) {
   const migrations = (plan?.migrations ?? [])
     .filter(({ source, target }) => source === node || target === node)
-    .map(({ vmid, memory }) => ({
+    .map(({ vmid, memory, source, target }) => ({
+      isCutOff: offline.includes(source) || offline.includes(target),
       bytes: Math.max(1, parseBytes(memory) ?? 0),
       outcome: plan && history.find((entry) => entry.vmid === vmid && belongsToPlan(entry, plan.id))?.outcome,
     }));
@@ -154,6 +158,8 @@ function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus)
   return {
     done:
       bytesOf(migrations.filter(({ outcome }) => outcome === 'Succeeded')) / Math.max(1, bytesOf(migrations)),
-    hasFailure: migrations.some(({ outcome }) => outcome !== undefined && outcome !== 'Succeeded'),
+    hasFailure: migrations.some(({ outcome, isCutOff }) =>
+      outcome === undefined ? isCutOff : outcome !== 'Succeeded',
+    ),
   };
 }

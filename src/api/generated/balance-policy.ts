@@ -439,7 +439,7 @@ export interface BalancePolicyStatus {
    */
   readonly lastHandledApproval?: string;
   /**
-   * When the cluster was last evaluated.
+   * When the cluster was last evaluated, or the status refreshed.
    */
   readonly lastEvaluationTime?: string;
   /**

@@ -137,6 +137,12 @@ export interface PveClusterStatus {
      * The number of online nodes.
      */
     readonly online: number;
+    /**
+     * The names of the other nodes.
+     *
+     * Items: A node's name.
+     */
+    readonly offline?: readonly string[];
   };
   /**
    * The guests that the credentials can see.

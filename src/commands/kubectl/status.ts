@@ -9,6 +9,7 @@ import {
 } from '../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
 import { isOutdated, type Problem } from '../../presentation/cluster-view.ts';
+import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
@@ -197,7 +198,7 @@ function onePolicy(
   };
   return policy.status?.nodes === undefined
     ? above.slice(0, -1)
-    : [...above, ...caption, ...dashboard(observation, view)];
+    : [...above, ...caption, ...dashboard(observation, view, currentNodes(facts))];
 }
 
 function problemLines(problems: readonly Problem[], { io, style, wrap }: StatusRequest): readonly string[] {

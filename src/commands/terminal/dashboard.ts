@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, NodeEntry } from '../../api/generated/balance-policy.ts';
+import type { CurrentNode } from '../../presentation/current-nodes.ts';
 import { waitingSteps } from '../../presentation/view-migrations.ts';
 import { bar, markedBar } from './bar.ts';
 import type { View } from './live-screen.ts';
@@ -22,17 +23,28 @@ const MIN_NAME_WIDTH = 20;
  * Renders the node loads and migrations from a policy's status. With short names, the output is 76 columns
  * wide. It needs one row per node and nine more rows.
  */
-export function dashboard(observation: Observation, view: View): readonly string[] {
+export function dashboard(
+  observation: Observation,
+  view: View,
+  nodes: readonly CurrentNode[] = observation.policy.status?.nodes ?? [],
+): readonly string[] {
   const { policy, imbalances, maxWeight } = observation;
   const status: BalancePolicyStatus = policy.status ?? {};
-  const above = [...nodeTable(status, maxWeight, view), '', ...imbalanceLines(status, imbalances, view)];
+  const above = [
+    ...nodeTable({ ...status, nodes }, maxWeight, view),
+    '',
+    ...imbalanceLines(status, imbalances, view),
+  ];
   const waiting = status.activity === 'Migrating' ? waitingSteps(status) : [];
   return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
 }
 
 /** Renders each node's load at the last evaluation. */
 export function nodeTable(
-  { nodes = [], imbalance }: BalancePolicyStatus,
+  {
+    nodes = [],
+    imbalance,
+  }: Pick<BalancePolicyStatus, 'imbalance'> & { readonly nodes?: readonly CurrentNode[] },
   scaleMax: number,
   { columns, style }: Pick<View, 'columns' | 'style'>,
 ): readonly string[] {
@@ -43,12 +55,12 @@ export function nodeTable(
   // Only strategy Cslb gives each node a weight, which is a combined CPU and memory load score.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
   const formatOf = (role: NodeEntry['role']) => ROLE_FORMATS[role] ?? 'cyan';
-  const loadOf = ({ role, weight = 0, cpu, memory }: NodeEntry) => {
+  const loadOf = ({ role, weight = 0, cpu, memory }: CurrentNode) => {
     if (role === 'Overloaded') return 1;
     return hasWeights ? weight / scaleMax : Math.max(fractionOf(cpu), fractionOf(memory));
   };
   const table = (width: number, nameWidth: number) => {
-    const all: readonly (ItemColumn<NodeEntry> | false)[] = [
+    const all: readonly (ItemColumn<CurrentNode> | false)[] = [
       { title: 'NODE', cell: ({ name }) => shortenName(printable(name), nameWidth) },
       { title: 'ROLE', cell: ({ role }) => style(formatOf(role), role.padEnd(MIN_ROLE_WIDTH)) },
       { title: 'LOAD', cell: (node) => style(formatOf(node.role), barOf(loadOf(node), width)) },
@@ -58,7 +70,7 @@ export function nodeTable(
       {
         title: 'GUESTS',
         align: 'right',
-        cell: ({ role, guests }) => (role === 'Offline' || role === 'Unknown' ? '-' : String(guests)),
+        cell: ({ role, guests }) => (role === 'Offline' || role === 'Unknown' ? '-' : String(guests ?? '-')),
       },
     ];
     return tableOf(nodes, all, style);

@@ -4,7 +4,7 @@ import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { evaluationOf } from '../../policy/evaluation/evaluate-policy.ts';
+import { evaluationOf } from '../../policy/evaluation/findings.ts';
 import { drainedCondition } from '../../policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
 import { nodeFailoverStatus } from '../../policy/status/node-loss-condition.ts';

@@ -1,3 +1,5 @@
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
@@ -8,6 +10,17 @@ export function createPolicyController(services: Services): Controller {
   const { caches } = services;
   const queue = services.createQueue('balancepolicy', caches.policies);
   watchDependents(queue, caches.policies, caches.clusters, services.clusters.directory);
+  const identityOf = (clusterKey: string) => {
+    const state = services.clusters.directory.get(clusterKey);
+    return state?.kind === 'Ready' ? state.identity : undefined;
+  };
+  services.stepHooks.add((clusterKey) => {
+    const identity = identityOf(clusterKey);
+    if (identity === undefined) return;
+    for (const policy of caches.policies.list()) {
+      if (identityOf(clusterKeyOf(policy)) === identity) queue.add(objectKey(policy));
+    }
+  });
   return {
     name: 'balancepolicy',
     queue,

@@ -7,6 +7,7 @@ import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import { migrationsOf, peersOf, policyPeer } from '../../physical-cluster/peers.ts';
+import { maintenanceSteps, type Situation } from '../../physical-cluster/situation.ts';
 import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
@@ -21,6 +22,7 @@ export interface PolicyContext extends EvaluationContext {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
   readonly host: PolicyHost;
+  situation(): Situation;
 }
 
 type PolicyContextOptions = Pick<
@@ -54,6 +56,13 @@ export function createPolicyContext(
     },
     limits: () => migrationLimits(record.object.spec),
     others: () => migrationsOf(peers(), memories.lastEnd),
+    situation() {
+      const state = clusters.directory.get(clusterKeyOf(record.object));
+      return {
+        offlineNodes: state?.kind === 'Ready' ? state.offlineNodes : [],
+        maintenanceSteps: maintenanceSteps(peers().maintenances),
+      };
+    },
     stopReason(run) {
       const policy = record.object;
       const reason = runStopReason(

@@ -27,6 +27,7 @@ import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
 import { acceptSpec } from './accept-spec.ts';
+import { markCurrent, refreshIfOutdated } from './outdated-status.ts';
 import { createPolicyContext, type PolicyContext } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 
@@ -108,8 +109,11 @@ async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileR
     const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.policy);
     await storeActivity(record, 'Settling', conditions);
   }
-  const milliseconds = evaluationDelayMs(record.policy, memory, clock.now());
-  if (milliseconds > 0) return { kind: 'RequeueAfter', milliseconds };
+  if (evaluationDelayMs(record.policy, memory, clock.now()) > 0) {
+    const refreshDelayMs = (await refreshIfOutdated(policyContext)) ?? Number.POSITIVE_INFINITY;
+    const milliseconds = Math.min(refreshDelayMs, evaluationDelayMs(record.policy, memory, clock.now()));
+    return { kind: 'RequeueAfter', milliseconds };
+  }
   const statsDelayMs = await statisticsDelayMs(policyContext);
   if (statsDelayMs === 0) return await evaluateAndStart(policyContext);
   // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
@@ -125,7 +129,9 @@ async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileR
 
 async function evaluateAndStart(policyContext: PolicyContext): Promise<ReconcileResult> {
   const { record, memory } = policyContext;
+  const situation = policyContext.situation();
   const inventory = await evaluatePolicy(policyContext);
+  markCurrent(policyContext, situation);
   const hasRun = memory.run !== undefined;
   await continueRun(policyContext, inventory);
   memory.announcedFailure = undefined;

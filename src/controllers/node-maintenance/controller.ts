@@ -5,6 +5,7 @@ import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
+import { createStepNotifier } from './step-notifier.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
 export function createMaintenanceController(services: Services): Controller {
@@ -12,6 +13,7 @@ export function createMaintenanceController(services: Services): Controller {
   const queue = services.createQueue('nodemaintenance', caches.maintenances);
   watchDependents(queue, caches.maintenances, caches.clusters, services.clusters.directory);
   checkpoints.onChange(queue.add);
+  const notifyStep = createStepNotifier(services);
 
   /**
    * The UIDs of the PveClusters that have already been checked for an unfinished node reboot. A previous
@@ -35,7 +37,7 @@ export function createMaintenanceController(services: Services): Controller {
     queue,
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
-    reconcile: (key, context) => reconcileMaintenance(key, context, services),
+    reconcile: (key, context) => reconcileMaintenance(key, context, services).finally(() => notifyStep(key)),
     finish: () => handOverMaintenances(services, logger),
   };
 }

@@ -71,6 +71,8 @@ interface ProbeResult {
   readonly failure?: { readonly error: unknown };
 }
 
+/** The CRD's limit for `status.nodes.offline`. */
+const MAX_OFFLINE_NODES = 128;
 const DELETION_POLL_MS = 10_000;
 const PROBE_JITTER = 0.1;
 /**
@@ -172,7 +174,9 @@ async function probe(
   const owned = { ...connection, requestTimeoutMs, tenant: cluster.metadata.namespace };
   const proxmox = await options.connections.open(key, owned, request);
   const probe = await proxmox.probe(signal);
-  const { identity, identityProven, version, nodes, guests, missingPrivileges } = probe;
+  const { identity, identityProven, version, guests, missingPrivileges, offlineNodes } = probe;
+  const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
+  const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, options.clusters()));
   const { uid, generation = 0 } = cluster.metadata;
   const reachable = { identity, identityProven, proxmox };
@@ -180,7 +184,7 @@ async function probe(
   const result: ProbeResult = {
     state: problem
       ? { kind: 'NotReady', uid, generation, ...problem, reachable }
-      : { kind: 'Ready', uid, generation, ...reachable },
+      : { kind: 'Ready', uid, generation, offlineNodes, ...reachable },
     conditions: probedConditions(probe, problem, { unverified: skipsVerification(cluster), unbound }),
     statusFields: {
       ...{ identity, version, nodes, guests, missingPrivileges },

@@ -39,6 +39,11 @@ const REQUEUED_ERRORS = [
   'MemoryShort',
 ] as const;
 
+/** Whether the work queue retries after this error, which the status does not report. */
+export function isRequeued(error: unknown): boolean {
+  return isOperatorError(error, ...REQUEUED_ERRORS);
+}
+
 /** Runs a reconcile with the initial conditions and error handling that all kinds share. */
 export async function runReconcile(
   { signal, stopSignal }: Pick<ReconcileContext, 'signal' | 'stopSignal'>,
@@ -50,7 +55,7 @@ export async function runReconcile(
     if (status.conditions === undefined) await storeConditions(initialConditions);
     return await reconcile(ended.signal);
   } catch (error) {
-    if (stopSignal.aborted || isOperatorError(error, ...REQUEUED_ERRORS)) throw error;
+    if (stopSignal.aborted || isRequeued(error)) throw error;
     return await fail(signal.aborted ? signal.reason : error);
   } finally {
     ended.abort(WORK_ENDED);

@@ -64,6 +64,8 @@ export interface Services
   readonly reports: ReportWriter;
   /** The callbacks that run after each successful probe, before the PveCluster becomes Ready. */
   readonly probeHooks: Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>;
+  /** The callbacks that run after a maintenance has taken a step. They get the key of its PveCluster. */
+  readonly stepHooks: Set<(clusterKey: string) => void>;
   /**
    * Creates a work queue that is fair between namespaces.
    *
@@ -101,6 +103,7 @@ export function createServices(
     isNamespaced: options.namespaces.length > 0,
     nodeAccess: createNodeAccess({ ...options, clusters }),
     probeHooks: new Set(),
+    stepHooks: new Set(),
     createQueue(controller, objects) {
       const observer = controller && observers?.queue(controller);
       const ownersOf = (key: string) => {

@@ -3,28 +3,19 @@ import { isUrgentPlan } from '../../balancing/model/plan.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { nextDailyMigration } from '../../migrations/record/daily-migrations.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
-import type { Policy } from '../policy.ts';
+import { isBalancing, type Policy } from '../policy.ts';
 import { mismatchedApproval } from '../requests.ts';
 import { balanceSettings, specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { windowState } from '../windows.ts';
+import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
 
-export interface ActivityInput {
+export interface ActivityInput extends Assessment {
   readonly proposal: Proposal;
-  readonly inventory: Inventory;
-  /** When the current imbalance was first seen, on the operator's clock. */
+  /** When the stabilization window starts, on the operator's clock. */
   readonly imbalancedSince: number;
-  /**
-   * If guest cooldowns are all that prevents useful migrations, the time at which the first of those
-   * migrations becomes possible. Otherwise undefined.
-   */
-  readonly coolingUntil: number | undefined;
-  /** The running migrations that our Proxmox user started but that no object's status lists. */
-  readonly untrackedMigrations: readonly RunningMigration[];
 }
 
 /** Returns the first reason not to execute the plan, or `Acting` if there is none. */
@@ -35,7 +26,8 @@ export function decideActivity(context: EvaluationContext, input: ActivityInput)
   // that a blocked policy does not lock out other objects.
   const by = context.host?.acquireCluster();
   if (by !== undefined) return { kind: 'ClusterHeld', by };
-  const { untrackedMigrations, coolingUntil } = input;
+  const { untrackedMigrations } = input;
+  const { coolingUntil } = input.live;
   const tasks = untrackedMigrations.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
   if (tasks.length > 0) return { kind: 'ForeignMigrations', user: context.proxmox.user, tasks };
   if (coolingUntil !== undefined) return { kind: 'CoolingDown', until: coolingUntil };
@@ -78,9 +70,9 @@ function stabilizing(
   now: number,
 ): Activity | undefined {
   if (isUrgentPlan(proposal.latestPlan) || isBalancing(policy)) return undefined;
-  const { window } = policy.spec.stabilization;
+  const windowMs = specDuration(policy.spec.stabilization.window, 'spec.stabilization.window');
   const until = Math.max(
-    imbalancedSince + specDuration(window, 'spec.stabilization.window'),
+    windowMs > 0 ? imbalancedSince + windowMs : now,
     proposal.latestPlan.imbalanceIsNew
       ? now + LASTING_FRACTION * balanceSettings(policy.spec).loadWindowMs
       : now,
@@ -101,13 +93,4 @@ function awaitingApproval(
     expires: proposal.expires,
     ...(mismatchedPlanId === undefined ? {} : { stray: mismatchedPlanId }),
   };
-}
-
-/**
- * Whether the policy has started balancing and should keep going, even if the imbalance is now within the
- * tolerance. This applies only in Automatic mode, so that users are never asked to approve a plan for a
- * cluster that is already within the tolerance.
- */
-export function isBalancing({ spec, status }: Pick<Policy, 'spec' | 'status'>): boolean {
-  return spec.mode === 'Automatic' && status.balancingSince !== undefined;
 }

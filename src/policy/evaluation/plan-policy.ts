@@ -6,10 +6,10 @@ import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
 import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
 import { type AdviceCache, withStrategyAdvice } from './advise-strategy.ts';
-import { isBalancing } from './decide-activity.ts';
 
 export interface PolicyRequest {
   readonly inventory: Inventory;

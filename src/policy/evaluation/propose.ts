@@ -31,33 +31,36 @@ export interface Proposal {
 
 /** If a stored plan awaits approval and is still feasible, proposes it. Otherwise proposes the new plan. */
 export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
-  const { spec, generation } = policy;
-  const { plan, clusterWithCooldowns, settings } = live;
+  const { clusterWithCooldowns, settings } = live;
+  const fresh = newProposal(policy, live, now);
+  const { balanced, migrations, undecided } = fresh.latestPlan;
+  const pending =
+    balanced === true && migrations.length === 0 ? undefined : planAwaitingApproval(policy, now);
+  if (!pending) return fresh;
+  const isFeasible =
+    undecided !== undefined ||
+    movesOf(pending.plan).some((move) => !whyNoLongerPossible(move, clusterWithCooldowns, settings));
+  return isFeasible ? pendingProposal(policy, fresh, pending) : fresh;
+}
+
+/**
+ * Proposes the stored plan if a user has approved it, however the cluster looks now. A node that is away for a
+ * minute must not cost the approval, and the evaluation that would start the plan checks it again.
+ */
+export function approvedProposal(policy: Policy, live: LivePlan, now: number): Proposal | undefined {
+  const pending = planAwaitingApproval(policy, now);
+  if (!pending || !isApproved(policy, pending.plan)) return undefined;
+  return pendingProposal(policy, newProposal(policy, live, now), pending);
+}
+
+function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now: number): Proposal {
   // A plan can be approved only if all of it fits in `status.plan`. Leave any excess migrations to the next
   // plan.
   const storable = withinCompanionLimit(plan.migrations, MAX_PLANNED_COMPANIONS);
   const latestPlan = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
   const time = formatTime(now);
-  const id = planId(policy.uid, generation, time, latestPlan.migrations);
+  const id = planId(uid, generation, time, latestPlan.migrations);
   const statusFields = planStatusFields(latestPlan, id, time);
-  const isDone = latestPlan.balanced === true && latestPlan.migrations.length === 0;
-  const pending = isDone ? undefined : planAwaitingApproval(policy, now);
-  const isUndecided = latestPlan.undecided !== undefined;
-  const moves = pending ? movesOf(pending.plan) : [];
-  if (
-    pending &&
-    (isUndecided || moves.some((move) => !whyNoLongerPossible(move, clusterWithCooldowns, settings)))
-  ) {
-    return {
-      latestPlan,
-      statusFields: { ...statusFields, plan: withSpecDigest(pending.plan, spec) },
-      id: pending.plan.id,
-      // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
-      migrations: isUndecided ? [] : moves,
-      approved: isApproved(policy, pending.plan),
-      expires: pending.expires,
-    };
-  }
   return {
     latestPlan,
     statusFields: {
@@ -68,6 +71,22 @@ export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
     migrations: latestPlan.migrations,
     approved: false,
     expires: now + specDuration(spec.approvalTimeout, 'spec.approvalTimeout'),
+  };
+}
+
+function pendingProposal(
+  policy: Policy,
+  { latestPlan, statusFields }: Proposal,
+  { plan, expires }: { readonly plan: PlanStatus; readonly expires: number },
+): Proposal {
+  return {
+    latestPlan,
+    statusFields: { ...statusFields, plan: withSpecDigest(plan, policy.spec) },
+    id: plan.id,
+    // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
+    migrations: latestPlan.undecided === undefined ? movesOf(plan) : [],
+    approved: isApproved(policy, plan),
+    expires,
   };
 }
 

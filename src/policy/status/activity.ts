@@ -1,3 +1,4 @@
+import type { Reason } from '../../api/reasons.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -31,6 +32,8 @@ export type Activity =
   | { readonly kind: 'ForeignMigrations'; readonly user: string; readonly tasks: readonly string[] }
   /** Every guest whose migration would help is in cooldown. */
   | { readonly kind: 'CoolingDown'; readonly until: number }
+  /** A refresh of the status has made a plan, which only an evaluation may start. */
+  | { readonly kind: 'AwaitingEvaluation'; readonly due: number }
   | { readonly kind: 'Acting' };
 
 type Idle = Exclude<Activity, { kind: 'Acting' }>;
@@ -44,7 +47,8 @@ const NOT_READY_ACTIVITIES: readonly Activity['kind'][] = [
 
 export function reportActivity(activity: Idle, terms = SPEC_TERMS) {
   const { kind } = activity;
-  return { reason: kind, ready: !NOT_READY_ACTIVITIES.includes(kind), message: describe(activity, terms) };
+  const reason: Reason = kind === 'AwaitingEvaluation' ? 'Imbalanced' : kind;
+  return { reason, ready: !NOT_READY_ACTIVITIES.includes(kind), message: describe(activity, terms) };
 }
 
 // The maximum length of a plan ID in a message. A user can write anything into the approval annotation.
@@ -78,6 +82,8 @@ function describe(activity: Idle, terms: SettingTerms): string {
       return `NodeMaintenance '${activity.by}' works on ${activity.node}. The policy migrates nothing until that is done.`;
     case 'ForeignMigrations':
       return `Another client is migrating guests as ${activity.user}: ${abbreviateList(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator started them, give each operator a token of its own.`;
+    case 'AwaitingEvaluation':
+      return `Guests migrate at the next evaluation, at ${formatTime(activity.due)}, if that is still needed.`;
     case 'CoolingDown':
       return `The guests that could help have just migrated, or failed to. The first may migrate again at ${formatTime(activity.until)}.`;
   }

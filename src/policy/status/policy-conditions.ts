@@ -203,8 +203,7 @@ export function migratingConditions(work: {
 
 /** Returns the conditions for the time between a plan's last migration and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
-  const message =
-    'All migrations have ended. The next evaluation starts once the cluster statistics reflect them.';
+  const message = 'All migrations have ended. The result appears once the cluster statistics reflect them.';
   return workingConditions('Settling', message, conflict);
 }
 

@@ -5,18 +5,18 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
+import { offlineAtNewerProbe } from '../current-nodes.ts';
 import { guestLabel } from '../guest-migrations.ts';
 import { reportedGuests } from '../guest-reasons.ts';
 
 const ADVICE = 'Run `pvecm status` on another node.';
 
 /**
- * Reports nodes that are offline, unless they were drained or rebooted on purpose. Two sources are used. The
- * policy's status names the offline nodes. The PveCluster's status only counts them, but is usually updated
- * first.
+ * Reports nodes that are offline, unless they were drained or rebooted on purpose. Nodes that an older operator's
+ * probe has only counted are reported by their number.
  */
 export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
-  const offline = offlineAtEvaluation(facts);
+  const offline = namedOffline(facts);
   const maintained = maintainedNodes(facts);
   const down = offline.filter((name) => !maintained.includes(name) && !isDrained(name, facts));
   const named = down.length === 0 ? [] : [describeNodes(down, facts)];
@@ -29,22 +29,13 @@ export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   return [{ kind: 'NodeDown', severity: 'Critical', title, message }, ...named];
 }
 
-/**
- * Returns the nodes that the last evaluation found offline, except those that are known to be online again.
- */
-function offlineAtEvaluation(facts: ClusterFacts): readonly string[] {
-  const { policy, cluster } = facts;
-  const { nodes = [], lastEvaluationTime = '' } = policy?.status ?? {};
-  const isNewer = (time = '') => Date.parse(time) > Date.parse(lastEvaluationTime);
-  const { nodes: counts, lastProbeTime, conditions } = cluster?.status ?? {};
-  // Trust the PveCluster's node counts only if it is Ready, because a failed probe leaves the old counts in
-  // place.
-  const isProbed = isNewer(lastProbeTime) && findCondition(conditions, 'Ready')?.status === 'True';
-  if (isProbed && counts && counts.online === counts.total) return [];
-  const rebooted = rebootedSince(lastEvaluationTime, facts);
-  return nodes
-    .filter(({ name, role }) => role === 'Offline' && !rebooted.includes(name))
-    .map(({ name }) => name);
+/** Returns the nodes that were offline when last read, except those whose reboot has ended since. */
+function namedOffline(facts: ClusterFacts): readonly string[] {
+  const { nodes = [], lastEvaluationTime } = facts.policy?.status ?? {};
+  const probed = offlineAtNewerProbe(facts);
+  const rebooted = rebootedSince(probed ? facts.cluster?.status?.lastProbeTime : lastEvaluationTime, facts);
+  const offline = probed ?? nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
+  return offline.filter((name) => !rebooted.includes(name));
 }
 
 /** Returns the nodes that came back from a maintenance's reboot after the given time. */

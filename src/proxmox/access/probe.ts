@@ -65,6 +65,8 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     ...identity,
     quorate: isQuorate(status),
     nodes: { total: nodes.length, online: nodes.filter((node) => Boolean(node.online)).length },
+    /** The names of the nodes that are not online, sorted. */
+    offlineNodes: nodes.flatMap((node) => (node.online ? [] : node.name)).toSorted(),
     loads: observeLoads(hostMemory?.apply(resources) ?? resources),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },

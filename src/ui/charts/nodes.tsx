@@ -35,7 +35,7 @@ export function Nodes({ cluster, source }: NodesProps) {
   const [showsAll, setShowsAll] = useState(false);
   const selection = { selected, select: (name: string) => setSelected(name === selected ? undefined : name) };
   const inFlight = plan?.steps.filter(isInFlight) ?? [];
-  const planned = plan?.steps.filter(({ state }) => state === 'Waiting') ?? [];
+  const planned = plan?.steps.filter(({ state, error }) => state === 'Waiting' && error === undefined) ?? [];
   const isLarge = nodes.length > MAX_ROWS;
   const notable = notableNodes(
     nodes,

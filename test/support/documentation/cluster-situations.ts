@@ -17,6 +17,7 @@ const PROBE: ClusterProbe = {
   identityProven: true,
   quorate: true,
   nodes: { total: 3, online: 3 },
+  offlineNodes: [],
   guests: { total: 9, running: 8 },
   missingPrivileges: [],
   proxmoxTime: 0,

@@ -235,7 +235,8 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     const { uid, generation = 1 } = cluster.metadata;
     const { identity, identityProven } = proxmox;
     const port = calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, running);
-    return { kind: 'Ready', uid, generation, identity, identityProven, proxmox: port };
+    const offlineNodes = [...proxmox.offline];
+    return { kind: 'Ready', uid, generation, identity, identityProven, proxmox: port, offlineNodes };
   }
 
   async function reconcile(key: string): Promise<ReconcileResult> {

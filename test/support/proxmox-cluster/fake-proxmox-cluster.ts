@@ -174,6 +174,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
         identityProven: fake.identityProven,
         quorate: fake.quorate,
         nodes: { total: nodes.length, online: nodes.length - unreachable.size },
+        offlineNodes: [...unreachable],
         guests: { total: guests.size, running },
         missingPrivileges: fake.missingPrivileges,
         proxmoxTime: now(),

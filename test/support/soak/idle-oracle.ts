@@ -1,5 +1,5 @@
 import type { TaskView } from '../../../simulator/cluster-view.ts';
-import type { Situation } from './tolerance-oracle.ts';
+import { createRefreshDetector, type Situation } from './tolerance-oracle.ts';
 
 /**
  * Checks that the operator stays idle in calm phases. If an evaluation starts nothing and nothing changes,
@@ -26,6 +26,7 @@ interface Evaluation {
 export function createIdleOracle(): IdleOracle {
   const broken: string[] = [];
   let judged = 0;
+  const isRefresh = createRefreshDetector();
   let changeTime = 0;
   let last: Evaluation | undefined;
 
@@ -40,7 +41,7 @@ export function createIdleOracle(): IdleOracle {
     },
     look(situation) {
       const time = situation.policy.status?.lastEvaluationTime;
-      if (time === undefined || time === last?.time) return;
+      if (time === undefined || time === last?.time || isRefresh(situation)) return;
       const begun = last ? begunSince(last, situation).filter(isBefore(time)) : [];
       const [task] = begun;
       if (last?.quiet && task)

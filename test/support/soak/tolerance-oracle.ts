@@ -63,9 +63,23 @@ const BEGINS_WITHIN_MS = 60_000;
 const NOTICED_WITHIN_MS = 1_800_000;
 const MAX_COOLDOWN_MS = 86_400_000;
 
+/**
+ * Returns a test for whether a new `lastEvaluationTime` comes from a refresh of the status, which starts
+ * nothing and keeps the time of the next evaluation.
+ */
+export function createRefreshDetector(): (situation: Situation) => boolean {
+  let due: string | undefined;
+  return ({ policy }) => {
+    const before = due;
+    due = policy.status?.nextEvaluationTime;
+    return due !== undefined && due === before;
+  };
+}
+
 export function createToleranceOracle(lookAhead: Predictor, cooldownMs: number): ToleranceOracle {
   const broken: string[] = [];
   let seen: string | undefined;
+  const isRefresh = createRefreshDetector();
   let inStretch = 0;
   let judged = 0;
   let acted = 0;
@@ -131,6 +145,7 @@ export function createToleranceOracle(lookAhead: Predictor, cooldownMs: number):
       // An evaluation from before the calm phase was based on other loads.
       const first = seen === undefined;
       seen = evaluation;
+      if (isRefresh(situation)) return;
       if (!first && situation.moment.running.length === 0) judge(situation, evaluation);
     },
     isAtRest: (situation) =>

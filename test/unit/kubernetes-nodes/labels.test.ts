@@ -42,7 +42,15 @@ function createWorld(labels: NodeLabels | undefined, placement: object = {}) {
     openKubernetes: () => expect.fail('opens no connection'),
   });
   const { identity, identityProven } = proxmox;
-  directory.set(KEY, { kind: 'Ready', uid: 'one', generation: 1, identity, identityProven, proxmox });
+  directory.set(KEY, {
+    kind: 'Ready',
+    uid: 'one',
+    generation: 1,
+    identity,
+    identityProven,
+    proxmox,
+    offlineNodes: [],
+  });
   const logger = createRecordingLogger();
   const context = { signal: new AbortController().signal, logger };
   const world = {

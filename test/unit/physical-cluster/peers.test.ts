@@ -119,7 +119,14 @@ function seesPeer(own: ClusterIdentity, other: StoredPolicy, probed?: ClusterIde
   const directory = createClusterDirectory();
   const proxmox = createFakeProxmoxCluster(createVirtualClock(), ['pve1']);
   if (probed)
-    directory.set(clusterKeyOf(other), { kind: 'Ready', uid: 'uid', generation: 1, proxmox, ...probed });
+    directory.set(clusterKeyOf(other), {
+      kind: 'Ready',
+      uid: 'uid',
+      generation: 1,
+      proxmox,
+      offlineNodes: [],
+      ...probed,
+    });
   const source = { cluster: () => undefined, policies: () => [other], maintenances: () => [], directory };
   const { all, entries } = peersOf(policyPeer(policyIn('lab')), own, source);
   expect(entries).to.have.lengthOf(all.length === 0 ? 0 : (other.status?.migrations?.length ?? 0));

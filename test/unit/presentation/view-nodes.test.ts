@@ -1,8 +1,18 @@
 import { expect } from 'chai';
 import type { ImbalanceStatus, NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import { summarizeScale } from '../../../src/presentation/charts/node-summaries.ts';
+import type { ClusterFacts } from '../../../src/presentation/cluster-facts.ts';
+import { viewCluster } from '../../../src/presentation/view-cluster.ts';
 import { viewNodes } from '../../../src/presentation/view-nodes.ts';
-import { clusterWith, drainingMaintenance, NOW, policyWith } from '../../support/policies/cluster-states.ts';
+import {
+  clusterWith,
+  drainingMaintenance,
+  minutesAgo,
+  NOW,
+  planFor,
+  policyWith,
+  threeNodes,
+} from '../../support/policies/cluster-states.ts';
 import { demoMaintenance, demoPolicy } from '../../support/policies/demo-policy.ts';
 import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 
@@ -129,5 +139,48 @@ describe('the state of each node', () => {
   it('marks the node that a maintenance is working on', () => {
     const { nodes } = viewNodes({ policy: policyWith(), maintenances: [drainingMaintenance()] }, NOW);
     expect(nodes.map(({ state }) => state)).to.deep.equal(['Maintenance', 'Active', 'Active']);
+  });
+});
+
+describe('a node that has changed since the policy read it', () => {
+  const probed = (minutes: number, ...offline: string[]) =>
+    clusterWith({
+      lastProbeTime: minutesAgo(minutes),
+      nodes: { total: 3, online: 3 - offline.length, offline },
+    });
+  const view = (facts: Partial<ClusterFacts>) =>
+    viewCluster({ name: 'lab', maintenances: [], ...facts }, NOW);
+
+  it('is named, loses its load and is no target once the probe finds it offline', () => {
+    const { headline, nodes, plan } = view({
+      policy: policyWith({ plan: planFor(101) }),
+      cluster: probed(1, 'pve2'),
+    });
+    expect(headline).to.equal('lab: pve2 is offline.');
+    expect(nodes[1]).to.deep.include({ state: 'Offline', loads: {}, guests: undefined });
+    expect(plan?.steps[0]?.error).to.equal('It is skipped while pve2 is offline.');
+  });
+
+  it('is named in a cluster without a policy', () => {
+    expect(view({ cluster: probed(1, 'pve2') }).headline).to.equal('lab: pve2 is offline.');
+  });
+
+  it('keeps its load if the policy has read it after the probe', () => {
+    expect(view({ policy: policyWith(), cluster: probed(5, 'pve2') }).nodes[1]?.state).to.equal('Active');
+  });
+
+  it('is no longer shown as offline once the probe finds it back', () => {
+    const { nodes } = view({ policy: policyWith({ nodes: threeNodes('pve2') }), cluster: probed(1) });
+    expect(nodes[1]?.state).to.equal('Unknown');
+  });
+
+  it('has no numbers after a step of a maintenance, until the policy has read it again', () => {
+    const rowAfter = (minutes: number) => {
+      const nodes = [{ name: 'pve1', state: 'Rebooting', since: minutesAgo(minutes) }] as const;
+      return view({ policy: policyWith(), maintenances: [demoMaintenance({ node: 'pve1', nodes })] })
+        .nodes[0];
+    };
+    expect(rowAfter(3)).to.deep.include({ state: 'Maintenance', loads: {}, guests: undefined });
+    expect(rowAfter(5)).to.deep.include({ state: 'Maintenance', guests: 4 });
   });
 });

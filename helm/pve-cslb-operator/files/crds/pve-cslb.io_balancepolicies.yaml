@@ -888,7 +888,7 @@ spec:
                   type: string
                   maxLength: 64
                 lastEvaluationTime:
-                  description: When the cluster was last evaluated.
+                  description: When the cluster was last evaluated, or the status refreshed.
                   type: string
                   format: date-time
                   maxLength: 20

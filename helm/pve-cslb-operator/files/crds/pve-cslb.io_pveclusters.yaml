@@ -322,6 +322,15 @@ spec:
                       type: integer
                       minimum: 0
                       maximum: 100000
+                    offline:
+                      description: The names of the other nodes.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A node's name.
+                        type: string
+                        maxLength: 63
                 guests:
                   description: The guests that the credentials can see.
                   type: object

@@ -1,0 +1,59 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import type { Situation } from '../../physical-cluster/situation.ts';
+import { refreshStatus } from '../../policy/evaluation/refresh-status.ts';
+import { SETTLE_SECONDS } from '../../proxmox/inventory/guest-entry.ts';
+import { isRequeued } from '../shared/run-reconcile.ts';
+import type { PolicyContext } from './policy-context.ts';
+
+const RETRY_MS = 60_000;
+
+/**
+ * Refreshes the status if a run has ended, a node has come or gone, or a maintenance has taken a step since it
+ * was written. Otherwise it makes no request.
+ *
+ * @returns The milliseconds until the refresh is possible, or undefined if the status is current.
+ */
+export async function refreshIfOutdated(context: PolicyContext): Promise<number | undefined> {
+  const { record, memory, clock, logger } = context;
+  const { activity, nextEvaluationTime = '' } = record.status;
+  const situation = context.situation();
+  memory.reportedSituation ??= situationAfterRestart(record.status);
+  const reported = memory.reportedSituation;
+  if (activity !== 'Settling' && isDeepStrictEqual(situation, reported)) {
+    memory.refreshAfter = undefined;
+    return undefined;
+  }
+  // A node that has just joined has no statistics yet.
+  if (reported.offlineNodes.some((name) => !situation.offlineNodes.includes(name)))
+    memory.refreshAfter ??= clock.monotonic() + SETTLE_SECONDS * 1_000;
+  const waitMs = (memory.refreshAfter ?? 0) - clock.monotonic();
+  if (memory.refreshAfter !== undefined && waitMs > 0) return waitMs;
+  try {
+    const statsDelayMs = await statisticsDelayMs(context);
+    if (statsDelayMs > 0) return statsDelayMs;
+    await refreshStatus(context, Date.parse(nextEvaluationTime));
+    markCurrent(context, situation);
+    return undefined;
+  } catch (error) {
+    if (!isOperatorError(error) || isRequeued(error)) throw error;
+    // A failed reconcile makes an evaluation due at once, so a failed refresh must not fail the reconcile.
+    logger.info({ detail: messageOf(error) }, 'Could not refresh the status');
+    memory.refreshAfter = clock.monotonic() + RETRY_MS;
+    return RETRY_MS;
+  }
+}
+
+/** Notes that the status describes a situation, which must have been taken before the cluster was read. */
+export function markCurrent({ memory }: PolicyContext, situation: Situation): void {
+  memory.reportedSituation = situation;
+  memory.refreshAfter = undefined;
+}
+
+/** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */
+function situationAfterRestart({ nodes = [] }: BalancePolicyStatus): Situation {
+  const offlineNodes = nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
+  return { offlineNodes: offlineNodes.toSorted(), maintenanceSteps: [] };
+}

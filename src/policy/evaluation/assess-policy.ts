@@ -1,0 +1,80 @@
+import type { BalancePolicyStatus, FailingTarget } from '../../api/generated/balance-policy.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import { commandPlanning, type LivePlan, operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
+import { stillFailing } from '../../migrations/record/failing-targets.ts';
+import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
+import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import { isEvaluationRequested, isRetryRequested } from '../requests.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import { planPolicy, withEndedMigrations } from './plan-policy.ts';
+
+/** Options for an evaluation outside Kubernetes. */
+export interface EvaluationOptions {
+  /**
+   * Whether the process evaluates once, and so has no load history and no cache of guests (see `commandPlanning`).
+   */
+  readonly isCommand?: boolean;
+  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
+  readonly terms?: SettingTerms;
+}
+
+/** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
+export interface Assessment {
+  readonly inventory: Inventory;
+  /** The previous status, updated with other users' recent migrations. */
+  readonly before: BalancePolicyStatus;
+  readonly live: LivePlan;
+  /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
+  readonly failingTargets: readonly FailingTarget[];
+  /** Whether the credentials can see every guest in the cluster. */
+  readonly seesAllGuests: boolean;
+  /** The running migrations that our Proxmox user started but that no object's status lists. */
+  readonly untrackedMigrations: readonly RunningMigration[];
+}
+
+/** Makes the plan for an evaluation or for a refresh of the status. */
+export async function assessPolicy(
+  context: EvaluationContext,
+  inventory: Inventory,
+  { isCommand = false, terms }: EvaluationOptions = {},
+): Promise<Assessment> {
+  const { record, memory, proxmox, planner, host } = context;
+  const { cluster, proxmoxTime } = inventory;
+  const now = context.clock.now();
+  const { policy } = record;
+  const { spec } = policy;
+  const others = context.others();
+  const untracked = untrackedMigrations(
+    others.entries,
+    inventory.runningMigrations,
+    proxmox.user,
+    memory.ended,
+  );
+  const seesAllGuests =
+    spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
+  // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
+  const failingTargets = isRetryRequested(policy)
+    ? []
+    : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
+  // If `cslb balance` runs as root@pam, its migrations cannot be told apart from those of admins, so treat
+  // all of them as another user's. This is harmless for the command's own migrations, which are already
+  // recorded.
+  const recordedUser = isCommand && proxmox.user === 'root@pam' ? undefined : proxmox.user;
+  const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
+  const before = mergeHardToMigrate(updated, others, now);
+  const live = await planPolicy(
+    isCommand ? commandPlanning(context, planner) : operatorPlanning(context, planner, host?.tenant ?? ''),
+    {
+      inventory,
+      spec,
+      status: { ...before, failingTargets },
+      others,
+      terms,
+      isRequested: isEvaluationRequested(policy),
+    },
+    memory,
+  );
+  return { inventory, before, live, failingTargets, seesAllGuests, untrackedMigrations: untracked };
+}

@@ -1,0 +1,137 @@
+import { withConditions } from '../../api/condition-updates.ts';
+import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
+import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
+import type { Policy } from '../policy.ts';
+import { specDuration } from '../settings.ts';
+import type { Activity } from '../status/activity.ts';
+import { drainedCondition } from '../status/drained-condition.ts';
+import { appendLoadSample } from '../status/load-series.ts';
+import { nodeLossCondition } from '../status/node-loss-condition.ts';
+import { describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
+import {
+  awaitsCpuHistory,
+  dataProblem,
+  evaluatedConditions,
+  evaluationSummary,
+  summarize,
+} from '../status/policy-conditions.ts';
+import type { Assessment } from './assess-policy.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import type { Proposal } from './propose.ts';
+
+// The CRD's length limit for the findings in `status.evaluation`.
+const MAX_FINDING_LENGTH = 1024;
+
+type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
+
+/** What an evaluation or a refresh has found, and what the policy does about it. */
+export interface Findings extends Assessment {
+  readonly proposal: Proposal;
+  readonly evaluation: Evaluation;
+  readonly activity: Activity;
+}
+
+/** Whether the proposed plan starts now. */
+export function startsRun({ activity, proposal }: Findings): boolean {
+  return activity.kind === 'Acting' && proposal.migrations.length > 0;
+}
+
+/** Builds `status.evaluation`. Later reconciles read this field, so that they need not parse conditions. */
+export function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
+  const ruleConflict = ruleConflictIn(found);
+  const violations = describeViolations(found);
+  const findings = {
+    ...(ruleConflict && { ruleConflict }),
+    ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
+  };
+  if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...findings };
+  if (found.balanced) return { result: 'Balanced', ...findings };
+  // Cap `imbalancedSince` at the current time, in case the clock was set back.
+  const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
+  const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
+  return { result, imbalancedSince: formatTime(since), ...findings };
+}
+
+/** Returns the status with the loads, the conditions and the plan. It changes nothing that schedules a run. */
+export function withFindings(
+  { plan: _, imbalance: __, ...status }: BalancePolicyStatus,
+  findings: Findings,
+  { record, host }: EvaluationContext,
+  now: number,
+): BalancePolicyStatus {
+  const { proposal, live, activity, evaluation, seesAllGuests } = findings;
+  const { cluster, settings } = live;
+  const { spec, generation } = record.policy;
+  const acts = startsRun(findings);
+  const messageParts = {
+    warnings: host?.warnings() ?? [],
+    notes: [...describeFailingTargets(cluster), ...(host?.notes(live) ?? [])],
+    terms: settings.terms,
+  };
+  const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
+  const conditions = [
+    ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), messageParts),
+    drained,
+    nodeLossCondition(spec, live.plan.nodeLoss),
+  ];
+  // A run replaces `Ready` at once, which would outdate the summary.
+  const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, messageParts);
+  return {
+    ...status,
+    conditions: withConditions(status.conditions, conditions, generation, now),
+    lastEvaluationTime: formatTime(now),
+    evaluation: {
+      ...evaluation,
+      ...(summary && { summary }),
+      ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
+    },
+    activity: acts ? 'Migrating' : storedActivity(activity),
+    ...proposal.statusFields,
+    // Only the web UI reads `loadSeries`, so omit it from the state file of `cslb balance`.
+    ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
+  };
+}
+
+function storedActivity({ kind }: Activity): string {
+  return kind === 'Acting' || kind === 'AwaitingEvaluation' ? 'Idle' : kind;
+}
+
+/** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
+export function publishFindings(
+  { record, announce, host }: EvaluationContext,
+  {
+    live,
+    proposal: { latestPlan, id, migrations },
+    before: { evaluation: before, plan: planBefore },
+  }: Findings,
+): void {
+  host?.reportGuests(live, { ...latestPlan, migrations });
+  const { result, ruleConflict } = record.status.evaluation ?? {};
+  // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
+  if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(latestPlan, id);
+  if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(latestPlan));
+  if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(latestPlan));
+  if (ruleConflict !== undefined && ruleConflict !== before?.ruleConflict)
+    announce.ruleConflict(ruleConflict);
+}
+
+function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus | undefined): boolean {
+  if (before?.migrationCount !== migrations.length) return false;
+  return before.migrations.every(({ vmid, source, target }, index) => {
+    const now = migrations[index];
+    return now?.vmid === vmid && now.source === source && now.target === target;
+  });
+}
+
+function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
+  return appendLoadSample(status.loadSeries ?? [], {
+    timeMs: now,
+    nodes,
+    drainNodes: spec.placement.drainNodes,
+    intervalMs: specDuration(spec.interval, 'spec.interval'),
+    migrated: status.totals?.succeeded ?? 0,
+  });
+}

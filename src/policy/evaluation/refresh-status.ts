@@ -1,0 +1,32 @@
+import { readQuorateInventory } from '../../migrations/quorum.ts';
+import { assessPolicy } from './assess-policy.ts';
+import { decideActivity } from './decide-activity.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import { evaluationOf, publishFindings, withFindings } from './findings.ts';
+import { approvedProposal, propose } from './propose.ts';
+
+/**
+ * Brings the loads, the conditions and the plan up to date between two evaluations. A refresh starts no run,
+ * and cannot make the next one start earlier (docs/development/decisions/status-refresh.md).
+ *
+ * @param nextEvaluationTime When the next evaluation is due, in milliseconds since the epoch.
+ */
+export async function refreshStatus(context: EvaluationContext, nextEvaluationTime: number): Promise<void> {
+  const { record, clock, host } = context;
+  const assessment = await assessPolicy(context, await readQuorateInventory(context));
+  const { live, before } = assessment;
+  const now = clock.now();
+  const proposal = approvedProposal(record.policy, live, now) ?? propose(record.policy, live, now);
+  const { imbalancedSince: _, ...found } = evaluationOf(proposal.latestPlan, before.evaluation, now);
+  // Only an evaluation starts a stabilization window. A refresh ends it if it finds the cluster balanced.
+  const since = found.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
+  const evaluation = { ...found, ...(since !== undefined && { imbalancedSince: since }) };
+  const imbalancedSince = since === undefined ? nextEvaluationTime : Date.parse(since);
+  const decided = decideActivity(context, { ...assessment, proposal, imbalancedSince });
+  host?.releaseCluster();
+  const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
+  const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
+  const findings = { ...assessment, proposal, evaluation, activity };
+  await record.store((status) => withFindings(status, findings, context, now));
+  publishFindings(context, findings);
+}
