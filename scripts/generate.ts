@@ -1,6 +1,6 @@
 /**
  * Writes all generated files:
- * - from `crds/` and `src/api/`: the TypeScript types of our kinds, the API reference, and the CRDs and
+ * - from `crds/` and `src/api/`: the types and limits of our kinds, the API reference, and the CRDs and
  *   schema in the charts;
  * - from `src/commands/`: the tables of options in `docs/reference/cslb.md`;
  * - from the charts' values.yaml: their READMEs;
@@ -17,6 +17,7 @@ import { generateCslbPage } from './generate/docs/cslb-page.ts';
 import { staleFiles, writeFiles } from './generate/generated-file.ts';
 import { stampedFiles } from './generate/stamped-files.ts';
 import { generateTypes } from './generate/types/generated-files.ts';
+import { generateStatusLimits } from './generate/types/status-limits.ts';
 
 const root = new URL('../', import.meta.url);
 const check = process.argv.includes('--check');
@@ -26,6 +27,7 @@ if (!check) writeFiles(root, versions);
 const files = [
   ...versions,
   ...(await generateTypes(root)),
+  generateStatusLimits(root),
   ...generateDocs(root),
   await generateCslbPage(root),
   ...chartCrds(root),

@@ -1,12 +1,9 @@
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
+import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { describeNode } from '../model/kubernetes-node.ts';
 import { type KnownNodes, NODE_GONE } from './find-nodes.ts';
 import type { NodeMatch } from './match-nodes.ts';
-
-// The size limits that the CRD schema enforces.
-const MAX_NODES = 300;
-const MAX_PROBLEM_LENGTH = 256;
 
 const UNREADABLE = 'Its Kubernetes cluster cannot be read, so the guest stays where it is.';
 
@@ -16,7 +13,9 @@ export function nodesStatus(known: KnownNodes, clusterKey: string): PveClusterSt
   if (found === undefined) return undefined;
   const { matches, gone, unreadable } = found;
   const problem =
-    found.problem === undefined ? undefined : { problem: shorten(found.problem, MAX_PROBLEM_LENGTH) };
+    found.problem === undefined
+      ? undefined
+      : { problem: shorten(found.problem, CLUSTER_LIMITS['kubernetes.problem']) };
   const isGuest = ({ vmid, doubt }: NodeMatch) => vmid !== undefined || doubt !== undefined;
   // Unmatched nodes are reported only if at least one node is, or was, a guest.
   if (!matches.some(isGuest) && gone.length + unreadable.length === 0) return problem;
@@ -31,14 +30,16 @@ export function nodesStatus(known: KnownNodes, clusterKey: string): PveClusterSt
     .map(({ node: { name, cluster }, vmid, doubt = 'No guest has its system UUID' }) => ({
       name,
       cluster,
-      ...(vmid === undefined ? { problem: `${shorten(doubt, MAX_PROBLEM_LENGTH - 1)}.` } : { vmid }),
+      ...(vmid === undefined
+        ? { problem: `${shorten(doubt, CLUSTER_LIMITS['kubernetes.problem'] - 1)}.` }
+        : { vmid }),
     }));
   const nodes = [
     ...unreadable.map((node) => ({ ...node, problem: UNREADABLE })),
     ...current,
     ...gone.map((node) => ({ ...node, problem: NODE_GONE })),
   ]
-    .slice(0, MAX_NODES)
+    .slice(0, CLUSTER_LIMITS['kubernetes.nodes'])
     .map(({ cluster, ...node }) => ({ ...node, ...(cluster !== '' && { cluster }) }));
   return { nodes, ...problem };
 }

@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
@@ -10,9 +11,6 @@ import { mayShutDown } from './guest-fate.ts';
 import { type KubernetesShutdown, readKubernetesShutdown } from './kubernetes-shutdown.ts';
 
 /** Decides which guests a reboot shuts down, once Kubernetes has had its say about those that cannot move. */
-
-// The size limit that the CRD schema enforces.
-const MAX_GUESTS = 256;
 
 interface GuestPartition extends Pick<PreRebootFacts, 'guests' | 'shutDown'> {
   /** The plan without the guests that are shut down. */
@@ -47,10 +45,11 @@ export function withShutdown(
   { leaving, bound, drain }: DrainDecision,
   { vmids, kept }: Pick<KubernetesShutdown, 'vmids' | 'kept'>,
 ): GuestPartition {
-  const shutDown = vmids.toSorted((one, other) => one - other).slice(0, MAX_GUESTS);
+  const shutDown = vmids.toSorted((one, other) => one - other).slice(0, MAINTENANCE_LIMITS['reboot.guests']);
   const leaves = ({ vmid }: Pick<Guest, 'vmid'>) => !shutDown.includes(vmid);
   const spared = bound.map(({ guest: { vmid, name }, why }): LeavingGuest => {
-    const cause = kept.get(vmid) ?? `a reboot shuts down at most ${MAX_GUESTS} guests`;
+    const cause =
+      kept.get(vmid) ?? `a reboot shuts down at most ${MAINTENANCE_LIMITS['reboot.guests']} guests`;
     const message = `${cause}, and ${why.message}`;
     return { vmid, name, why: { ...why, message, stalled: true, remedies: ['ActOnGuests'] } };
   });

@@ -1,4 +1,5 @@
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
 import type { DrainTarget, DrainWait } from '../../kubernetes-nodes/drain/drain-node.ts';
@@ -14,8 +15,6 @@ import { retryCommand } from '../status/maintenance-conditions.ts';
  * restarted operator may have no credentials for such a cluster. The record lets it still report the cordons.
  */
 
-// The size limit that the CRD schema enforces.
-const MAX_NODES = 32;
 /**
  * The maximum length of the message about nodes that are not released. The rest of a condition's message is
  * left for the lock, a failed host and the command to delete the maintenance.
@@ -34,7 +33,10 @@ export function withCordons(
       (node) => node.cluster !== '' && !known.some((each) => describeNode(each) === describeNode(node)),
     );
   if (!hold || added.length === 0) return status;
-  return { ...status, hold: { ...hold, cordoned: [...known, ...added].slice(0, MAX_NODES) } };
+  return {
+    ...status,
+    hold: { ...hold, cordoned: [...known, ...added].slice(0, MAINTENANCE_LIMITS['hold.cordoned']) },
+  };
 }
 
 export function withoutCordons(status: NodeMaintenanceStatus): NodeMaintenanceStatus {

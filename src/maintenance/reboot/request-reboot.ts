@@ -1,4 +1,5 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
@@ -33,10 +34,6 @@ const SLOT_POLL_MS = 2_000;
  * The tolerated clock difference. The `Date` header has whole seconds, and the endpoints' clocks may differ.
  */
 const CLOCK_TOLERANCE_MS = 10_000;
-// The size limits that the CRD schema enforces.
-const MAX_STORAGES = 128;
-const MAX_INTERFACES = 32;
-const MAX_INTERFACE_LENGTH = 32;
 
 export interface RebootRequest {
   readonly node: MaintainedNode;
@@ -140,12 +137,12 @@ async function readBaseline(
   // The kernel versions are required only if the reboot is for a new kernel.
   const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeResponds(reading);
   const interfaces = (await proxmox.readInterfaces(node.name, signal)).present
-    .filter((each) => each.length <= MAX_INTERFACE_LENGTH)
-    .slice(0, MAX_INTERFACES);
+    .filter((each) => each.length <= MAINTENANCE_LIMITS['reboot.interfaces[]'])
+    .slice(0, MAINTENANCE_LIMITS['reboot.interfaces']);
   const storages = inventory.cluster.storages
     .filter(({ nodes }) => nodes.includes(node.name))
     .map(({ name }) => name)
-    .slice(0, MAX_STORAGES);
+    .slice(0, MAINTENANCE_LIMITS['reboot.storages']);
   const { kernelBefore: _, kernelInstalled: __, ...entry } = node;
   return {
     entry: { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) },

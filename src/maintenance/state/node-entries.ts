@@ -1,4 +1,5 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -7,12 +8,7 @@ import type { WaitReason } from './obstacles.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
-// The size limits that the CRD schema enforces.
-export const MAX_NODES = 64;
-const MAX_GUESTS = 8;
-const MAX_GUEST_NAME_LENGTH = 32;
-const MAX_GUEST_REASON_LENGTH = 160;
-const MAX_MESSAGE_LENGTH = 512;
+export const MAX_NODES = MAINTENANCE_LIMITS.nodes;
 
 const ACTIVE_STATES: readonly MaintainedNode['state'][] = [
   'Draining',
@@ -103,13 +99,15 @@ export function inState(
   return {
     ...rest,
     ...(why && { reason: why.reason }),
-    ...(message !== '' && { message: shortenMessage(message, MAX_MESSAGE_LENGTH) }),
+    ...(message !== '' && { message: shortenMessage(message, MAINTENANCE_LIMITS['nodes[].message']) }),
     ...(guests.length > 0 && {
       guestsLeft: guests.length,
-      guests: guests.slice(0, MAX_GUESTS).map((guest) => ({
+      guests: guests.slice(0, MAINTENANCE_LIMITS['nodes[].guests']).map((guest) => ({
         vmid: guest.vmid,
-        name: shorten(guest.name, MAX_GUEST_NAME_LENGTH),
-        ...(guest.why && { reason: shortenMessage(guest.why.message, MAX_GUEST_REASON_LENGTH) }),
+        name: shorten(guest.name, MAINTENANCE_LIMITS['nodes[].guests[].name']),
+        ...(guest.why && {
+          reason: shortenMessage(guest.why.message, MAINTENANCE_LIMITS['nodes[].guests[].reason']),
+        }),
       })),
     }),
     state,

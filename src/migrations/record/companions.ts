@@ -1,4 +1,5 @@
 import type { HistoryEntry, MigrationEntry, PlanEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { GuestType } from '../../balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -9,8 +10,7 @@ import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
  * with it. We call those guests its companions.
  */
 
-// The CRD's limits on companion names and counts.
-const MAX_NAME_LENGTH = 20;
+// The CRD's validation rules limit the companions of a whole list.
 export const MAX_PLANNED_COMPANIONS = 40;
 export const MAX_IN_FLIGHT_COMPANIONS = 64;
 export const MAX_HISTORY_COMPANIONS = 48;
@@ -30,7 +30,7 @@ export function companionsField(companions: readonly MovedGuest[] | undefined): 
     companions: companions.map(({ vmid, type, name }) => ({
       vmid,
       type,
-      name: shorten(name, MAX_NAME_LENGTH),
+      name: shorten(name, POLICY_LIMITS['history[].companions[].name']),
     })),
   };
 }

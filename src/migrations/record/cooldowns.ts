@@ -1,4 +1,5 @@
 import type { CooldownEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -13,10 +14,7 @@ import type { MigrationRecord, Outcome } from './migration-record.ts';
  * The CRD's limit on entries. While the list is full, no migration starts, because the guest's cooldown could
  * not be stored.
  */
-export const MAX_COOLDOWNS = 1_000;
-
-/** The CRD's limit on the failure count. The backoff reaches its maximum much earlier. */
-const MAX_FAILURES = 1_000;
+export const MAX_COOLDOWNS = POLICY_LIMITS.cooldowns;
 
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 86_400_000;
@@ -84,7 +82,7 @@ export function withCooldown<S extends MigrationRecord>(
   const others = live.filter((entry) => entry.vmid !== vmid);
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
   const isFailure = ['Failed', 'Refused', 'Unknown'].includes(outcome);
-  const failures = isFailure ? Math.min(failedBefore + 1, MAX_FAILURES) : 0;
+  const failures = isFailure ? Math.min(failedBefore + 1, POLICY_LIMITS['cooldowns[].failures']) : 0;
   const durationMs = cooldownDurationMs(failures, cooldownMs);
   const entry: CooldownEntry = { vmid, type, until: formatTime(now + durationMs), failures };
   const cooldowns = durationMs > 0 ? [entry, ...others].slice(0, MAX_COOLDOWNS) : others;

@@ -1,3 +1,4 @@
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
@@ -9,8 +10,6 @@ import type { MigrationRecord } from './migration-record.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** The CRD's limit on entries. A 24-hour period can overlap 25 clock hours. */
-const MAX_ENTRIES = 25;
 
 /** Returns the unexpired entries, newest first. Future times become `now`, in case the clock was set back. */
 export function liveDailyMigrations({ dailyMigrations = [] }: MigrationRecord, now: number) {
@@ -38,5 +37,8 @@ export function withDailyMigration<S extends MigrationRecord>(status: S, now: nu
   const isThisHour = (time: string) => Math.floor(Date.parse(time) / HOUR_MS) === Math.floor(now / HOUR_MS);
   const count = live.reduce((sum, entry) => sum + (isThisHour(entry.time) ? entry.count : 0), 1);
   const earlier = live.filter(({ time }) => !isThisHour(time));
-  return { ...status, dailyMigrations: [{ time: formatTime(now), count }, ...earlier].slice(0, MAX_ENTRIES) };
+  return {
+    ...status,
+    dailyMigrations: [{ time: formatTime(now), count }, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations),
+  };
 }

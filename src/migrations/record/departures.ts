@@ -1,4 +1,5 @@
 import type { Departure } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
@@ -10,8 +11,6 @@ import type { MigrationRecord } from './migration-record.ts';
  */
 
 const RETENTION_MS = 86_400_000;
-/** The CRD's limit on entries. */
-const MAX_DEPARTURES = 64;
 /**
  * How much two timestamps may differ and still refer to the same departure. The Proxmox and operator clocks
  * drift apart, so the end time computed for one migration varies between evaluations.
@@ -45,5 +44,5 @@ export function withDepartures<S extends MigrationRecord>(
   const others = known.filter(
     ({ vmid, node }) => !added.some((each) => each.vmid === vmid && each.node === node),
   );
-  return { ...status, departures: [...added, ...others].slice(0, MAX_DEPARTURES) };
+  return { ...status, departures: [...added, ...others].slice(0, POLICY_LIMITS.departures) };
 }

@@ -1,4 +1,5 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
@@ -16,8 +17,6 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
  * The CRD's limit on entries. If even more targets fail, the problem is cluster-wide, and the policy pauses
  * with the reason `MigrationsFailing`.
  */
-const MAX_TARGETS = 16;
-const MAX_FAILURES = 1_000;
 /**
  * The number of failed migrations after which a target node is avoided. One failure is not enough, because
  * its cause is more likely the guest than the node. The guest is put in cooldown instead.
@@ -48,10 +47,10 @@ export function withTargetOutcome<S extends MigrationRecord>(
   const entry: FailingTarget = {
     node,
     since: formatTime(endTime),
-    failures: Math.min((before?.failures ?? 0) + 1, MAX_FAILURES),
+    failures: Math.min((before?.failures ?? 0) + 1, POLICY_LIMITS['failingTargets[].failures']),
     ...(down === undefined ? {} : { downGuest: down }),
   };
-  return { ...status, failingTargets: [entry, ...others].slice(0, MAX_TARGETS) };
+  return { ...status, failingTargets: [entry, ...others].slice(0, POLICY_LIMITS.failingTargets) };
 }
 
 /** Returns the targets that still count as failing, given a cluster read at `proxmoxTime`. */

@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from './companions.ts';
@@ -12,8 +13,6 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
  */
 
 export const HARD_TO_MIGRATE_DAYS = 30;
-/** The CRD's limit on entries. */
-const MAX_ENTRIES = 128;
 
 /**
  * If the migration did not converge or had a long downtime, adds its VMs to the list. This applies even to a
@@ -44,7 +43,7 @@ export function mergeHardToMigrate<S extends MigrationRecord>(
     .sort((left, right) => Date.parse(right.until) - Date.parse(left.until));
   if (live.length === 0 && status.hardToMigrate === undefined) return status;
   const latest = [...Map.groupBy(live, ({ vmid }) => vmid).values()].flatMap(([first]) => first ?? []);
-  return { ...status, hardToMigrate: latest.slice(0, MAX_ENTRIES) };
+  return { ...status, hardToMigrate: latest.slice(0, POLICY_LIMITS.hardToMigrate) };
 }
 
 /** Marks the listed VMs for the planner. A stopped VM has no memory to copy, so it is not marked. */

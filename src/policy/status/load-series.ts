@@ -1,3 +1,4 @@
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { NodeAssessment } from '../../balancing/model/plan.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -31,8 +32,6 @@ export interface LoadReading extends Pick<LoadSample, 'timeMs' | 'migrated'> {
   readonly intervalMs: number;
 }
 
-/** The CRD's limit on entries. */
-const MAX_SAMPLES = 96;
 const RETENTION_MS = 48 * 3_600_000;
 /** Samples are kept for at least this many evaluation intervals, even if that exceeds `RETENTION_MS`. */
 const MIN_RETAINED_INTERVALS = 12;
@@ -86,11 +85,11 @@ function rangeOf(fractions: readonly number[]): LoadRange {
 }
 
 /**
- * Reduces the series to `MAX_SAMPLES` by dropping the samples whose removal changes the chart least. Nothing
+ * Reduces the series to its limit by dropping the samples whose removal changes the chart least. Nothing
  * is averaged, so peaks and sudden changes keep their height.
  */
 function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
-  if (samples.length <= MAX_SAMPLES) return samples;
+  if (samples.length <= POLICY_LIMITS.loadSeries) return samples;
   const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
   const dropped = costs.indexOf(Math.min(...costs));
   const inheritsGap = (index: number) => index === dropped && samples[dropped]?.followsGap;

@@ -1,5 +1,6 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { NodeEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import type { NodeLoss } from '../../balancing/model/plan.ts';
@@ -53,16 +54,13 @@ export function withUnknownNodeLoss(
   return [...updates, { ...balanced, type: TYPE, status: 'Unknown' }];
 }
 
-/** The CRD's length limit for `status.nodes[].failover.message`. */
-const MAX_NODE_MESSAGE_LENGTH = 384;
-
 /** Converts the result of simulating one node's failure to `status.nodes[].failover`. */
 export function nodeFailoverStatus(verdict: NodeVerdict): NonNullable<NodeEntry['failover']> {
   const { answer, message, guests, restartedByHa, startedByHand } = verdict;
   const guestsDown = guests - restartedByHa - startedByHand;
   return {
     survives: STATUSES[answer],
-    message: shorten(message, MAX_NODE_MESSAGE_LENGTH),
+    message: shorten(message, POLICY_LIMITS['nodes[].failover.message']),
     ...(answer === 'Yes' && guestsDown > 0 && { guestsDown }),
   };
 }

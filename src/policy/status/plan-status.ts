@@ -6,6 +6,7 @@ import type {
   PlanEntry,
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type {
   NodeAssessment,
   Plan,
@@ -30,13 +31,7 @@ import { nodeFailoverStatus } from './node-loss-condition.ts';
  * CRD's limits.
  */
 
-const MAX_NODES = 128;
-export const MAX_STORED_MIGRATIONS = 100;
-const MAX_NAME_LENGTH = 64;
-const MAX_REASON_LENGTH = 256;
-const MAX_REASONS = 52;
-const MAX_EXAMPLES = 5;
-const MAX_EXAMPLE_NAME_LENGTH = 48;
+export const MAX_STORED_MIGRATIONS = POLICY_LIMITS['plan.migrations'];
 
 export type PlanStatusFields = Pick<BalancePolicyStatus, 'imbalance' | 'nodes'> & {
   readonly plan?: PlanStatus;
@@ -46,7 +41,7 @@ export function planStatusFields(plan: Plan, planId: string, time: string): Plan
   const isEmpty = plan.migrations.length === 0 && plan.skipped.length === 0;
   return {
     imbalance: imbalanceStatus(plan),
-    nodes: plan.nodes.slice(0, MAX_NODES).map((node) => {
+    nodes: plan.nodes.slice(0, POLICY_LIMITS.nodes).map((node) => {
       const verdict = plan.nodeLoss?.nodes.find(({ name }) => name === node.name);
       return { ...nodeEntry(node), ...(verdict && { failover: nodeFailoverStatus(verdict) }) };
     }),
@@ -119,13 +114,13 @@ function planEntry(migration: PlannedMigration): PlanEntry {
   return {
     vmid,
     type,
-    name: shorten(name, MAX_NAME_LENGTH),
+    name: shorten(name, POLICY_LIMITS['plan.migrations[].name']),
     source,
     target,
     memory: formatBytes(movedBytes(migration)),
     ...companionsField(companions),
-    ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
-    reason: shorten(storedReason(migration), MAX_REASON_LENGTH),
+    ...(purpose && { purpose: shorten(purpose, POLICY_LIMITS['plan.migrations[].reason']) }),
+    reason: shorten(storedReason(migration), POLICY_LIMITS['plan.migrations[].reason']),
   };
 }
 
@@ -133,12 +128,15 @@ function planEntry(migration: PlannedMigration): PlanEntry {
 function blockedEntries(skipped: readonly SkippedGuest[]): BlockedEntry[] {
   return [...Map.groupBy(skipped, ({ block }) => block)]
     .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
-    .slice(0, MAX_REASONS)
+    .slice(0, POLICY_LIMITS['plan.blocked'])
     .map(([reason, guests]) => ({
       reason,
       count: guests.length,
       examples: guests
-        .slice(0, MAX_EXAMPLES)
-        .map(({ vmid, name }) => ({ vmid, name: shorten(name, MAX_EXAMPLE_NAME_LENGTH) })),
+        .slice(0, POLICY_LIMITS['plan.blocked[].examples'])
+        .map(({ vmid, name }) => ({
+          vmid,
+          name: shorten(name, POLICY_LIMITS['plan.blocked[].examples[].name']),
+        })),
     }));
 }
