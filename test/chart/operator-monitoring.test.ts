@@ -292,6 +292,16 @@ describe('the dashboard of the operator chart', () => {
     for (const { title, expr } of expressions) expect(undocumentedIn(expr), title).to.deep.equal([]);
   });
 
+  for (const [subject, part] of [
+    ['the spreads that Optimize limits', 'pve_cslb_resource_spread_ratio'],
+    ['broken rules', 'pve_cslb_placement_unmet'],
+    ['maintenances', 'pve_cslb_maintenance_condition'],
+    ['downtime', 'pve_cslb_migration_downtime_seconds'],
+    ['failover capacity', 'condition="SurvivesNodeLoss"'],
+  ] as const) {
+    it(`shows ${subject}`, () => expect(expressions.map(({ expr }) => expr).join()).to.include(part));
+  }
+
   it("filters out other operators' series of shared metrics", () => {
     const shared = expressions.filter(({ expr }) =>
       selectorsOf(expr).some(({ metric }) => !metric.startsWith('pve_cslb_')),
@@ -322,6 +332,7 @@ describe('the dashboard of the operator chart', () => {
       'Policies out of balance': 'green from the start, red from 1',
       'Policies that need a person': 'green from the start, red from 1',
       'Last evaluation': 'green from the start',
+      'Maintenances that need a person': 'green from the start, red from 1',
       'Clusters that are not ready': 'green from the start, red from 1',
       'Operators that lead': 'red from the start, green from 1',
       Versions: 'green from the start',
