@@ -49,7 +49,11 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
       const loads = scales.flatMap((scale) => {
         const { now, after } = loadOf(node, scale.name);
         if (now === undefined || !isReadable) return [];
-        const load: NodeLoadView = { now, after, isOut: compared.includes(node) && isOutside(now, scale) };
+        const load: NodeLoadView = {
+          now,
+          after,
+          isOut: compared.includes(node) && isOutlier(now, scale, compared),
+        };
         return [[scale.name, load] as const];
       });
       return {
@@ -84,7 +88,7 @@ function scaleOf(name: ScaleName, compared: readonly NodeInPlan[], status: Balan
   const end = name === 'weight' ? Math.ceil((largest * 1.05) / 100) * 100 : 1;
   const current = loads.flatMap(({ now }) => now ?? []);
   const width = toleratedWidth(name, status);
-  const band = width === undefined || current.length < 2 ? undefined : majorityBand(current, width, end);
+  const band = width === undefined || current.length < 2 ? undefined : middleBand(current, width, end);
   return { name, title: LOADS[name].title, end, band };
 }
 
@@ -106,21 +110,30 @@ function toleratedWidth(name: ScaleName, { imbalance, nodes = [] }: BalancePolic
 }
 
 /**
- * Returns a load range of the given width that contains as many of the loads as possible. If several ranges
- * contain equally many, the lowest range is chosen, so that busy nodes appear as the outliers.
+ * Returns a load range of the given width that contains the middle load and as many others as possible. Of two
+ * middle loads it takes the one nearer the mean, or else the lower, so that busy nodes appear as the outliers.
  */
-function majorityBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
-  const majority = loads
-    .toSorted((a, b) => a - b)
+function middleBand(loads: readonly number[], width: number, end: number): readonly [number, number] {
+  const sorted = loads.toSorted((a, b) => a - b);
+  const [lower = 0, upper = 0] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
+  const middle = meanOf(loads) > (lower + upper) / 2 + ROUNDING ? upper : lower;
+  const group = sorted
     .map((lowest) => loads.filter((load) => load >= lowest && load <= lowest + width + 2 * ROUNDING))
-    .reduce((best, group) => (group.length > best.length ? group : best));
-  const [lowest, highest] = [Math.min(...majority), Math.max(...majority)];
+    .filter((some) => some.includes(middle))
+    .reduce((best, some) => (some.length > best.length ? some : best));
+  const [lowest, highest] = [Math.min(...group), Math.max(...group)];
   const start = Math.max(0, Math.min(Math.max(end, highest) - width, (lowest + highest - width) / 2));
   return [start, start + width];
 }
 
-function isOutside(load: number, { band }: Scale): boolean {
-  return band !== undefined && (load < band[0] - ROUNDING || load > band[1] + ROUNDING);
+function meanOf(loads: readonly number[]): number {
+  return loads.reduce((sum, load) => sum + load, 0) / loads.length;
+}
+
+function isOutlier(load: number, { name, band }: Scale, compared: readonly NodeInPlan[]): boolean {
+  if (band === undefined || (load >= band[0] - ROUNDING && load <= band[1] + ROUNDING)) return false;
+  const mean = meanOf(compared.flatMap((node) => loadOf(node, name).now ?? []));
+  return Math.abs(load - mean) > (band[1] - band[0]) / 2;
 }
 
 /**

@@ -184,7 +184,7 @@ describe('the web UI, in a real browser,', () => {
       const { page, faults } = await openAs('viewer');
       await headline(page, /suspended/);
       const { generation } = (await lab.policy('lab')).metadata;
-      for (const name of ['Run now', 'Resume', 'Stop everything']) {
+      for (const name of ['Evaluate now', 'Resume', 'Stop everything']) {
         const button = page.getByRole('button', { name });
         expect(await button.getAttribute('aria-disabled'), name).to.equal('true');
         await button.press('Enter');

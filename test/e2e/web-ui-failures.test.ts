@@ -185,7 +185,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
       expect(await page.locator('.notice pre').innerText()).to.match(/503|forbidden/);
     };
     await fails('Approve the plan', 'Approve the plan of lab');
-    await fails('Run now', 'Run policy lab');
+    await fails('Evaluate now', 'Evaluate policy lab');
     await fails('Suspend balancing', 'Suspend policy lab');
     await fails('Suspend maintenance kernel');
     server.put(policyWith({}, { suspend: true }), {

@@ -13,8 +13,8 @@ export interface Scale {
   /** The maximum of the axis. Memory and CPU are fractions, so their axes end at 1. */
   readonly end: number;
   /**
-   * The load range that the chart shades as balanced. Its width follows from the tolerance, and it is
-   * positioned to contain as many nodes as possible. Undefined if the policy does not balance this measure.
+   * The load range that the chart shades as balanced. Its width follows from the tolerance, and it holds the
+   * middle node and as many others as possible. Undefined if the policy does not balance this measure.
    */
   readonly band: readonly [number, number] | undefined;
 }
@@ -47,7 +47,7 @@ export interface NodeLoadView {
   readonly now: number;
   /** The forecast after the plan. Undefined if no change is expected. */
   readonly after: number | undefined;
-  /** Whether the load is outside the scale's band. */
+  /** Whether the load is outside the scale's band, and not near the mean. */
   readonly isOut: boolean;
 }
 

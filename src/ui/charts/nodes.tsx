@@ -160,7 +160,7 @@ function Legend({ nodes, scales }: NodesView) {
         )}
         {scales.some(({ band }) => band) && (
           <li>
-            <i class="band" /> where most nodes are now, as wide as the tolerance
+            <i class="band" /> as wide as the tolerance, around the middle node
           </li>
         )}
         {nodes.some(({ isEstimated }) => isEstimated) && <li>≈ estimated after a migration</li>}

@@ -33,7 +33,7 @@ interface Notice {
 
 const LABELS: Readonly<Record<UiAction['kind'], string>> = {
   Approve: 'Approve the plan of',
-  Run: 'Run policy',
+  Run: 'Evaluate policy',
   Suspend: 'Suspend policy',
   Resume: 'Resume policy',
   SuspendMaintenance: 'Suspend maintenance',

@@ -148,7 +148,7 @@ export function PolicyControls(props: PolicyControlsProps) {
     <>
       <Approval {...props} />
       <ActionButton actions={actions} action={{ kind: 'Run', namespace, name }}>
-        Run now
+        Evaluate now
       </ActionButton>
       <ActionButton actions={actions} action={{ kind: toggle, namespace, name }}>
         {`${toggle} balancing`}

@@ -18,7 +18,7 @@ import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 
 const MINUTE = 60_000;
 
-function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory') {
+function viewOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory') {
   const entries = loads.map(
     (load, index): NodeEntry => ({
       ...{ name: `pve${index + 1}`, guests: 1, role: 'Neutral' },
@@ -31,10 +31,14 @@ function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memor
     mean,
     resources: [{ name: 'memory', spread: '' }],
   };
+  return viewNodes({ policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
+}
+
+function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory') {
   const {
     nodes,
     scales: [first],
-  } = viewNodes({ policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
+  } = viewOf(loads, scale);
   return first && summarizeScale(first, nodes);
 }
 
@@ -53,6 +57,27 @@ describe('the tolerance band', () => {
   ];
   for (const [loads, summary] of cases) {
     it(`yields "${summary}"`, () => expect(summaryOf(loads)).to.equal(summary));
+  }
+
+  for (const [loads, outliers] of [
+    [
+      [79, 30, 8],
+      [79, 8],
+    ],
+    [
+      [10, 12, 45, 80, 100],
+      [10, 12, 80, 100],
+    ],
+    [
+      [10, 10, 40, 90],
+      [10, 10, 90],
+    ],
+    [[10, 10, 10, 35, 100], [100]],
+  ] as const) {
+    it(`makes no outlier of the node near the mean of ${loads.join(', ')}`, () => {
+      const { nodes } = viewOf(loads);
+      expect(loads.filter((_, index) => nodes[index]?.loads.memory?.isOut)).to.deep.equal(outliers);
+    });
   }
 
   it('never holds all weights of a cluster that Cslb finds imbalanced', () => {
