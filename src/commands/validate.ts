@@ -1,3 +1,4 @@
+import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
 import { GROUP, GUEST_REPORT } from '../api/resource.ts';
 import { KINDS } from '../api/validation/crd-schema.ts';
 import { scheduleWarning, timeZoneWarning } from '../api/validation/schedule-warnings.ts';
@@ -112,7 +113,15 @@ function validateDocument(file: string, { place, value }: ManifestDocument): Res
       (warning) => `${prefix}: WARNING: \`spec.windows[${index}]\`: ${warning}`,
     ),
   );
-  return { kind: 'Valid', title: prefix, messages };
+  const notes =
+    'strategy' in spec ? present([weightsNote(spec)]).map((note) => `${prefix}: NOTE: ${note}`) : [];
+  return { kind: 'Valid', title: prefix, messages: [...messages, ...notes] };
+}
+
+function weightsNote({ strategy, weights }: BalancePolicySpec): string | undefined {
+  const { cpu = 0, memory = 0 } = weights ?? {};
+  if (strategy !== 'Optimize' || cpu === memory || cpu === 0 || memory === 0) return undefined;
+  return '`spec.weights`: Optimize has one tolerance for CPU and memory, whatever their ratio. Remove the weights, or set one to 0 to ignore that resource.';
 }
 
 /**

@@ -38,6 +38,18 @@ describe('cslb validate', () => {
     });
   });
 
+  it('notes unequal weights under Optimize, unless one is 0, and still exits with 0', async () => {
+    const check = (strategy: string, cpu: number) =>
+      run(['-'], policyManifest({ strategy, weights: { cpu, memory: 60 } }));
+    const { code, stderr } = await check('Optimize', 40);
+    expect(code).to.equal(0);
+    expect(stderr).to.include(
+      "BalancePolicy 'lab': NOTE: `spec.weights`: Optimize has one tolerance for CPU and memory",
+    );
+    const others = [await check('Optimize', 60), await check('Optimize', 0), await check('Cslb', 40)];
+    expect(others.map((each) => each.stderr)).to.deep.equal(['', '', '']);
+  });
+
   it('names file, object, field and what is allowed, and exits with 2', async () => {
     const text = policyManifest({ interval: '1d' });
     const { code, stderr } = await run(['-'], text);
