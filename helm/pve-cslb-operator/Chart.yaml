@@ -85,6 +85,7 @@ annotations:
       spec:
         clusterRef:
           name: lab
+        strategy: Optimize
         mode: Automatic
         interval: 5m
         tolerance: 20%

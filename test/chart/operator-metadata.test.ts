@@ -54,6 +54,10 @@ describe('Chart.yaml of the operator chart', () => {
     const examples: readonly { readonly kind: string }[] = annotation('crdsExamples');
     const written = CRD_FILES.filter(({ schema }) => schema.properties?.spec);
     expect(examples.map(({ kind }) => kind)).to.have.members(written.map(({ kind }) => kind));
+    expect(examples.find(({ kind }) => kind === 'BalancePolicy')).to.have.nested.property(
+      'spec.strategy',
+      'Optimize',
+    );
     for (const example of examples) expect(validateManifest(example)).to.have.property('kind', 'Valid');
   });
 
@@ -122,6 +126,7 @@ describe('the notes of the operator chart', () => {
     const commands = [...text.matchAll(/^ +(kubectl|helm) .*?--namespace (\S+)/gm)];
     expect(commands.map(({ 1: command }) => command)).to.deep.equal(['kubectl', 'helm', 'kubectl']);
     expect(commands.map(({ 2: namespace }) => namespace)).to.deep.equal(Array(3).fill('pve-cslb-system'));
+    expect(text).to.include('policies.lab.spec.strategy=Optimize');
     expect(text).not.to.include('WARNING');
   });
 

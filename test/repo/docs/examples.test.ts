@@ -28,6 +28,15 @@ describe('the examples of the documentation', () => {
     });
   }
 
+  it('use the strategy Optimize in every policy', () => {
+    const others = DOCUMENTED_MANIFESTS.filter((manifest) =>
+      manifest.objects
+        .map(fieldsOf)
+        .some(({ kind, spec }) => kind === 'BalancePolicy' && fieldsOf(spec).strategy !== 'Optimize'),
+    );
+    expect(others.map(({ place }) => place)).to.deep.equal([]);
+  });
+
   it('have Secrets that the operator accepts', async () => {
     const secrets = objects.filter(({ kind }) => kind === 'Secret');
     expect(secrets).to.not.be.empty;
