@@ -131,11 +131,11 @@ async function writePage(
   const { input, flags } = request;
   const maintenances = await previewMaintenances(cluster, input, request, signal);
   const remaining = withoutDrainedNodes(cluster, maintenances);
-  const explained = await explainForUi(remaining, { ...flags, policy: input.policy }, signal);
+  const { explained, view } = await explainForUi(remaining, { ...flags, policy: input.policy }, signal);
   const omitted = drainsIn(maintenances).map(
     ({ node }) => `This page leaves out the migrations that drain ${node}: use --output table.`,
   );
-  const notesBesideStatus = [...explained.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted];
-  io.stdout.write(await renderPlanHtml({ ...explained, notesBesideStatus }));
+  const notes = [...explained.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted];
+  io.stdout.write(await renderPlanHtml({ explained, view: { ...view, notes } }));
   return { explained, maintenances };
 }

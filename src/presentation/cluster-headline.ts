@@ -3,6 +3,7 @@ import { isSuspended } from '../api/suspension.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
+import { type MovabilitySummary, movabilityText, summarizeMovability } from './movability-summary.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
@@ -22,19 +23,34 @@ const HIDES_ACTIVITY: readonly Problem['kind'][] = [
 ];
 
 /** Summarizes a cluster. The headline is its worst problem, or its current activity if it has no problems. */
-export function summarizeCluster(facts: ClusterFacts, now: number): Headline & Pick<ClusterView, 'problems'> {
+export function summarizeCluster(
+  facts: ClusterFacts,
+  now: number,
+): Headline & Pick<ClusterView, 'problems' | 'movability'> {
   const problems = findProblems(facts, now);
   const described = describeActivity(facts);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
-  if (!worst) return { ...activity, problems };
-  const why = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind)) ? '' : activity.why;
+  const summary = summarizeMovability(facts.policy?.status?.movability);
+  if (!worst) return { ...activity, ...withMovability(activity, summary), problems };
+  const isHidden = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
   return {
     indicator: SEVERITY_INDICATORS[worst.severity],
     headline: `${facts.name}: ${worst.title}.`,
-    why,
+    why: isHidden ? '' : activity.why,
+    movability: summary && !isHidden ? movabilityText(summary) : undefined,
     problems,
   };
+}
+
+/** If few guests can move, the headline says so, unless it is about work in progress or an unknown state. */
+function withMovability(
+  { indicator, headline }: Headline,
+  summary: MovabilitySummary | undefined,
+): Pick<ClusterView, 'headline' | 'movability'> {
+  if (!summary?.isFew || indicator === 'Working' || indicator === 'Unknown')
+    return { headline, movability: summary && movabilityText(summary) };
+  return { headline: `${headline} ${summary.count}`, movability: summary.others };
 }
 
 function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {

@@ -29,6 +29,8 @@ export interface ClusterView extends NodesView {
   readonly evaluated?: string | undefined;
   /** The load over time. Undefined if none is recorded, as with a snapshot. */
   readonly loadSeries?: LoadSeriesView | undefined;
+  /** What can move, without the part that the headline has. */
+  readonly movability?: string | undefined;
   readonly plan?: PlanView | undefined;
   /** The plan's ID and the approval deadline. Undefined unless the plan awaits approval. */
   readonly approvable?: { readonly id: string; readonly expires: string } | undefined;

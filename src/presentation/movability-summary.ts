@@ -48,12 +48,16 @@ export interface MovabilitySummary {
   readonly others: string;
 }
 
-/** Says how many guests can move, and for the rest which setting would free how many at what cost. */
+/**
+ * Says how many guests can move, and for the rest which setting would free how many at what cost. An older operator
+ * stores no `movability`.
+ */
 export function summarizeMovability(
-  { guests, movable, others }: Movability,
+  movability: Movability | undefined,
   terms = POLICY_ALLOWANCES,
 ): MovabilitySummary | undefined {
-  if (guests === 0) return undefined;
+  if (movability === undefined || movability.guests === 0) return undefined;
+  const { guests, movable, others } = movability;
   const only = (hold: Hold) => others.find(({ reasons }) => reasons[0] === hold)?.count ?? 0;
   const unknown = only('Unexamined');
   // Guests that were not examined may all be able to move, and a user knows about the excluded ones.

@@ -33,6 +33,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
+      {cluster.movability && <p class="why">{cluster.movability}</p>}
       <p class="why">
         {why} {next && !isStale && <Countdown to={next} />}
       </p>

@@ -29,6 +29,7 @@ const KINDS: readonly Kind[] = [
       'spec.exclusions': 'PolicyExclusions',
       'spec.migration': 'MigrationSettings',
       'status.imbalance': 'ImbalanceStatus',
+      'status.movability.others[]': 'HeldGuests',
       'status.nodes[]': 'NodeEntry',
       'status.plan': 'PlanStatus',
       'status.plan.migrations[]': 'PlanEntry',

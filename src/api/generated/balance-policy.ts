@@ -502,6 +502,23 @@ export interface BalancePolicyStatus {
    * The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with `drainNodes`) and SurvivesNodeLoss (with `failures`).
    */
   readonly conditions?: readonly Condition[];
+  /**
+   * How many running guests can move at all, whatever the load and the cooldowns.
+   */
+  readonly movability?: {
+    /**
+     * The number of running guests.
+     */
+    readonly guests: number;
+    /**
+     * How many were examined, and suit another node.
+     */
+    readonly movable: number;
+    /**
+     * The rest, the largest group first.
+     */
+    readonly others: readonly HeldGuests[];
+  };
   readonly imbalance?: ImbalanceStatus;
   /**
    * The nodes at the last evaluation, sorted by name.
@@ -566,6 +583,21 @@ export interface BalancePolicyStatus {
      */
     readonly failed: number;
   };
+}
+/**
+ * A group of guests.
+ */
+export interface HeldGuests {
+  /**
+   * What they need (Restart, LocalDisks, Replicas), or what holds them, such as Devices. Unexamined means unknown.
+   *
+   * Items: A reason.
+   */
+  readonly reasons: readonly string[];
+  /**
+   * The number of guests.
+   */
+  readonly count: number;
 }
 /**
  * The imbalance at the last evaluation.

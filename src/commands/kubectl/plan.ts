@@ -5,11 +5,12 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
+import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import type { OptionTable } from '../option-table.ts';
-import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
+import { movabilityLines, planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
 
@@ -29,7 +30,7 @@ export const currentPlan = policyCommand({
         ...clusters
           .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))
           .flatMap((facts) => maintenanceLines(facts, tableViewOf(request.io, request.style))),
-        ...policyLines(policy, request),
+        ...withMovability(policyLines(policy, request), policy, request),
       ],
       report: { plan: policy.status?.plan ?? null },
     }));
@@ -44,6 +45,18 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
     ...migrationLines(view, table),
     '',
   ];
+}
+
+/** Adds what can move: before the plan if that is little, and otherwise after it. */
+function withMovability(
+  lines: readonly string[],
+  { status }: StoredPolicy,
+  { io, style }: PolicyRequest<OptionTable>,
+): readonly string[] {
+  const summary = summarizeMovability(status?.movability);
+  if (summary === undefined) return lines;
+  const own = movabilityLines(summary, tableViewOf(io, style));
+  return summary.isFew ? [...own, '', ...lines] : [...lines, '', ...own];
 }
 
 function policyLines(

@@ -173,7 +173,7 @@ function onePolicy(
   const { io, style, wrap, commandFor } = request;
   const { policy } = observation;
   const now = io.clock.now();
-  const { headline, why, problems } = summarizeCluster(facts, now);
+  const { headline, why, movability, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
   const nextEvaluationTime = policy.status?.nextEvaluationTime;
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
@@ -183,6 +183,7 @@ function onePolicy(
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}`,
     ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
+    ...(movability === undefined ? [] : wrap(movability)),
     ...(activity === '' ? [] : wrap(activity)),
     ...(policy.status?.activity === 'AwaitingApproval'
       ? [`Approve it with: ${commandFor('approve', policy)}`]
@@ -256,6 +257,7 @@ function statusReport(
     imbalance: status.imbalance?.value ?? null,
     tolerance: status.imbalance?.tolerance ?? null,
     nextEvaluationTime: status.nextEvaluationTime ?? null,
+    movability: status.movability ?? null,
     nodes: status.nodes ?? [],
     migrations: status.migrations ?? [],
     problems: findProblems(factsOfPolicy(policy, objects), now),

@@ -1,4 +1,5 @@
 import { type ConditionUpdate, withConditions } from '../../api/condition-updates.ts';
+import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -28,12 +29,17 @@ import { pageAssets } from './assets.ts';
 import { savedDocument } from './document.ts';
 import { publishState, type UiFeed } from './feed.ts';
 
-export type ShownPlan = ExplainedPlan & {
+/** What the web UI shows without the operator. */
+export interface PlanPage {
+  readonly explained: ExplainedPlan;
+  readonly view: ClusterView;
+}
+
+interface FailoverResult {
+  /** Undefined unless the policy requires failover capacity. */
   readonly failover?: FailoverView | undefined;
   readonly verdicts?: readonly NodeVerdict[];
-  /** The conditions that the operator would set on a BalancePolicy, except for `SurvivesNodeLoss`. */
-  readonly conditions: readonly ConditionUpdate[];
-};
+}
 
 const NO_QUORUM = {
   type: 'Ready',
@@ -69,18 +75,25 @@ export async function explainForUi(
   planOptions: PlanOptions,
   signal: AbortSignal,
   examinations?: ReadonlyMap<number, GuestExamination>,
-): Promise<ShownPlan> {
+): Promise<PlanPage> {
   const explained = await explainPlan(loaded, planOptions, signal, examinations);
-  const plan = { ...explained, conditions: conditionsOf(explained, loaded) };
-  const isRequired = plan.policy.spec.placement.failures !== undefined;
-  if (!isRequired && examinations === undefined) return plan;
-  const settings = settingsFor(plan.policy);
+  const failover = await checkFailover(loaded, explained.policy, examinations);
+  return { explained, view: viewOfflinePlan(explained, loaded, failover) };
+}
+
+async function checkFailover(
+  loaded: LoadedCluster,
+  policy: BalancePolicy,
+  examinations: ReadonlyMap<number, GuestExamination> | undefined,
+): Promise<FailoverResult> {
+  const isRequired = policy.spec.placement.failures !== undefined;
+  if (!isRequired && examinations === undefined) return {};
   const examine: LoadedCluster['examine'] = async ({ vmid }) =>
     examinations?.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
   const facts = await loaded.failoverFacts();
   const check = await explainCheck(
     { ...loaded, ...(examinations && { examine }), failoverFacts: async () => facts },
-    settings,
+    settingsFor(policy),
     {},
     FAILOVER_CPU_MS,
   );
@@ -89,9 +102,10 @@ export async function explainForUi(
     message: present([verdict.message, facts.assumption]).join(' '),
   }));
   const { answer, message } = check;
-  return { ...plan, verdicts, failover: isRequired ? { answer, message } : undefined };
+  return { verdicts, failover: isRequired ? { answer, message } : undefined };
 }
 
+/** Returns the conditions of a BalancePolicy with this plan, except for `SurvivesNodeLoss`. */
 function conditionsOf(
   { made, policy }: ExplainedPlan,
   { inventory, unseen }: LoadedCluster,
@@ -111,29 +125,29 @@ function conditionsOf(
 
 /** A web UI data source that shows the plans for one Proxmox cluster. It does not need Kubernetes. */
 export interface PlanFeed extends UiFeed {
-  show(plan: ShownPlan): void;
+  show(page: PlanPage): void;
   /** Marks the data as stale until the next `show`. */
   fail(message: string, now: number): void;
 }
 
-export function createPlanFeed(source: string, first: ShownPlan): PlanFeed {
+export function createPlanFeed(source: string, first: PlanPage): PlanFeed {
   let latest = first;
-  let samples = withSample([], first);
+  let samples = withSample([], first.explained);
   const published = publishState({
     source,
-    clusters: [viewOfflinePlan(first)],
+    clusters: [first.view],
     outage: null,
     denials: undefined,
   });
   const { publish, state } = published;
   return {
     ...published,
-    guests: async () => [contentsOf(latest)],
-    show(plan) {
-      latest = plan;
-      samples = withSample(samples, plan);
+    guests: async () => [contentsOf(latest.explained)],
+    show(page) {
+      latest = page;
+      samples = withSample(samples, page.explained);
       const loadSeries = viewLoadSeries({ loadSeries: samples }, REFRESH_MS);
-      publish({ clusters: [{ ...viewOfflinePlan(plan), loadSeries }], outage: null });
+      publish({ clusters: [{ ...page.view, loadSeries }], outage: null });
     },
     fail(message, now) {
       const since = state().outage?.since ?? new Date(now).toISOString();
@@ -143,14 +157,14 @@ export function createPlanFeed(source: string, first: ShownPlan): PlanFeed {
 }
 
 /** Renders a plan as a self-contained HTML file. */
-export async function renderPlanHtml(plan: ShownPlan): Promise<string> {
-  const date = new Date(plan.time).toISOString().slice(0, 16).replace('T', ' ');
-  const state = createPlanFeed(`Read ${date} UTC`, plan).state();
-  const guests = Object.fromEntries(state.clusters.map(({ id }) => [id, [contentsOf(plan)]]));
+export async function renderPlanHtml(page: PlanPage): Promise<string> {
+  const date = new Date(page.explained.time).toISOString().slice(0, 16).replace('T', ' ');
+  const state = createPlanFeed(`Read ${date} UTC`, page).state();
+  const guests = Object.fromEntries(state.clusters.map(({ id }) => [id, [contentsOf(page.explained)]]));
   return savedDocument(await pageAssets(), { state, guests });
 }
 
-function contentsOf({ name, guests }: ShownPlan): ReportContents {
+function contentsOf({ name, guests }: ExplainedPlan): ReportContents {
   return reportContents(name, guests.nodes, guests.guests);
 }
 
@@ -158,16 +172,21 @@ function contentsOf({ name, guests }: ShownPlan): ReportContents {
  * Builds the cluster view for a plan that was made without the operator. The plan is converted to a
  * BalancePolicy status, so that `viewCluster` can be reused.
  */
-function viewOfflinePlan(plan: ShownPlan): ClusterView {
-  const { name, made, time, failover, conditions, verdicts } = plan;
+function viewOfflinePlan(
+  plan: ExplainedPlan,
+  loaded: LoadedCluster,
+  { failover, verdicts }: FailoverResult,
+): ClusterView {
+  const { name, made, time, movability } = plan;
   const evaluated = formatTime(time);
   const verdict = failover ? [{ ...FAILOVER_CONDITIONS[failover.answer], message: failover.message }] : [];
   const spec = { ...plan.policy.spec, clusterRef: { name } };
   const status = {
     ...planStatusFields(made, 'offline', evaluated),
-    conditions: withConditions([], [...conditions, ...verdict], 0, time),
+    conditions: withConditions([], [...conditionsOf(plan, loaded), ...verdict], 0, time),
     evaluation: evaluationOf(made, undefined, time),
     lastEvaluationTime: evaluated,
+    movability,
   };
   const view = viewCluster(
     { name, policy: { spec, status }, maintenances: [], reports: [contentsOf(plan)] },
@@ -195,7 +214,7 @@ function withVerdict(node: NodeView, verdicts: readonly NodeVerdict[]): NodeView
   return { ...node, failover: { answer: verdict.answer, message: verdict.message, guestsDown } };
 }
 
-function withSample(samples: readonly string[], { made, policy, time }: ShownPlan): readonly string[] {
+function withSample(samples: readonly string[], { made, policy, time }: ExplainedPlan): readonly string[] {
   const { drainNodes } = policy.spec.placement;
   return appendLoadSample(samples, {
     timeMs: time,

@@ -1,5 +1,7 @@
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -22,9 +24,6 @@ import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
 
-// The CRD's length limit for the findings in `status.evaluation`.
-const MAX_FINDING_LENGTH = 1024;
-
 type Evaluation = NonNullable<BalancePolicyStatus['evaluation']>;
 
 /** What an evaluation or a refresh has found, and what the policy does about it. */
@@ -45,7 +44,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
   const violations = describeViolations(found);
   const findings = {
     ...(ruleConflict && { ruleConflict }),
-    ...(violations && { violations: shorten(violations, MAX_FINDING_LENGTH) }),
+    ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
   };
   if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...findings };
   if (found.balanced) return { result: 'Balanced', ...findings };
@@ -86,12 +85,17 @@ export function withFindings(
     evaluation: {
       ...evaluation,
       ...(summary && { summary }),
-      ...(drained.status === 'False' && { notDrained: shorten(drained.message, MAX_FINDING_LENGTH) }),
+      ...(drained.status === 'False' && {
+        notDrained: shorten(drained.message, POLICY_LIMITS['evaluation.violations']),
+      }),
     },
     activity: acts ? 'Migrating' : storedActivity(activity),
     ...proposal.statusFields,
-    // Only the web UI reads `loadSeries`, so omit it from the state file of `cslb balance`.
-    ...(host && { loadSeries: nextLoadSeries(record.policy, live.plan, now) }),
+    // Only the operator's views read these fields, so omit them from the state file of `cslb balance`.
+    ...(host && {
+      loadSeries: nextLoadSeries(record.policy, live.plan, now),
+      movability: assessMovability(cluster, settings),
+    }),
   };
 }
 

@@ -1007,6 +1007,44 @@ spec:
                         description: A human-readable explanation.
                         type: string
                         maxLength: 1024
+                movability:
+                  description: How many running guests can move at all, whatever the load and the cooldowns.
+                  type: object
+                  required: [guests, movable, others]
+                  properties:
+                    guests:
+                      description: The number of running guests.
+                      type: integer
+                      minimum: 0
+                    movable:
+                      description: How many were examined, and suit another node.
+                      type: integer
+                      minimum: 0
+                    others:
+                      description: The rest, the largest group first.
+                      type: array
+                      maxItems: 24
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A group of guests.
+                        type: object
+                        required: [reasons, count]
+                        properties:
+                          reasons:
+                            description: >-
+                              What they need (Restart, LocalDisks, Replicas), or what holds them, such as
+                              Devices. Unexamined means unknown.
+                            type: array
+                            maxItems: 4
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A reason.
+                              type: string
+                              maxLength: 32
+                          count:
+                            description: The number of guests.
+                            type: integer
+                            minimum: 1
                 imbalance:
                   description: The imbalance at the last evaluation.
                   type: object

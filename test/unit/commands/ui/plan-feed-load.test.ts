@@ -19,7 +19,8 @@ describe('the load series of cslb ui', () => {
     const series = () => feed.state().clusters[0]?.loadSeries;
     expect(series()).to.equal(undefined);
 
-    for (const laterMs of [30_000, 3_600_000]) feed.show({ ...plan, time: plan.time + laterMs });
+    for (const laterMs of [30_000, 3_600_000])
+      feed.show({ ...plan, explained: { ...plan.explained, time: plan.explained.time + laterMs } });
     expect(series()?.samples.map(({ followsGap }) => followsGap)).to.deep.equal([false, false, true]);
   });
 });

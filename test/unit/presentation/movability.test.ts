@@ -1,0 +1,81 @@
+import { expect } from 'chai';
+import { viewCluster } from '../../../src/presentation/view-cluster.ts';
+import { runKubectlCslb } from '../../support/commands/run-kubectl-cslb.ts';
+import { startPolicyServer } from '../../support/kubernetes/policy-server.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const RESTART = 'need `migration.containers: Restart` (a restart per move).';
+
+/** Returns three evaluated nodes with ten guests, of which the first `containers` are containers. */
+async function worldWith(containers: number, prepare?: (world: PolicyWorld) => void): Promise<PolicyWorld> {
+  const world = createPolicyWorld(3, 0);
+  for (const vmid of [...world.proxmox.guests.keys()]) world.proxmox.removeGuest(vmid);
+  for (let index = 0; index < 10; index += 1)
+    world.proxmox.addGuest(100 + index, `pve${1 + (index % 3)}`, {
+      type: index < containers ? 'lxc' : 'qemu',
+    });
+  prepare?.(world);
+  world.apply('lab', { spec: { strategy: 'Optimize', mode: 'DryRun', tolerance: '100%' } });
+  await world.run(MINUTE);
+  return world;
+}
+
+function viewOf(world: PolicyWorld, policy = world.policy(), laterMs = 0) {
+  return viewCluster({ name: 'lab', policy, maintenances: [] }, world.clock.now() + laterMs);
+}
+
+async function outputOf(world: PolicyWorld, command: string): Promise<string> {
+  const server = await startPolicyServer();
+  server.put(world.policy());
+  const clock = { ...world.clock };
+  const { stdout } = await runKubectlCslb(server, [command, '--namespace', 'lab'], { clock }).finally(() =>
+    server.close(),
+  );
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+describe('what can move, according to the operator', () => {
+  it('is in the headline if it is little, with the remedy below', async () => {
+    expect(viewOf(await worldWith(8))).to.include({
+      headline: 'lab is balanced. Only 2 of 10 running guests can move.',
+      movability: `8 containers ${RESTART}`,
+    });
+  });
+
+  it('is below the headline if it is much', async () => {
+    expect(viewOf(await worldWith(2))).to.include({
+      headline: 'lab is balanced.',
+      movability: `8 of 10 running guests can move. 2 containers ${RESTART}`,
+    });
+  });
+
+  it('does not count guests that the background has not examined as movable', async () => {
+    const world = await worldWith(2, ({ proxmox }) => {
+      for (const vmid of [100, 101, 102, 103]) proxmox.uncached.add(vmid);
+    });
+    expect(viewOf(world).movability).to.match(
+      /^6 to 8 of 10 running guests can move\. 2 containers need at least .*; 2 were not examined\.$/,
+    );
+  });
+
+  it("is not claimed from a stale status, or from an older operator's", async () => {
+    const world = await worldWith(8);
+    const { movability: _, ...status } = world.policy().status ?? {};
+    for (const view of [
+      viewOf(world, world.policy(), 600 * MINUTE),
+      viewOf(world, { ...world.policy(), status }),
+    ]) {
+      expect(view.movability).to.equal(undefined);
+      expect(view.headline).to.not.include('can move');
+    }
+  });
+
+  for (const command of ['status', 'plan']) {
+    it(`is shown by kubectl cslb ${command}`, async () => {
+      expect(await outputOf(await worldWith(8), command)).to.include(
+        `Only 2 of 10 running guests can move. 8 containers ${RESTART}`,
+      );
+    });
+  }
+});
