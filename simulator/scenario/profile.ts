@@ -15,6 +15,16 @@ export interface Profile {
 
 /** The machine versions, oldest first. Proxmox adds its own revisions (`+pve1`) to QEMU's versions. */
 const MACHINE_VERSIONS = [
+  '5.0',
+  '5.1',
+  '5.2',
+  '6.0',
+  '6.1',
+  '6.2',
+  '7.0',
+  '7.1',
+  '7.2',
+  '8.0',
   '8.1',
   '8.2',
   '9.0',

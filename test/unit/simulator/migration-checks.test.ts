@@ -173,6 +173,24 @@ describe('a simulated migration to an unlike node', () => {
     expect(log).to.include('online migrate failure - remote command failed with exit code 255');
   });
 
+  it('works for a VM that is pinned to an old machine version', () => {
+    const world = createWorld({
+      guests: [
+        {
+          vmid: 100,
+          type: 'qemu',
+          node: 'pve1',
+          cpus: 2,
+          memory: '2Gi',
+          config: { machine: 'pc-i440fx-7.2' },
+        },
+      ],
+    });
+    migrate(world, 100, 'pve2');
+    wait(world, 600);
+    expect(guestOf(world, 100)).to.include({ node: 'pve2', machine: 'pc-i440fx-7.2+pve0' });
+  });
+
   it('works if QEMU knows the machine that the VM was started with', () => {
     const mixed = (one: string, two: string) =>
       nodes.map((node) => ({ ...node, version: node.name === 'pve1' ? one : two }));
