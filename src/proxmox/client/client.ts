@@ -23,6 +23,7 @@ import {
 import { type Call, createFailover, type FailoverOptions, NotSentError } from './failover.ts';
 import {
   contentOf,
+  contentWithoutSecrets,
   envelopeOf,
   type HttpResponse,
   isFromProxmox,
@@ -168,8 +169,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     }
     if (!isSuccess(response)) throw toError(response);
     authentication.accepted();
-    rejectEchoedSecret(response);
-    return contentOf(response);
+    return contentWithoutSecrets(response, redaction);
   }
 
   /** Logs in. A login changes nothing, so unlike other POSTs it may be sent to several endpoints. */

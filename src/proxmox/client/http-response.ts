@@ -3,6 +3,7 @@ import { OperatorError } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import type { ProxmoxResponse } from '../responses/reader.ts';
 import { ANYTHING, type Infer, integer, matches, object, record, text } from '../responses/schema.ts';
+import type { Redaction } from './redaction.ts';
 
 /** The endpoint, method and path of a request. */
 export interface RequestLine {
@@ -77,6 +78,23 @@ export function contentOf(response: HttpResponse): ProxmoxResponse {
     ...(total === undefined ? {} : { total }),
     ...(response.certificate && { certificate: response.certificate }),
   };
+}
+
+/**
+ * Like `contentOf`, but masks a secret that a user has written into notes. Throws `UnexpectedAnswer` if a secret
+ * is anywhere else, because names and IDs end up in messages, and cannot be masked without changing them.
+ */
+export function contentWithoutSecrets(response: HttpResponse, redaction: Redaction): ProxmoxResponse {
+  const content = contentOf(response);
+  if (!redaction.containsSecret(response.body)) return content;
+  const { method, path, endpoint } = response;
+  // A node's system report is one text, which includes the notes of its guests.
+  const data = redaction.maskFreeText(content.data, path.endsWith('/report'));
+  if (!redaction.containsSecret(JSON.stringify(data))) return { ...content, data };
+  throw new OperatorError(
+    'UnexpectedAnswer',
+    `The response of ${endpoint} to ${method} ${path} contains the secret of the credentials: remove it from that place in Proxmox VE, and replace it.`,
+  );
 }
 
 export function notProxmoxError(response: HttpResponse, what: string): OperatorError {

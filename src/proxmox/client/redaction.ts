@@ -1,3 +1,4 @@
+import { isRecord } from '../../lib/is-record.ts';
 import { oneLine } from '../../lib/text/untrusted-text.ts';
 
 /**
@@ -9,12 +10,29 @@ const MIN_DETECTABLE_LENGTH = 16;
 const MAX_INPUT_LENGTH = 64 * 1024;
 const MAX_OUTPUT_LENGTH = 1_000;
 
+/** The fields in which users write free text, such as the notes of a guest or the variables of a container. */
+const FREE_TEXT = /^(?:description|comments?|alias|notes(?:-template)?|env|entrypoint|args|lxc|cipassword)$/;
+
 export type Redaction = ReturnType<typeof createRedaction>;
 
 /** Removes secrets from untrusted text, because a server may repeat what we sent it. */
 export function createRedaction() {
   const permanent: string[] = [];
   const temporary: (readonly string[])[] = [];
+  const allSecrets = () =>
+    // Longest first: otherwise a short secret could break up a longer one and leave parts of it.
+    [...permanent, ...temporary.flat()].sort((left, right) => right.length - left.length);
+
+  function maskFreeText(value: unknown, isFreeText: boolean): unknown {
+    if (Array.isArray(value)) return value.map((item) => maskFreeText(item, isFreeText));
+    if (isRecord(value)) {
+      return Object.fromEntries(
+        Object.entries(value).map(([key, part]) => [key, maskFreeText(part, FREE_TEXT.test(key))]),
+      );
+    }
+    return typeof value === 'string' && isFreeText ? mask(value, allSecrets()) : value;
+  }
+
   return {
     /** Redacts a secret for the lifetime of the client. */
     hide(secret: string): void {
@@ -27,12 +45,16 @@ export function createRedaction() {
     },
     /** Returns one line of limited length, without secrets and control characters. */
     clean(text: string): string {
-      let cleaned = text.slice(0, MAX_INPUT_LENGTH);
-      // Longest first: otherwise a short secret could break up a longer one and leave parts of it.
-      const secrets = [...permanent, ...temporary.flat()].sort((left, right) => right.length - left.length);
-      for (const secret of secrets) cleaned = cleaned.replaceAll(secret, '[secret]');
-      return oneLine(cleaned).trim().slice(0, MAX_OUTPUT_LENGTH);
+      return oneLine(mask(text.slice(0, MAX_INPUT_LENGTH), allSecrets()))
+        .trim()
+        .slice(0, MAX_OUTPUT_LENGTH);
     },
+    /**
+     * Returns a response's data without the secrets in its free text.
+     *
+     * @param isFreeText Whether the data as a whole is such a text.
+     */
+    maskFreeText,
     /** Whether the text contains a secret. Ignores short secrets, which may occur by chance. */
     containsSecret(text: string): boolean {
       return [...permanent, ...temporary.flat()].some(
@@ -40,6 +62,10 @@ export function createRedaction() {
       );
     },
   };
+}
+
+function mask(text: string, secrets: readonly string[]): string {
+  return secrets.reduce((masked, secret) => masked.replaceAll(secret, '[secret]'), text);
 }
 
 /** Returns the secret as is, and as encoded in a cookie, a form and JSON. */
