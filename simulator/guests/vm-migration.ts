@@ -25,6 +25,8 @@ const PROGRESS_MS = 5_000;
 const USUAL_DOWNTIME_MS = 45;
 const MAX_DOWNTIME_MS = 2_000_000;
 const POLLS_PER_DOUBLING = 6;
+/** Some flags of the kernel and of power management, which QEMU does not pass on even with the type `host`. */
+const NOT_IN_GUESTS = /^(?:ibpb_exit_to_user|pti|hwp\w*|epb|est|ida|dtherm|cpb|hw_pstate|cppc|rapl)$/;
 const UNKNOWN_OPTION: StartFailure = [
   'Unknown option: with-conntrack-state',
   '400 unable to parse option',
@@ -161,7 +163,8 @@ function failureOnTarget(cluster: Cluster, guest: Guest, target: Node): StartFai
   if (cpuType === 'host' || cpuType === 'max') {
     const flags = new Set(target.cpuFlags.split(' '));
     const fits =
-      source.cpuModel === target.cpuModel && source.cpuFlags.split(' ').every((flag) => flags.has(flag));
+      source.cpuModel === target.cpuModel &&
+      source.cpuFlags.split(' ').every((flag) => flags.has(flag) || NOT_IN_GUESTS.test(flag));
     if (!fits) return qemuExit("kvm: Host doesn't support requested features");
   }
   return startFailure(cluster, guest, target);

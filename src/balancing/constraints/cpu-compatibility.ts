@@ -2,6 +2,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import type { NodeStats } from '../model/cluster.ts';
 import type { GuestCpu } from '../model/guest-examination.ts';
 import { cpuTypeFeatures } from './cpu-types.ts';
+import { HOST_ONLY_FLAGS } from './host-only-flags.ts';
 
 /** The node stats that describe the CPU. */
 export type NodeCpu = Pick<NodeStats, 'architecture' | 'cpuModel' | 'cpuFlags'>;
@@ -48,13 +49,13 @@ type Flags = readonly string[];
 
 const differences = new WeakMap<Flags, WeakMap<Flags, Flags>>();
 
-/** Returns the source's flags that the target lacks. The result is memoised, because every guest needs it. */
+/** Returns the source's flags that a VM may see and the target lacks. It is memoised, because every VM needs it. */
 function lackingFlags(source: Flags, target: Flags): Flags {
   const byTarget = differences.get(source) ?? new WeakMap<Flags, Flags>();
   const known = byTarget.get(target);
   if (known) return known;
   const present = new Set(target);
-  const lacking = source.filter((flag) => !present.has(flag));
+  const lacking = source.filter((flag) => !present.has(flag) && !HOST_ONLY_FLAGS.has(flag));
   differences.set(source, byTarget.set(target, lacking));
   return lacking;
 }
