@@ -84,11 +84,22 @@ function describe(call: Call, guest: Guest, full: boolean) {
   }
   return {
     ...common,
-    mem: full ? statistics.memoryBytes : statistics.hostMemoryBytes,
+    mem: full
+      ? statistics.memoryBytes
+      : listedMemoryBytes(guest, statistics.hostMemoryBytes, reportsPressure),
     memhost: reportsPressure ? statistics.hostMemoryBytes : undefined,
     ...(running && reportsPressure ? pressures : {}),
     ...(full ? qemuDetails(call, guest, statistics) : {}),
   };
+}
+
+/**
+ * Returns `mem` of a VM in a list. A release without `memhost` multiplies the VM's size by the resident share
+ * of QEMU's address space, which also holds libraries, and a stack and heap for each thread.
+ */
+function listedMemoryBytes({ memoryBytes, cpus }: Guest, residentBytes: number, hasMemhost: boolean): number {
+  const virtualBytes = 1.01 * memoryBytes + (640 + 72 * cpus) * 1024 ** 2;
+  return hasMemhost ? residentBytes : Math.floor((residentBytes / virtualBytes) * memoryBytes);
 }
 
 /** Returns the VM options that PVE includes in guest lists, if they are set. */

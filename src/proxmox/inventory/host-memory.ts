@@ -1,14 +1,16 @@
+import { type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { guestResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/schema.ts';
+import { residentEstimator } from './resident-memory.ts';
 
 /**
- * GET /nodes/{node}/qemu. We omit the `full` parameter, so `mem` is the host memory that the QEMU process
- * uses, rather than the value from the guest's balloon driver.
+ * GET /nodes/{node}/qemu. We omit the `full` parameter, so `mem` is derived from the QEMU process, rather
+ * than from the guest's balloon driver. A newer node behind an older endpoint has the exact `memhost`.
  */
-const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES }));
+const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES, memhost: BYTES }));
 
 /**
  * How long a VM's host memory use is cached. Caching is safe because QEMU rarely frees memory, and any growth
@@ -23,8 +25,9 @@ const MIN_UPTIME_SECONDS = 300;
 
 interface NodeReading {
   readonly time: number;
-  /** The host memory by VMID. It is undefined if the node omitted the VM or reported no memory for it. */
+  /** The listed memory by VMID. It is undefined if the node omitted the VM or reported no memory for it. */
   readonly bytes: ReadonlyMap<number, number | undefined>;
+  readonly isExact: boolean;
 }
 
 export type HostMemory = ReturnType<typeof createHostMemory>;
@@ -36,6 +39,8 @@ export type HostMemory = ReturnType<typeof createHostMemory>;
  */
 export function createHostMemory() {
   const byNode = new Map<string, NodeReading>();
+  /** What KSM saves on each node, which /cluster/resources does not report. */
+  let ksmBytes: ReadonlyMap<string, number> = new Map();
   let isNew = true;
 
   return {
@@ -67,9 +72,10 @@ export function createHostMemory() {
         if (isCurrent) return;
         try {
           const { data } = await reader.read(vmList, apiPath('nodes', node, 'qemu'));
-          const listed = new Map(data.map(({ vmid, mem }) => [Number(vmid), mem]));
+          const listed = new Map(data.map(({ vmid, mem, memhost }) => [Number(vmid), memhost || mem]));
           byNode.set(node, {
             time: now,
+            isExact: data.some(({ memhost }) => memhost !== undefined),
             bytes: new Map(vms.map(({ vmid }) => [vmid, listed.get(vmid) || undefined])),
           });
         } catch (error) {
@@ -84,20 +90,41 @@ export function createHostMemory() {
       return failures;
     },
     /**
-     * Adds the cached `memhost` values to the VMs' entries. These values tend to be too low, so the guest's
-     * `mem` is used if it is higher.
+     * Adds `memhost` to the VMs' entries. The guest's own `mem` is used if it is higher.
      *
-     * @param skipped The nodes that may run VMs, but that `refresh` was not asked to read.
+     * @param nodes The nodes, if their status has just been read.
      */
-    apply(resources: readonly ResourceEntry[], skipped: readonly string[] = []): readonly ResourceEntry[] {
+    apply(resources: readonly ResourceEntry[], nodes?: readonly ClusterNode[]): readonly ResourceEntry[] {
+      if (nodes)
+        ksmBytes = new Map(onlineNodes({ nodes }).map(({ name, stats }) => [name, stats.ksmSharedBytes]));
+      // A node in maintenance may run VMs, but is not read.
+      const skipped = (nodes ?? [])
+        .filter(({ availability }) => availability === 'Maintenance')
+        .map(({ name }) => name);
       if (byNode.size === 0 && skipped.length === 0) return resources;
+      const usedBytes = new Map(
+        resources.filter(({ type }) => type === 'node').map(({ node, mem }) => [node, mem]),
+      );
+      const hostBytes = new Map<ResourceEntry, number>();
+      for (const [node, entries] of Map.groupBy(resources.flatMap(vmWithoutHostMemory), (vm) => vm.node)) {
+        const reading = byNode.get(node);
+        const vms = entries
+          .filter(({ vmid }) => reading?.bytes.has(vmid) || skipped.includes(node))
+          .map((vm) => ({ vm, listedBytes: reading?.bytes.get(vm.vmid) ?? 0, maxBytes: vm.maxmem ?? 0 }));
+        const used = usedBytes.get(node);
+        const estimate = residentEstimator(
+          vms,
+          matches(BYTES, used) ? used + (ksmBytes.get(node) ?? 0) : undefined,
+        );
+        for (const each of vms) {
+          // Until its node reports a value, assume that the VM uses all of its configured memory.
+          const bytes = (reading?.isExact ? each.listedBytes : estimate(each)) || each.maxBytes;
+          if (bytes > 0) hostBytes.set(each.vm, Math.max(bytes, each.vm.mem ?? 0));
+        }
+      }
       return resources.map((entry) => {
-        const [vm] = vmWithoutHostMemory(entry);
-        const known = vm && byNode.get(vm.node)?.bytes;
-        if (!vm || !(known?.has(vm.vmid) || skipped.includes(vm.node))) return entry;
-        // Until its node reports a value, assume that the VM uses all of its configured memory.
-        const bytes = known?.get(vm.vmid) ?? vm.maxmem;
-        return bytes ? { ...entry, memhost: Math.max(bytes, vm.mem ?? 0) } : entry;
+        const memhost = hostBytes.get(entry);
+        return memhost === undefined ? entry : { ...entry, memhost };
       });
     },
   };

@@ -88,16 +88,15 @@ export async function readInventory(
     readNodes(reads, counted),
     withTargets(runningMigrations(running, reads.resources), logReads),
   ]);
-  const namesOf = (wanted: ClusterNode['availability']) =>
-    present.filter(({ availability }) => availability === wanted).map(({ name }) => name);
-  const failures = await hostMemory.refresh(counted, reads.resources, namesOf('Online'), reads.resourcesTime);
+  const online = present.filter(({ availability }) => availability === 'Online').map(({ name }) => name);
+  const failures = await hostMemory.refresh(counted, reads.resources, online, reads.resourcesTime);
   const nodes = present.map((node): ClusterNode => {
     if (!isShuttingDown(node, running, reads)) return markUnknownOnFailure(node, failures.get(node.name));
     const detail = 'it is shutting down, or stopping all of its guests';
     return { name: node.name, uptimeSeconds: node.uptimeSeconds, availability: 'Maintenance', detail };
   });
   const { guests, unreadable } = readGuests(
-    { ...reads, resources: hostMemory.apply(reads.resources, namesOf('Maintenance')) },
+    { ...reads, resources: hostMemory.apply(reads.resources, present) },
     nodes,
     running,
   );

@@ -5,6 +5,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { testClient } from '../../support/proxmox-api/proxmox-client.ts';
 import { labScenario, OPERATOR_TOKEN, userWithToken } from '../../support/simulator/scenarios.ts';
 
 type Traits = Partial<GuestDocument>;
@@ -45,6 +46,17 @@ const MKNOD = 'sh -c "mknod $LXC_ROOTFS_MOUNT/dev/card0 c 226 0"';
 
 function container(config: Readonly<Record<string, string>>): Traits {
   return { type: 'lxc', config };
+}
+
+/** Returns /cluster/resources as if three quarters of each VM's memory were its cache, which it does not report. */
+async function resourcesWithCache({ url, caCertificate }: { url: string; caCertificate: string }) {
+  const credentials = { kind: 'Token', ...OPERATOR_TOKEN } as const;
+  const client = testClient([url], { credentials, caCertificates: caCertificate });
+  const { data } = await client.get('/cluster/resources').finally(() => client.close());
+  return [data]
+    .flat()
+    .map(Object)
+    .map((each) => (each.type === 'qemu' ? { ...each, mem: Math.floor(each.mem / 4) } : each));
 }
 
 function withFlags(first: string, others = first): Changes {
@@ -126,6 +138,22 @@ describe('a migration that would harm its guest', () => {
     });
   }
 
+  it("is judged although the token's secret is in the notes of the guest and the datacenter", async () => {
+    const description = `Runs cslb with PVEAPIToken=${OPERATOR_TOKEN.id}=${OPERATOR_TOKEN.secret}`;
+    const config = { description, env: description, 'lxc.environment': description };
+    const { cslb, plan } = await start(container(config), { options: { description } });
+    expect((await plan()).moves).to.be.a('string');
+    expect((await cslb('snapshot')).stdout)
+      .to.include('Runs cslb')
+      .and.not.include(OPERATOR_TOKEN.secret);
+  });
+
+  it("is not planned if the token's secret is a guest's name, which the error explains", async () => {
+    const { stdout, stderr } = await (await start({ name: OPERATOR_TOKEN.secret })).cslb('plan');
+    expect(stderr).to.include('/cluster/resources contains the secret').and.not.include('not from Proxmox');
+    expect(stdout + stderr).not.to.include(OPERATOR_TOKEN.secret);
+  });
+
   it('is ruled out for the last guest of a node too, which Cslb would never pick', async () => {
     const { cslb } = await start({}, { ...BACKUP, guests: [VM, { ...VM, vmid: 101 }] });
     const { stdout } = await cslb('plan');
@@ -179,6 +207,28 @@ describe('a migration that would harm its guest', () => {
       'avx512f',
     ],
     ['an unknown CPU type and equal targets', { cpuType: 'DiamondRapids' }, withFlags('avx512f')],
+    [
+      'the host CPU and a target with other mitigations',
+      { cpuType: 'host' },
+      withFlags('ibpb_exit_to_user pti', ''),
+    ],
+    [
+      'the host CPU and a target without power management',
+      { cpuType: 'host' },
+      withFlags('hwp est cppc', ''),
+    ],
+    [
+      'the host CPU and a target with older microcode',
+      { cpuType: 'host' },
+      withFlags('hwp md_clear', ''),
+      'lacks md_clear',
+    ],
+    [
+      'the host CPU and a flag that is not known',
+      { cpuType: 'host' },
+      withFlags('brand_new', ''),
+      'brand_new',
+    ],
     ['a basic CPU type and lesser targets', { cpuType: 'kvm64' }, withFlags('avx512f', '')],
     ['a replication job', onTank, replica(false)],
     ['a replication job that is being removed', onTank, replica(true), 'not replicated'],
@@ -227,6 +277,43 @@ describe('a migration that would harm its guest', () => {
       );
       const file = labs.save('snapshot.json', (await cslb('snapshot', '--anonymise')).stdout);
       expect((await cslb('check', '--snapshot', file)).code).to.equal(3);
+    });
+  }
+
+  it('is not one between equal CPUs whose kernels list different mitigations', async () => {
+    const { cslb, simulator } = await start({ cpuType: 'host' }, withFlags('ibpb_exit_to_user', ''));
+    await cslb('balance', '--policy', policy({}));
+    expect(simulator.cluster.guests()[0]?.node).not.to.equal('pve1');
+  });
+
+  /** Drains VMs to an empty Proxmox VE 8 node of 64 GiB, and returns how many are planned. */
+  async function drainOn8(count: number, vm: Traits): Promise<number> {
+    const guests = Array.from({ length: count }, (_, at) => ({ ...VM, ...vm, vmid: 100 + at }));
+    const nodes = [
+      { name: 'pve1', cpus: 64, memory: '128Gi' },
+      { name: 'pve2', cpus: 64, memory: '64Gi' },
+    ];
+    const { plan, simulator } = await start({}, { cluster: { version: '8.4' }, nodes, guests });
+    const body = JSON.stringify({ data: await resourcesWithCache(simulator) });
+    simulator.control.addFault({
+      matches: { path: /cluster\/resources/ },
+      times: 100,
+      effect: { kind: 'answer', status: 200, reason: 'OK', body },
+    });
+    return (await plan({ placement: { ...DRAIN.placement, overfill: 'Never' }, maxMigrations: 100 })).count;
+  }
+
+  for (const [cpus, size, held, fitting] of [
+    [2, 4, 4, 13],
+    [2, 2, 2, 27],
+    [32, 8, 8, 6],
+    [32, 8, 4, 13],
+    [2, 8, 2, 26],
+  ] as const) {
+    it(`is one that fills a Proxmox VE 8 node above 92 % with VMs of ${cpus} vCPUs that hold ${held} of ${size} GiB`, async () => {
+      const vm = { cpus, memory: `${size}Gi`, demand: { cpu: 0.1, memory: `${held}Gi` } };
+      expect(await drainOn8(fitting + 1, vm)).to.be.at.most(fitting);
+      expect(await drainOn8(fitting - 1, vm)).to.equal(fitting - 1);
     });
   }
 
