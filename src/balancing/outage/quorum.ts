@@ -5,11 +5,12 @@ import { type Outage, type OutageFinding, type Reading, unreadableFinding } from
 export interface Quorum {
   readonly members: readonly QuorumMember[];
   readonly qdevice: QDevice | undefined;
-  /**
-   * The online nodes that do not get the QDevice's vote. This is read only if the node that serves the API
-   * request is connected to the QDevice.
-   */
+  /** The online nodes that do not get the QDevice's vote. Unset unless the QDevice votes for some node. */
   readonly disconnectedNodes?: Reading<readonly string[]>;
+  /** Set if a QDevice that does not vote for the connected node could not be ruled out. */
+  readonly mayHaveQDevice?: boolean;
+  /** Set if corosync reports that the cluster has no quorum now, whatever the votes add up to. */
+  readonly isLost?: boolean;
 }
 
 interface QuorumMember {
@@ -20,6 +21,7 @@ interface QuorumMember {
 
 export interface QDevice {
   readonly algorithm: 'FiftyFifty' | 'LastManStanding';
+  /** Whether it votes for at least one node. */
   readonly isConnected: boolean;
 }
 
@@ -32,6 +34,10 @@ export function assessQuorum({ nodes }: Outage, reading: Reading<Quorum>): reado
     return [unreadableFinding('Quorum', 'The votes', `corosync does not list ${abbreviateList(unlisted)}`)];
   }
   const { left, needed } = countVotes(quorum, nodes);
+  if (left >= needed && quorum.isLost) {
+    const message = 'The cluster has no quorum now, although enough nodes are listed as online';
+    return [{ subject: 'Quorum', verdict: 'Unknown', message, remedy: 'check `pvecm status`' }];
+  }
   if (left >= needed) return assessQDeviceVote(quorum, nodes);
   const message = `Without ${abbreviateList(nodes)} the cluster would have ${left} of the ${needed} votes that it needs`;
   return [{ subject: 'Quorum', verdict: 'Unsafe', message, ...findRemedy(quorum, nodes) }];
@@ -76,5 +82,11 @@ function findRemedy(quorum: Quorum, down: readonly string[]): Pick<OutageFinding
   if (helps({ members })) return { remedy: bringBack };
   if (helps({ members, qdevice })) return { remedy: `reconnect the QDevice and ${bringBack}` };
   const isTie = !qdevice && helps({ qdevice: { algorithm: 'FiftyFifty', isConnected: true } });
+  if (isTie && quorum.mayHaveQDevice) {
+    return {
+      remedy: 'start corosync-qdevice if `pvecm status` lists a QDevice, or else add a QDevice',
+      isPermanent: true,
+    };
+  }
   return { remedy: isTie ? 'add a QDevice' : 'add nodes', isPermanent: true };
 }

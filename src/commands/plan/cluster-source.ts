@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { findUnhonouredTags } from '../../balancing/diagnostics/unhonoured-tags.ts';
-import type { Cluster, FailoverFacts } from '../../balancing/model/cluster.ts';
+import type { FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings, StrategyName } from '../../balancing/model/plan.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
@@ -257,7 +257,7 @@ export async function readLiveCluster(
     inventory,
     policy: defaultPolicy(),
     hasExamination: () => true,
-    failoverFacts: async () => ({ facts: await readFailoverFacts(bind(client, signal), inventory.cluster) }),
+    failoverFacts: async () => ({ facts: await readFailoverFacts(bind(client, signal), inventory) }),
     assumed: () => undefined,
     ...examinations(inventory, client, signal),
   };
@@ -287,9 +287,9 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
       const isRecorded = ['/cluster/config/nodes', '/cluster/config/qdevice', '/access/permissions'].some(
         reader.has,
       );
-      if (!isRecorded) return assumeFailoverFacts(inventory.cluster);
+      if (!isRecorded) return assumeFailoverFacts(inventory);
       return {
-        facts: await readFailoverFacts(bind(reader, new AbortController().signal), inventory.cluster),
+        facts: await readFailoverFacts(bind(reader, new AbortController().signal), inventory),
       };
     },
     assumed() {
@@ -304,7 +304,10 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
  * Returns default quorum, Ceph and privilege data for a snapshot from an earlier release that did not record
  * this data.
  */
-function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
+function assumeFailoverFacts({
+  cluster: { nodes },
+  quorate,
+}: Inventory): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
   const members = nodes.map(({ name, availability }) => ({
     node: name,
     votes: 1,
@@ -312,7 +315,7 @@ function assumeFailoverFacts({ nodes }: Cluster): Awaited<ReturnType<LoadedClust
   }));
   return {
     facts: {
-      quorum: { kind: 'Read', value: { members, qdevice: undefined } },
+      quorum: { kind: 'Read', value: { members, qdevice: undefined, ...(!quorate && { isLost: true }) } },
       ceph: { kind: 'Read', value: undefined },
       seesAllGuests: true,
     },

@@ -101,7 +101,7 @@ export async function findOutcome(
       return { vmid: guest.vmid, name: guest.name ?? '', mobility, reason };
     }),
     brokenRules: brokenRules(examined, settings, drains, planned),
-    failover: failoverDuring(drains, cluster.inventory.quorate, await explainCheck(cluster, settings, {})),
+    failover: failoverDuring(drains, await explainCheck(cluster, settings, {})),
   };
   const { facts } = await cluster.failoverFacts();
   const doubts = facts.seesAllGuests ? explained.doubts : [...explained.doubts, HIDDEN_GUESTS];
@@ -167,17 +167,11 @@ function brokenRules(
   }));
 }
 
-/**
- * The check sees guests where they are now, so its yes does not cover those that a drain has yet to move. It
- * also counts votes, and does not ask whether the cluster has quorum.
- */
+/** The check sees guests where they are now, so its yes does not cover those that a drain has yet to move. */
 function failoverDuring(
   drains: readonly DrainPreview[],
-  isQuorate: boolean,
   { answer, message }: PlanOutcome['failover'],
 ): PlanOutcome['failover'] {
-  if (answer === 'Yes' && !isQuorate)
-    return { answer: 'Unknown', message: 'The cluster has no quorum, so no guest can be started now.' };
   const pending = drains.find(({ migrations, staying }) => migrations.length + staying.length > 0);
   if (answer !== 'Yes' || pending === undefined) return { answer, message };
   return {

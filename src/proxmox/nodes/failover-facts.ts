@@ -26,18 +26,18 @@ interface FactsWithSource {
  * Reads the quorum votes, the Ceph state and our permissions. The failover check needs these facts to predict
  * the effect of a node failure.
  */
-export async function readFailoverFacts(reader: BoundReader, cluster: Cluster): Promise<FailoverFacts> {
-  return (await readAll(reader, cluster, createQDeviceLookup())).facts;
+export async function readFailoverFacts(reader: BoundReader, inventory: Inventory): Promise<FailoverFacts> {
+  return (await readAll(reader, inventory, createQDeviceLookup())).facts;
 }
 
 async function readAll(
   reader: BoundReader,
-  { nodes }: Cluster,
+  { cluster: { nodes }, status, proxmoxTime }: Inventory,
   qdeviceLookup: QDeviceLookup,
 ): Promise<FactsWithSource> {
   const members = nodes.map(({ name, availability }) => ({ name, online: availability !== 'Offline' }));
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
-    toReading(readQuorum(reader, members, qdeviceLookup)),
+    toReading(readQuorum(reader, members, { data: status, proxmoxTime }, qdeviceLookup)),
     findCeph(reader, nodes),
     toReading(reader.read(permissions, '/access/permissions')),
   ]);
@@ -85,16 +85,17 @@ const MAX_AGE_MS = 900_000;
  */
 export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
   let cached: (FactsWithSource & { readonly key: string; readonly time: number }) | undefined;
-  return async (reader: BoundReader, { cluster, proxmoxTime }: Inventory, isFresh: boolean) => {
+  return async (reader: BoundReader, inventory: Inventory, isFresh: boolean) => {
+    const { cluster, quorate, proxmoxTime } = inventory;
     const key = cluster.nodes
       .map(({ name, availability }) => `${name} ${availability}`)
       .sort()
       .join();
     const last = cached;
-    const isUsable = !isFresh && last?.key === key && isRecent(last.time, proxmoxTime, MAX_AGE_MS);
+    const isUsable = !isFresh && quorate && last?.key === key && isRecent(last.time, proxmoxTime, MAX_AGE_MS);
     if (isUsable && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
-    const found = await readAll(reader, cluster, qdeviceLookup);
+    const found = await readAll(reader, inventory, qdeviceLookup);
     if (isCacheable(found.facts)) cached = { ...found, key, time: proxmoxTime };
     return found.facts;
   };
@@ -117,6 +118,7 @@ async function isUnchanged(
 function isCacheable({ quorum, ceph }: FailoverFacts): boolean {
   return (
     quorum.kind === 'Read' &&
+    !quorum.value.isLost &&
     quorum.value.qdevice?.isConnected !== false &&
     ceph.kind === 'Read' &&
     !ceph.value?.health.some(({ weight }) => weight === 'Unsafe')

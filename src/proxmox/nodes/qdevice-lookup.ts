@@ -1,10 +1,10 @@
 import type { Reading } from '../../balancing/outage/outage.ts';
-import type { QDevice } from '../../balancing/outage/quorum.ts';
+import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { type ClusterStatusEntry, readClusterStatus } from '../responses/cluster.ts';
+import type { ClusterStatusEntry } from '../responses/cluster.ts';
 import { apiPath, type BoundReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { text, unexpectedResponse } from '../responses/schema.ts';
 import { parseAlgorithm, parseVotes } from './system-report.ts';
@@ -16,19 +16,26 @@ import { parseAlgorithm, parseVotes } from './system-report.ts';
  */
 export interface QDeviceLookup {
   /**
-   * Returns the QDevice configured in corosync.conf, if any. Use this method if no QDevice daemon is running
-   * on the node that we are connected to.
+   * Returns the cluster's QDevice, if any, and the nodes for which it does not vote. The result is the same
+   * through every node. It is `Unreadable` if it is unknown whether the cluster has a QDevice.
+   *
+   * @param local The QDevice as the daemon on the connected node reports it. Undefined if none runs there.
    */
-  findStopped(reader: BoundReader): Promise<Reading<QDevice | undefined>>;
-  /** Returns the online nodes for which a running QDevice does not vote. */
-  findDisconnectedNodes(reader: BoundReader): Promise<Reading<readonly string[]>>;
+  find(
+    reader: BoundReader,
+    status: ClusterStatus,
+    local: QDevice | undefined,
+  ): Promise<Reading<QDeviceVotes>>;
 }
 
-type ClusterStatus = ProxmoxResponse<readonly ClusterStatusEntry[]>;
+type QDeviceVotes = Pick<Quorum, 'qdevice' | 'disconnectedNodes'>;
+
+/** GET /cluster/status. */
+export type ClusterStatus = ProxmoxResponse<readonly ClusterStatusEntry[]>;
 
 /** GET /nodes/{node}/report */
 const systemReport = text();
-export const NO_QDEVICE = { kind: 'Read', value: undefined } as const;
+export const NO_QDEVICE = { kind: 'Read', value: { qdevice: undefined } } as const;
 const MIN_RETRY_MS = 300_000;
 const MAX_RETRY_MS = 1_800_000;
 /**
@@ -38,32 +45,40 @@ const MAX_RETRY_MS = 1_800_000;
 const MAX_VOTES_AGE_MS = 240_000;
 
 export function createQDeviceLookup(): QDeviceLookup {
-  const readAlgorithm = cacheReport(Number.POSITIVE_INFINITY, parseAlgorithm);
-  const readDisconnected = cacheReport(MAX_VOTES_AGE_MS, (report, status) => {
-    const votes = parseVotes(report);
-    if (!votes) return undefined;
-    return onlineNodes(status)
-      .filter((node) => !votes.get(Number(fieldsOf(node).nodeid)))
-      .map(({ name }) => name);
-  });
+  const readCached = cacheReport();
+  /** What corosync.conf said. It stays true until the file's version changes. */
+  let configured: { readonly version: string; readonly algorithm: Report['algorithm'] } | undefined;
   return {
-    async findStopped(reader) {
-      const status = await readClusterStatus(reader);
-      const { name, version } = fieldsOf(status.data.find(({ type }) => type === 'cluster'));
+    async find(reader, status, local) {
+      const cluster = fieldsOf(status.data.find(({ type }) => type === 'cluster'));
+      const version = JSON.stringify([cluster.name, cluster.version]);
+      const knownAlgorithm = () => (configured?.version === version ? configured.algorithm : undefined);
       // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
       // increases with every change. If the version equals the node count, the only changes were nodes
       // joining.
-      if (version === status.data.filter(({ type }) => type === 'node').length) return NO_QDEVICE;
-      const result = await readAlgorithm(reader, status, JSON.stringify([name, version]));
-      if (result.kind === 'Unreadable') return result;
-      if (result.value === 'none') return NO_QDEVICE;
-      const algorithm = result.value === 'lms' ? 'LastManStanding' : 'FiftyFifty';
-      return { kind: 'Read', value: { algorithm, isConnected: false } };
-    },
-    async findDisconnectedNodes(reader) {
-      const status = await readClusterStatus(reader);
-      const names = onlineNodes(status).map(({ name }) => name);
-      return await readDisconnected(reader, status, names.sort().join());
+      const isUnchanged = cluster.version === status.data.filter(({ type }) => type === 'node').length;
+      if (!local && (isUnchanged || knownAlgorithm() === 'none')) return NO_QDEVICE;
+
+      const online = onlineNodes(status);
+      const key = JSON.stringify([version, online.map(({ name }) => name).sort(), local?.isConnected]);
+      const report = await readCached(reader, status, key, local ? 'votes' : 'algorithm');
+      if (report.kind === 'Read' && report.value.algorithm)
+        configured = { version, algorithm: report.value.algorithm };
+      if (!local && knownAlgorithm() === 'none') return NO_QDEVICE;
+      if (!local && knownAlgorithm() === undefined && report.kind === 'Unreadable') return report;
+
+      const algorithm = local?.algorithm ?? (knownAlgorithm() === 'lms' ? 'LastManStanding' : 'FiftyFifty');
+      const votes = report.kind === 'Read' ? report.value.votes : undefined;
+      const disconnected = online
+        .filter((node) => !votes?.get(Number(fieldsOf(node).nodeid)))
+        .map(({ name }) => name);
+      const qdevice = {
+        algorithm,
+        isConnected: local?.isConnected === true || disconnected.length < online.length,
+      } as const;
+      if (!qdevice.isConnected) return { kind: 'Read', value: { qdevice } };
+      const disconnectedNodes = report.kind === 'Read' ? { ...report, value: disconnected.sort() } : report;
+      return { kind: 'Read', value: { qdevice, disconnectedNodes } };
     },
   };
 }
@@ -80,21 +95,27 @@ function onlineNodes({ data }: ClusterStatus) {
     );
 }
 
+/** The parts of a system report that concern the QDevice. Each is undefined if the report lacks it. */
+interface Report {
+  readonly algorithm: ReturnType<typeof parseAlgorithm>;
+  readonly votes: ReturnType<typeof parseVotes>;
+}
+
 /**
- * Caches one value parsed from a system report, until `maxAgeMs` has passed or the cache key changes. After a
- * failure, the next node is tried, with exponential backoff.
+ * Caches a system report until `MAX_VOTES_AGE_MS` has passed or the cache key changes. After a failure, the
+ * next node is tried, with exponential backoff.
  */
-function cacheReport<T>(maxAgeMs: number, parse: (report: string, status: ClusterStatus) => T | undefined) {
-  let cached: { readonly key: string; readonly time: number; readonly result: Reading<T> } | undefined;
+function cacheReport() {
+  let cached: { readonly key: string; readonly time: number; readonly result: Reading<Report> } | undefined;
   let failures = 0;
   let nodeIndex = 0;
-  return async (reader: BoundReader, status: ClusterStatus, key: string): Promise<Reading<T>> => {
+  return async (reader: BoundReader, status: ClusterStatus, key: string, needed: keyof Report) => {
     const lifetimeMs =
-      failures === 0 ? maxAgeMs : exponentialBackoff(failures - 1, MIN_RETRY_MS, MAX_RETRY_MS);
+      failures === 0 ? MAX_VOTES_AGE_MS : exponentialBackoff(failures - 1, MIN_RETRY_MS, MAX_RETRY_MS);
     if (cached?.key === key && isRecent(cached.time, status.proxmoxTime, lifetimeMs)) return cached.result;
     const nodes = onlineNodes(status);
     const node = nodes[nodeIndex % nodes.length]?.name ?? 'localhost';
-    const result = await readReport(reader, node, (report) => parse(report, status));
+    const result = await readReport(reader, node, needed);
     failures = result.kind === 'Read' ? 0 : failures + 1;
     if (failures > 0) nodeIndex += 1;
     cached = { key, time: status.proxmoxTime, result };
@@ -106,15 +127,12 @@ function cacheReport<T>(maxAgeMs: number, parse: (report: string, status: Cluste
  * Reads and parses a node's system report. Returns `Unreadable` instead of throwing, even for a connection
  * error. A proxy may drop this slow request while all others work, and that must not stop balancing.
  */
-async function readReport<T>(
-  reader: BoundReader,
-  node: string,
-  parse: (report: string) => T | undefined,
-): Promise<Reading<T>> {
+async function readReport(reader: BoundReader, node: string, needed: keyof Report): Promise<Reading<Report>> {
   const path = apiPath('nodes', node, 'report');
   try {
-    const value = parse((await reader.read(systemReport, path)).data);
-    if (value === undefined) throw unexpectedResponse(path, 'it lacks the state of corosync');
+    const { data } = await reader.read(systemReport, path);
+    const value = { algorithm: parseAlgorithm(data), votes: parseVotes(data) };
+    if (value[needed] === undefined) throw unexpectedResponse(path, 'it lacks the state of corosync');
     return { kind: 'Read', value };
   } catch (error) {
     if (reader.signal.aborted || !isOperatorError(error)) throw error;

@@ -1,8 +1,9 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { OperatorError } from '../../lib/errors.ts';
+import { isQuorate } from '../responses/cluster.ts';
 import { type BoundReader, unlessError } from '../responses/reader.ts';
 import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
-import type { QDeviceLookup } from './qdevice-lookup.ts';
+import type { ClusterStatus, QDeviceLookup } from './qdevice-lookup.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
 const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
@@ -16,6 +17,7 @@ const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 export async function readQuorum(
   reader: BoundReader,
   nodes: readonly { readonly name: string; readonly online: boolean | number }[],
+  status: ClusterStatus,
   qdeviceLookup: QDeviceLookup,
 ): Promise<Quorum> {
   const [configured, device] = await Promise.all([
@@ -29,15 +31,14 @@ export async function readQuorum(
   }
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
   const members = [...votes].map(([node, count]) => ({ node, votes: count, isOnline: online.has(node) }));
-  if (device?.isConnected)
-    return { members, qdevice: device, disconnectedNodes: await qdeviceLookup.findDisconnectedNodes(reader) };
-  // Search for a stopped QDevice only if the node count is odd. With an even count, a QDevice has one vote,
-  // which does not change the number of votes needed for quorum.
-  const mayRaiseQuorum = members.length > 1 && members.length % 2 === 1;
-  if (device || !mayRaiseQuorum) return { members, qdevice: device };
-  const stopped = await qdeviceLookup.findStopped(reader);
-  if (stopped.kind === 'Unreadable') throw new OperatorError('UnexpectedAnswer', stopped.detail);
-  return { members, qdevice: stopped.value };
+  const known = { members, ...(!isQuorate(status.data) && { isLost: true }) };
+  if (!device && members.length === 1) return { ...known, qdevice: undefined };
+  const found = await qdeviceLookup.find(reader, status, device);
+  if (found.kind === 'Read') return { ...known, ...found.value };
+  // With an even node count, a QDevice has one vote, which does not change the number needed for quorum. It is
+  // then safe to count without it.
+  if (members.length % 2 === 0) return { ...known, qdevice: undefined, mayHaveQDevice: true };
+  throw new OperatorError('UnexpectedAnswer', found.detail);
 }
 
 /** Reads the QDevice status from the connected node. Undefined if that node runs no QDevice daemon. */

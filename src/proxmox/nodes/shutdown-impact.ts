@@ -21,11 +21,13 @@ export async function readShutdownImpact(
   qdeviceLookup: QDeviceLookup,
   { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
-  const { data: status } = await reader.read(clusterStatus, '/cluster/status');
-  const members = status.filter((entry) => entry.type === 'node');
+  const status = await reader.read(clusterStatus, '/cluster/status');
+  const members = status.data.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
-    skipsVotes ? SKIPPED : toReading(readQuorum(reader, members, withStatement(qdeviceLookup, hasNoQDevice))),
+    skipsVotes
+      ? SKIPPED
+      : toReading(readQuorum(reader, members, status, withStatement(qdeviceLookup, hasNoQDevice))),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),
@@ -54,9 +56,8 @@ export function haOnRebootOf({ ha }: DatacenterOptions): HaOnReboot {
 /** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */
 function withStatement(lookup: QDeviceLookup, hasNoQDevice: boolean): QDeviceLookup {
   return {
-    ...lookup,
-    async findStopped(reader) {
-      const stopped = await lookup.findStopped(reader);
+    async find(...request) {
+      const stopped = await lookup.find(...request);
       if (stopped.kind === 'Read') return stopped;
       if (hasNoQDevice) return NO_QDEVICE;
       return {

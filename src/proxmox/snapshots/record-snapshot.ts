@@ -43,7 +43,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   const { configReader } = createReadOnlyUser(recorder);
   const locked = guests.filter(({ lock }) => lock !== undefined);
   await Promise.all(locked.map((guest) => examineGuest(configReader, guest, signal, targetChecks)));
-  await readFailoverFacts(bind(recorder, signal), inventory.cluster);
+  await readFailoverFacts(bind(recorder, signal), inventory);
   return { times, responses, errors };
 }
 

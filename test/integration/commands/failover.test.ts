@@ -94,6 +94,7 @@ describe('the failover verdict', () => {
     'guests of every kind',
     'two nodes with a QDevice',
     'two nodes whose QDevice is stopped on the node that is not the endpoint',
+    'two nodes whose QDevice is stopped on the endpoint',
     'three nodes with a stopped QDevice',
     'three nodes with a removed QDevice',
     'a Ceph pool of 2/2',
@@ -109,6 +110,30 @@ describe('the failover verdict', () => {
       expect(snapshot).not.to.match(/pve[123]\b(?<!\+pve\d)|prod|gpu|192\.0/);
     });
   }
+
+  it('is unknown if all nodes are online, but the cluster reports no quorum', async () => {
+    const snapshot = JSON.parse((await (await start()).cslb('snapshot')).stdout);
+    snapshot.responses['/cluster/status'].find(({ type }: { type: string }) => type === 'cluster').quorate =
+      0;
+    const check = () => runCslb(['check', '--snapshot', '-'], { stdin: JSON.stringify(snapshot) });
+    expect((await check()).stdout).to.match(/^Unknown: .*has no quorum/);
+
+    for (const path of ['/cluster/config/nodes', '/cluster/config/qdevice', '/access/permissions']) {
+      delete snapshot.responses[path];
+    }
+    expect((await check()).stdout).to.match(/^Unknown: .*has no quorum/);
+  });
+
+  it('needs no more requests for an even number of nodes than for an odd one', async () => {
+    async function requests(nodes: ReturnType<typeof nodesOf>) {
+      const { simulator, proxmox } = await start({ nodes, ceph: { nodes: ['pve1', 'pve2', 'pve3'] } });
+      const inventory = await proxmox.readInventory(signal);
+      const before = simulator.requests().length;
+      await proxmox.readFailoverFacts(inventory, true, signal);
+      return simulator.requests().length - before;
+    }
+    expect(await requests(nodesOf(64, 64, 64, 64))).to.equal(await requests(nodesOf(64, 64, 64)));
+  });
 
   it('does not change while backups lock guests', async () => {
     const { simulator, cslb, evaluate } = await start({
@@ -222,6 +247,9 @@ describe('the failover verdict', () => {
     await advance(5 * MINUTE);
     await proxmox.readShutdownImpact('pve1', signal, { skipsVotes: true });
     expect(simulator.requests().filter(({ path }) => path.endsWith('/report'))).to.have.lengthOf(2);
+
+    simulator.control.setQDevice('running', ['pve1']);
+    expect([await reboot('pve1'), await reboot('pve2')]).to.deep.equal(['Safe', 'Unsafe']);
   });
 
   it('reads a system report with a megabyte of padded tables', async () => {
@@ -270,10 +298,10 @@ describe('the failover verdict', () => {
       await requestsAfter(14),
       await requestsAfter(2),
       await requestsAfter(0, true),
-    ]).to.deep.equal([12, 1, 12, 12]);
+    ]).to.deep.equal([11, 1, 11, 11]);
     simulator.control.setNodeOffline('pve3');
     // A degraded Ceph is not cached.
-    expect([await requestsAfter(1), await requestsAfter(1)]).to.deep.equal([12, 12]);
+    expect([await requestsAfter(1), await requestsAfter(1)]).to.deep.equal([11, 11]);
   });
 
   it('makes cslb place warn of guests that use up the capacity', async () => {

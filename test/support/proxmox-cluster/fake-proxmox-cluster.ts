@@ -192,6 +192,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
         cluster: cluster(),
         pools: power.lock === undefined ? [] : [REBOOT_POOL],
         quorate: fake.quorate,
+        status: [],
         proxmoxTime: now(),
         runningMigrations: running(),
         endedMigrations: tasks

@@ -42,6 +42,30 @@ export const FAILOVER_CASES: Readonly<Record<string, FailoverCase>> = {
     arrange: (control) => control.setQDevice('running', ['pve2']),
     says: /^No: if pve1 is lost, .*restart corosync-qdevice on pve2/,
   },
+  'two nodes whose QDevice is stopped on the endpoint': {
+    nodes: nodesOf(64, 64),
+    arrange: (control) => control.setQDevice('running', ['pve1']),
+    says: /^No: if pve2 is lost, .*restart corosync-qdevice on pve1/,
+  },
+  'two nodes whose QDevice is stopped on both': {
+    nodes: nodesOf(64, 64),
+    arrange: (control) => control.setQDevice('stopped'),
+    says: /^No: .*reconnect the QDevice/,
+  },
+  'two nodes whose QDevice is stopped on the endpoint, and no system report': {
+    nodes: nodesOf(64, 64),
+    arrange: (control) => [control.setQDevice('running', ['pve1']), failing(/report/)(control)],
+    says: /^No: .*start corosync-qdevice if `pvecm status` lists a QDevice/,
+  },
+  'four nodes whose QDevice is stopped on the endpoint, and no system report': {
+    nodes: nodesOf(64, 64, 64, 64),
+    arrange: (control) => [control.setQDevice('running', ['pve1']), failing(/report/)(control)],
+    says: /^Yes/,
+  },
+  'three nodes whose QDevice is stopped on the endpoint': {
+    arrange: (control) => control.setQDevice('running', ['pve1']),
+    says: /^No: .*restart corosync-qdevice on pve1/,
+  },
   'two nodes with a QDevice and no system report': {
     nodes: nodesOf(64, 64),
     cluster: { qdevice: true },
