@@ -19,7 +19,8 @@ export type SettingRemedy = keyof typeof SETTING_REMEDIES;
 
 /** What removes a blocker of a maintenance, as a sentence. Previews list their blockers in this order. */
 export const REMEDIES = {
-  GrantPrivileges: 'Grant the missing privileges.',
+  ReadAgain: 'What happens there is unknown until it can be read.',
+  GrantPrivileges: 'Grant the missing privileges to the token.',
   FixCluster: 'Fix the cluster, or accept the risk.',
   LetHaMigrate:
     'Let HA move them during the reboot: `pvesh set /cluster/options --ha shutdown_policy=migrate`.',

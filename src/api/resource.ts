@@ -26,6 +26,11 @@ export const RETRY_NODES = `${GROUP}/retry-nodes`;
  * tools leave it alone, because no manifest contains it. Its value is the time of the stop.
  */
 export const STOPPED = `${GROUP}/stopped`;
+/**
+ * A maintenance with this annotation is only previewed, and no resume starts it. `kubectl cslb` creates such a
+ * draft for a few seconds, so that the operator answers with `status.preview`.
+ */
+export const DRAFT = `${GROUP}/draft`;
 /** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */

@@ -1,4 +1,4 @@
-import { STOPPED } from './resource.ts';
+import { DRAFT, STOPPED } from './resource.ts';
 
 /** A BalancePolicy or NodeMaintenance. A policy from a file may have no metadata. */
 export interface Suspendable {
@@ -11,9 +11,13 @@ export function isStopped({ metadata }: Pick<Suspendable, 'metadata'>): boolean 
   return metadata?.annotations?.[STOPPED] !== undefined;
 }
 
-/** Whether the object may start no migration and no reboot, because of a stop or `spec.suspend`. */
+export function isDraft({ metadata }: Pick<Suspendable, 'metadata'>): boolean {
+  return metadata?.annotations?.[DRAFT] !== undefined;
+}
+
+/** Whether the object may start no migration and no reboot: it is stopped, a draft, or has `spec.suspend`. */
 export function isSuspended(object: Suspendable): boolean {
-  return object.spec.suspend || isStopped(object);
+  return object.spec.suspend || isStopped(object) || isDraft(object);
 }
 
 /** Returns when the object was stopped, in epoch milliseconds, if its annotation has a UTC time. */
@@ -25,5 +29,5 @@ export function stopTime({ metadata }: Pick<Suspendable, 'metadata'>): number | 
 
 /** Returns the spec for code that knows no annotations: in it, a stop counts as `suspend`. */
 export function specInForce<T extends Suspendable>(object: T): T['spec'] {
-  return isStopped(object) ? { ...object.spec, suspend: true } : object.spec;
+  return isSuspended(object) ? { ...object.spec, suspend: true } : object.spec;
 }

@@ -50,7 +50,7 @@ const OPTIONS = {
   },
   'exit-code': { help: 'exit with 3 when migrations are proposed' },
   strict: {
-    help: 'exit with 4 on warnings, such as a rule that matches no guest, an unknown node, or a drain that cannot finish',
+    help: 'exit with 4 on warnings, such as a rule that matches no guest, an unknown node, or a maintenance that cannot finish',
   },
 } as const;
 
@@ -116,7 +116,8 @@ async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo):
   };
   if (policy === undefined) return { flags, input: { policy, maintenances: [] }, earlier: undefined };
   const input = await readPlanInput(policy, io);
-  if (input.policy === undefined) throw policyCountError(policy, 0);
+  if (input.policy === undefined && (compare !== undefined || input.maintenances.length === 0))
+    throw policyCountError(policy, 0);
   return { flags, input, earlier: compare === undefined ? undefined : await readPlanInput(compare, io) };
 }
 
@@ -132,9 +133,9 @@ async function writePage(
   const maintenances = await previewMaintenances(cluster, input, request, signal);
   const remaining = withoutDrainedNodes(cluster, maintenances);
   const { explained, view } = await explainForUi(remaining, { ...flags, policy: input.policy }, signal);
-  const omitted = drainsIn(maintenances).map(
-    ({ node }) => `This page leaves out the migrations that drain ${node}: use --output table.`,
-  );
+  const omitted = maintenances
+    .filter(({ kind }) => kind !== 'LeftOut')
+    .map(({ name }) => `This page leaves out the preview of '${name}': use --output table.`);
   const notes = [...explained.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted];
   io.stdout.write(await renderPlanHtml({ explained, view: { ...view, notes } }));
   return { explained, maintenances };

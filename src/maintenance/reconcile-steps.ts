@@ -15,6 +15,7 @@ import { whyPaused } from './drain/node-facts.ts';
 import { releaseHold } from './drain/release-hold.ts';
 import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
+import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { failNode, followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
@@ -191,6 +192,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   context.memory.mayLock = await context.proxmox.mayLockReboots(context.signal);
   const candidates = await findCandidates(context, inventory);
   await record.store((status) => ({ ...status, nodes: candidates.nodes }));
+  await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
   let first = unfinished ?? candidates.why;
   for (const node of candidates.waiting) {

@@ -1,6 +1,7 @@
 import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { LoadSeriesView } from './charts/load-chart.ts';
 import type { NodesView } from './charts/node-view.ts';
+import type { PreviewView } from './view-preview.ts';
 
 /**
  * The web UI's view model of one cluster, as plain JSON. The server builds it and the browser renders it.
@@ -153,6 +154,8 @@ export interface MaintenanceView {
   /** What the maintenance is doing or waiting for. */
   readonly message: string;
   readonly nodes: readonly MaintainedNodeView[];
+  /** What will happen to the nodes that have yet to start. */
+  readonly preview?: PreviewView;
 }
 
 export interface MaintainedNodeView {

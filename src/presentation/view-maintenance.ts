@@ -11,6 +11,7 @@ import {
 } from './cluster-view.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { isInProgress, readyOf, withSuspensionNote } from './readiness.ts';
+import { viewPreview } from './view-preview.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
@@ -25,7 +26,18 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
       ...viewNode(node, spec),
       ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
     })),
+    ...previewOf(maintenance),
   };
+}
+
+/** Returns the preview of the nodes that have yet to start, unless it was made for an earlier spec. */
+function previewOf({ metadata, status = {} }: StoredMaintenance): Pick<MaintenanceView, 'preview'> {
+  const { preview, nodes = [] } = status;
+  if (preview === undefined || preview.observedGeneration !== metadata.generation) return {};
+  const waiting = preview.nodes.filter(({ name }) =>
+    nodes.some((node) => node.name === name && node.state === 'Waiting'),
+  );
+  return waiting.length === 0 ? {} : { preview: viewPreview({ ...preview, nodes: waiting }) };
 }
 
 /** Whether the message of the Ready condition contains the node's message. */

@@ -50,7 +50,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes shared',
   kubernetes: 'runtime leader events client kubeconfig',
   'kubernetes-nodes': 'drain discovery access model',
-  maintenance: '. reboot drain status state',
+  maintenance: '. preview reboot drain status state',
   migrations: 'follow-migrations.ts run plan outcome . record',
   policy: 'evaluation status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',

@@ -50,7 +50,7 @@ const KINDS: readonly Kind[] = [
     path: 'src/api/generated/node-maintenance.ts',
     names: {
       'status.nodes[]': 'MaintainedNode',
-      'status.preview': 'MaintenancePreview',
+      'status.preview': 'PreviewStatus',
       'status.preview.guests[]': 'PreviewedGuest',
       'status.nodes[].guests[]': 'GuestLeft',
       'status.reboot': 'RebootIntent',

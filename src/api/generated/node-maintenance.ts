@@ -205,7 +205,7 @@ export interface NodeMaintenanceStatus {
    * The nodes that are selected, in progress or failed, sorted by name.
    */
   readonly nodes?: readonly MaintainedNode[];
-  readonly preview?: MaintenancePreview;
+  readonly preview?: PreviewStatus;
   /**
    * Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
    */
@@ -362,7 +362,7 @@ export interface GuestLeft {
 /**
  * What the maintenance will do to the nodes that wait, even while it is suspended.
  */
-export interface MaintenancePreview {
+export interface PreviewStatus {
   /**
    * The generation that was previewed.
    */

@@ -105,6 +105,8 @@ export function isNeededToStart(lack: UnmetRequirement): boolean {
 export interface NodeRejection {
   readonly node: string;
   readonly reasons: readonly string[];
+  /** Set if HA rules are the only reason. That depends on where guests are, and on which nodes are up. */
+  readonly isOnlyByHa?: true;
 }
 
 export interface GuestVolume {

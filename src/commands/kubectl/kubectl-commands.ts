@@ -44,6 +44,14 @@ export const KUBECTL_COMMANDS = commandEntries({
     summary: 'evaluates the cluster immediately',
     load: async () => (await import('./run.ts')).run,
   },
+  drain: {
+    summary: 'moves all guests off a node, and keeps it empty',
+    load: async () => (await import('./maintenance.ts')).drain,
+  },
+  reboot: {
+    summary: 'drains and reboots nodes, one at a time',
+    load: async () => (await import('./maintenance.ts')).reboot,
+  },
   suspend: {
     summary: 'suspends a policy or a maintenance',
     load: async () => (await import('./suspension.ts')).suspend,

@@ -40,6 +40,7 @@ import { describeOptions, type OptionTable, type OptionValues } from '../option-
 import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
+import { type RebootFacts, readRebootFacts } from './reboot-facts.ts';
 
 /**
  * The phrases with which messages refer to settings: by flag if the setting has one, and otherwise by policy
@@ -145,6 +146,8 @@ export interface LoadedCluster {
    * are returned and `assumption` holds a warning.
    */
   failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
+  /** Reads what a NodeMaintenance needs to know besides the failover facts. */
+  rebootFacts(): Promise<RebootFacts>;
   /**
    * Returns a note that lists the API paths missing from the snapshot. Harmless defaults were used for those
    * paths.
@@ -258,6 +261,7 @@ export async function readLiveCluster(
     policy: defaultPolicy(),
     hasExamination: () => true,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bind(client, signal), inventory) }),
+    rebootFacts: () => readRebootFacts(bind(client, signal), inventory.cluster),
     assumed: () => undefined,
     ...examinations(inventory, client, signal),
   };
@@ -292,6 +296,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
         facts: await readFailoverFacts(bind(reader, new AbortController().signal), inventory),
       };
     },
+    rebootFacts: () => readRebootFacts(bind(reader, new AbortController().signal), inventory.cluster),
     assumed() {
       const paths = reader.assumed().join(', ');
       return paths === '' ? undefined : `Not in the snapshot and assumed to be harmless: ${paths}.`;

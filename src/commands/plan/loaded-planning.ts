@@ -33,11 +33,16 @@ export function planningFor(
 
 /** Returns a cluster that reads everything at most once, so that all plans for it rest on the same data. */
 export function readingOnce(cluster: LoadedCluster): LoadedCluster {
+  let reboot: ReturnType<LoadedCluster['rebootFacts']> | undefined;
   let facts: ReturnType<LoadedCluster['failoverFacts']> | undefined;
   return {
     ...cluster,
     examine: oncePerGuest(cluster.examine),
     examineLocked: oncePerGuest(cluster.examineLocked),
+    rebootFacts() {
+      reboot ??= cluster.rebootFacts();
+      return reboot;
+    },
     failoverFacts() {
       facts ??= cluster.failoverFacts();
       return facts;
@@ -55,7 +60,7 @@ function oncePerGuest(examine: LoadedCluster['examine']): LoadedCluster['examine
 }
 
 /** Returns the failover facts. They are unreadable if a snapshot has only some, because a plan needs none. */
-async function failoverFactsOf(cluster: LoadedCluster): Promise<FailoverFacts> {
+export async function failoverFactsOf(cluster: LoadedCluster): Promise<FailoverFacts> {
   try {
     return (await cluster.failoverFacts()).facts;
   } catch (error) {

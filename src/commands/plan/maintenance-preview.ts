@@ -1,108 +1,162 @@
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
-import type { NodeMaintenance } from '../../api/generated/node-maintenance.ts';
+import type { NodeMaintenance, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { decideDrain } from '../../maintenance/drain/decide-drain.ts';
-import {
-  drainSettings,
-  inheritedSpec,
-  withOwnSettings,
-  withoutDrainedTargets,
-} from '../../maintenance/drain/inherited-settings.ts';
-import { whyNoNode } from '../../maintenance/state/candidates.ts';
-import { planMigrations } from '../../migrations/plan/plan-migrations.ts';
-import { NO_HISTORY } from '../../migrations/plan/planning-input.ts';
+import { inheritedSpec, withOwnSettings } from '../../maintenance/drain/inherited-settings.ts';
+import { NO_SHUTDOWN } from '../../maintenance/drain/kubernetes-shutdown.ts';
+import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
+import { type PreviewSummary, summarizePreview } from '../../maintenance/preview/summarize-preview.ts';
+import { isAllowedOffline, whyNoNode } from '../../maintenance/state/candidates.ts';
+import type { NodeSurvey } from '../../maintenance/state/obstacles.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
+import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
+import { toReading } from '../../proxmox/nodes/reading.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
 import type { LoadedCluster } from './cluster-source.ts';
-import { planningFor } from './loaded-planning.ts';
+import { failoverFactsOf, planningFor } from './loaded-planning.ts';
 
 /** What `cslb plan` can say about a NodeMaintenance in its input. */
-export type MaintenancePreview = DrainPreview | LeftOutMaintenance;
+export type MaintenancePreview = DrainPreview | RebootPreview | LeftOutMaintenance;
 
-export interface DrainPreview {
-  readonly kind: 'Drain';
+interface ShownMaintenance {
   readonly name: string;
-  readonly node: string;
   readonly hasWindows: boolean;
+  readonly summary: PreviewSummary;
+}
+
+export interface DrainPreview extends ShownMaintenance {
+  readonly kind: 'Drain';
+  readonly node: string;
   readonly migrations: readonly PlannedMigration[];
   /** The guests that cannot leave the node, and so keep the drain from finishing. */
   readonly staying: readonly { readonly vmid: number; readonly name: string; readonly reason: string }[];
 }
 
+export interface RebootPreview extends ShownMaintenance {
+  readonly kind: 'Reboot';
+  /** What the command's credentials lack for it. They need not be those of the operator. */
+  readonly missingPrivileges: readonly string[];
+}
+
 export interface LeftOutMaintenance {
   readonly kind: 'LeftOut';
   readonly name: string;
-  readonly reason: 'Invalid' | 'OtherCluster' | 'NodeNotFound' | 'Suspended' | 'Reboot';
+  readonly reason: 'Invalid' | 'OtherCluster' | 'NodeNotFound' | 'Suspended';
   /** Whole sentences. */
   readonly message: string;
 }
 
 interface MaintenanceScope {
   readonly cluster: LoadedCluster;
-  /** The policy whose `clusterRef` and namespace stand for `cluster`. */
-  readonly subject: BalancePolicy;
-  /** The policy from which a drain inherits its settings. */
+  /** The policy whose `clusterRef` and namespace stand for `cluster`. Without one, any maintenance's do. */
+  readonly subject: BalancePolicy | undefined;
+  /** The policy from which a maintenance inherits its settings. */
   readonly policy: BalancePolicy | undefined;
 }
 
-/** Plans the drain of a NodeMaintenance that has no status yet, or says why there is none to show. */
-export async function previewMaintenance(
+/** Previews a NodeMaintenance as if all its nodes were due, or says why there is nothing to show. */
+export async function previewManifest(
   { name, object }: InputMaintenance,
-  { cluster, subject, policy }: MaintenanceScope,
+  scope: MaintenanceScope,
   signal: AbortSignal,
 ): Promise<MaintenancePreview> {
+  const { cluster, subject } = scope;
   const leftOut = (reason: LeftOutMaintenance['reason'], message: string) =>
     ({ kind: 'LeftOut', name, reason, message }) as const;
   if (object === undefined) return leftOut('Invalid', 'It is invalid: run `cslb validate`.');
-  if (!sharesCluster(object, subject))
+  if (subject && !sharesCluster(object, subject))
     return leftOut('OtherCluster', 'It refers to another PveCluster than the policy does.');
-  const { nodes, action, windows } = object.spec;
-  const { inventory } = cluster;
-  const names = inventory.cluster.nodes.map((each) => each.name);
-  const missing = whyNoNode(nodes, names);
-  const node = names.find((each) => matchesAnyGlob(nodes, each));
+  const { spec } = object;
+  const names = cluster.inventory.cluster.nodes.map((each) => each.name);
+  const missing = whyNoNode(spec.nodes, names);
+  const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));
+  const [node] = selected;
   if (missing !== undefined || node === undefined) return leftOut('NodeNotFound', missing?.message ?? '');
   if (isSuspended(object)) {
-    const held = rebootsNodes(action) ? '' : ` If it has already begun, the policy does not use ${node}.`;
+    const held = rebootsNodes(spec.action)
+      ? ''
+      : ` If it has already begun, the policy does not use ${node}.`;
     return leftOut('Suspended', `It is suspended, and starts nothing.${held}`);
   }
-  if (rebootsNodes(action)) {
-    const message = `It may drain and reboot ${nodes.join(', ')}, which this plan does not show.`;
-    return leftOut('Reboot', message);
+  const turns = await turnsOf(
+    spec,
+    selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory)),
+    scope,
+    signal,
+  );
+  const shown = { name, hasWindows: spec.windows.length > 0, summary: summarizePreview(turns) };
+  if (rebootsNodes(spec.action)) {
+    const { permissions } = await cluster.rebootFacts();
+    const missingPrivileges = permissions
+      ? missingPowerPrivileges(permissions, spec.guestsThatCannotMove === 'Shutdown')
+      : [];
+    return { ...shown, kind: 'Reboot', missingPrivileges };
   }
+  const staying = turns
+    .flatMap(({ stuck }) => stuck)
+    .map((guest) => ({ vmid: guest.vmid, name: guest.name, reason: guest.why?.message ?? '' }));
+  return {
+    ...shown,
+    kind: 'Drain',
+    node,
+    migrations: turns.flatMap(({ migrations }) => migrations),
+    staying,
+  };
+}
+
+async function turnsOf(
+  spec: NodeMaintenanceSpec,
+  nodes: readonly string[],
+  { cluster, policy }: MaintenanceScope,
+  signal: AbortSignal,
+): Promise<readonly NodeTurn[]> {
   // A manifest has no age yet, which matters only among several policies.
   const metadata = { name: '', namespace: '', uid: '', resourceVersion: '' };
-  const spec = inheritedSpec(policy === undefined ? [] : [{ ...policy, metadata }]);
-  const targets = names.filter((each) => each !== node);
-  const settings = drainSettings(
-    withoutDrainedTargets(withOwnSettings(spec, object.spec), targets),
-    node,
-    action,
+  const inherited = inheritedSpec(policy === undefined ? [] : [{ ...policy, metadata }]);
+  const surveys = await Promise.all(
+    nodes.map(async (node) => [node, await toReading(surveyOf(node, spec, cluster))] as const),
   );
-  const {
-    drain: { plan },
-    leaving,
-  } = await decideDrain(
-    { node, spec: object.spec, settings, impact: { haOnReboot: 'Freeze', tasks: [] } },
+  const turns = await previewMaintenance(
     {
-      plan: (each) =>
-        planMigrations(planningFor(cluster, signal), {
-          inventory,
-          settings: each,
-          history: NO_HISTORY,
-          isRequested: false,
-        }),
-      examine: cluster.examine,
+      spec,
+      policy: withOwnSettings(inherited, spec),
+      inventory: cluster.inventory,
+      surveys: new Map(surveys),
+    },
+    {
+      planning: planningFor(cluster, signal),
+      checkShutdown: async (_, vmids) => ({ ...NO_SHUTDOWN, vmids }),
     },
   );
-  const staying = leaving.flatMap((guest) =>
-    guest.why ? [{ vmid: guest.vmid, name: guest.name, reason: guest.why.message }] : [],
-  );
-  return { kind: 'Drain', name, node, hasWindows: windows.length > 0, migrations: plan.migrations, staying };
+  // Ceph's ok-to-stop is asked only when a node's turn has come, so only its permanent objections are known.
+  return turns.map((turn) => ({
+    ...turn,
+    obstacles: turn.obstacles.filter(({ reason, stalled }) => stalled || reason !== 'CephUnhealthy'),
+  }));
+}
+
+/** A manifest is applied later and by other credentials, so today's tasks, locks and privileges do not count. */
+async function surveyOf(
+  node: string,
+  { action }: NodeMaintenanceSpec,
+  cluster: LoadedCluster,
+): Promise<NodeSurvey> {
+  const [{ quorum, ceph, seesAllGuests }, { haOnReboot, wouldStart }] = await Promise.all([
+    failoverFactsOf(cluster),
+    cluster.rebootFacts(),
+  ]);
+  return {
+    impact: { quorum, ceph, haOnReboot, tasks: [], oldTasks: [] },
+    seesAllGuests,
+    wouldStart: rebootsNodes(action) ? await wouldStart(node) : [],
+    othersNodes: [],
+    lock: undefined,
+    foreignMigrations: [],
+    missingPrivileges: [],
+  };
 }
 
 /** A manifest without a namespace may end up in any, so only two different namespaces tell objects apart. */

@@ -1,44 +1,68 @@
+import { needsPerson } from '../../api/remedies.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
+import { viewPreview } from '../../presentation/view-preview.ts';
 import type { TableView } from '../terminal/plan-lines.ts';
-import { noteLines, printable, wrapWithPrefix } from '../terminal/table.ts';
-import { type DrainPreview, drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
+import { previewLines } from '../terminal/preview-lines.ts';
+import { noteLines } from '../terminal/table.ts';
+import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
 import { migrationLines } from './plan-table.ts';
 
 /** Says what became of a NodeMaintenance in the input. */
 export function describeMaintenance(preview: MaintenancePreview): string {
   const subject = `NodeMaintenance '${preview.name}'`;
   if (preview.kind === 'LeftOut') return `${subject} is left out. ${preview.message}`;
-  const { node, migrations, staying, hasWindows } = preview;
+  const { summary, hasWindows } = preview;
+  const work =
+    preview.kind === 'Drain'
+      ? `drains ${preview.node} with ${countOf(preview.migrations.length, 'migration')}`
+      : `reboots up to ${countOf(summary.nodes.length, 'node')}`;
+  const { size } = new Set(
+    summary.guests.filter(({ outcome }) => outcome === 'Blocked').map(({ vmid }) => vmid),
+  );
+  const cause =
+    size > 0 ? `${countOf(size, 'guest')} cannot leave.` : summary.blockers.find(needsPerson)?.message;
+  const lacking = preview.kind === 'Reboot' ? preview.missingPrivileges : [];
   return present([
-    `${subject} drains ${node} with ${countOf(migrations.length, 'migration')}${hasWindows ? ' in its windows' : ''}.`,
-    staying.length > 0 && `It cannot finish: ${countOf(staying.length, 'guest')} cannot leave.`,
+    `${subject} ${work}${hasWindows ? ' in its windows' : ''}.`,
+    cannotFinish(preview) && `It cannot finish: ${cause}`,
+    lacking.length > 0 && `Its token needs ${lacking.join(' and ')}, which these credentials lack.`,
   ]).join(' ');
 }
 
-/** Describes every maintenance, and what the preview of drains leaves open. */
+export function cannotFinish(preview: MaintenancePreview): boolean {
+  if (preview.kind === 'LeftOut') return preview.reason === 'Invalid' || preview.reason === 'NodeNotFound';
+  return (
+    preview.summary.blockers.some(needsPerson) || (preview.kind === 'Drain' && preview.staying.length > 0)
+  );
+}
+
+/** Describes every maintenance, and what their previews leave open. */
 export function maintenanceNotes(maintenances: readonly MaintenancePreview[]): readonly string[] {
-  const { length } = drainsIn(maintenances);
+  const { length } = maintenances.filter(({ kind }) => kind !== 'LeftOut');
   return present([
     ...maintenances.map(describeMaintenance),
     length > 0 &&
-      "A drain runs in any mode of the policy, after checks of quorum, Ceph and HA that are not made here. The policy's plan omits the drained node and its guests, and is made again after the drain.",
-    length > 1 && 'Only one node is drained at a time. Each drain is shown as if it were the first.',
+      "A maintenance runs in any mode of the policy, after checks of Kubernetes nodes, tasks and Ceph's health that are not made here.",
+    drainsIn(maintenances).length > 0 &&
+      "The policy's plan omits a drained node and its guests, and is made again after the drain.",
+    length > 1 && 'Only one node is worked on at a time. Each maintenance is shown as if it were the first.',
   ]);
 }
 
-/** Lists each drain's migrations, and the guests that cannot leave. */
-export function drainLines(maintenances: readonly MaintenancePreview[], view: TableView): readonly string[] {
-  return drainsIn(maintenances)
-    .filter(({ migrations, staying }) => migrations.length + staying.length > 0)
-    .flatMap((drain, index) => [...(index > 0 ? [''] : []), ...linesOf(drain, view)]);
-}
-
-function linesOf({ node, migrations, staying }: DrainPreview, view: TableView): readonly string[] {
-  return [
-    ...noteLines([`The drain of ${node}:`]),
-    ...staying.flatMap(({ vmid, name, reason }) =>
-      wrapWithPrefix('  ', printable(`${vmid} ${printable(name, 40)} cannot leave: ${reason}`)),
-    ),
-    ...(migrations.length > 0 ? migrationLines(migrations, view) : []),
-  ];
+/** Lists what each maintenance does to the guests and what blocks it, and the targets of a drain. */
+export function maintenanceLines(
+  maintenances: readonly MaintenancePreview[],
+  view: TableView,
+): readonly string[] {
+  return maintenances
+    .filter((each) => each.kind !== 'LeftOut')
+    .flatMap((each) => [
+      '',
+      ...noteLines([`NodeMaintenance '${each.name}':`]),
+      ...previewLines(viewPreview(each.summary), view.style),
+      ...(each.kind === 'Drain' && each.migrations.length > 0
+        ? ['', ...migrationLines(each.migrations, view)]
+        : []),
+    ])
+    .slice(1);
 }

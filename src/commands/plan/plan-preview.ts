@@ -5,8 +5,8 @@ import type { LoadedCluster, PlanOptions } from './cluster-source.ts';
 import { withFlags } from './cluster-source.ts';
 import { type Comparison, compareOutcomes } from './compare-outcomes.ts';
 import { describeProblem, type ExplainedPlan, explainPlan } from './explained-plan.ts';
-import { type MaintenancePreview, previewMaintenance, withoutDrainedNodes } from './maintenance-preview.ts';
-import { describeMaintenance } from './maintenance-text.ts';
+import { type MaintenancePreview, previewManifest, withoutDrainedNodes } from './maintenance-preview.ts';
+import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
 import { findOutcome } from './plan-outcome.ts';
 
 /** Everything that `cslb plan` has found out. */
@@ -59,10 +59,12 @@ export async function previewMaintenances(
   { input, flags }: PreviewRequest,
   signal: AbortSignal,
 ): Promise<readonly MaintenancePreview[]> {
-  const policy = version.policy && withFlags(version.policy, { proxlbTags: flags.proxlbTags });
-  const scope = { cluster, policy, subject: version.policy ?? input.policy ?? cluster.policy };
+  // Maintenances without a policy beside them inherit from the one of the configuration file or the snapshot.
+  const given = input.policy === undefined ? cluster.policy : version.policy;
+  const policy = given && withFlags(given, { proxlbTags: flags.proxlbTags });
+  const scope = { cluster, policy, subject: version.policy ?? input.policy };
   const previews: MaintenancePreview[] = [];
-  for (const each of version.maintenances) previews.push(await previewMaintenance(each, scope, signal));
+  for (const each of version.maintenances) previews.push(await previewManifest(each, scope, signal));
   return previews;
 }
 
@@ -80,12 +82,7 @@ export function warningsOf({ explained, maintenances }: PlanPreview): readonly s
 /** Whether the lack of a difference in the comparison means that the change does nothing. */
 export function isConclusive({ explained, maintenances }: PlanPreview): boolean {
   const mayActUnseen = (each: MaintenancePreview) =>
-    each.kind === 'LeftOut' && (each.reason === 'Reboot' || each.reason === 'Invalid');
+    each.kind === 'Reboot' || (each.kind === 'LeftOut' && each.reason === 'Invalid');
   const { doubts, made } = explained;
   return doubts.length === 0 && made.undecided === undefined && !maintenances.some(mayActUnseen);
-}
-
-function cannotFinish(preview: MaintenancePreview): boolean {
-  if (preview.kind === 'Drain') return preview.staying.length > 0;
-  return preview.reason === 'Invalid' || preview.reason === 'NodeNotFound';
 }

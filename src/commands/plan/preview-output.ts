@@ -10,7 +10,7 @@ import {
   textSection,
 } from './comparison-text.ts';
 import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
-import { drainLines, maintenanceNotes } from './maintenance-text.ts';
+import { maintenanceLines, maintenanceNotes } from './maintenance-text.ts';
 import { formatMarkdown } from './markdown.ts';
 import { executionOf } from './plan-outcome.ts';
 import { isConclusive, type PlanPreview, warningsOf } from './plan-preview.ts';
@@ -26,12 +26,12 @@ export function previewTable(preview: PlanPreview, view: TableView): string {
   if (comparison === undefined) {
     const plan = formatPlan(explained, view);
     if (maintenances.length === 0) return plan;
-    return `${plan}\n${paragraphs([drainLines(maintenances, view), aboutMaintenances])}`;
+    return `${plan}\n${paragraphs([maintenanceLines(maintenances, view), aboutMaintenances])}`;
   }
   const sections = comparisonSections(comparison).filter(({ lines }) => lines.length > 0);
   return paragraphs([
     ...sections.map(({ title, lines }) => [view.style('bold', `${title}:`), ...lines]),
-    drainLines(maintenances, view),
+    maintenanceLines(maintenances, view),
     noteLines([...new Set([...explained.notes, ...explained.doubts])]),
     aboutMaintenances,
     noteLines([`${summarizeComparison(comparison, isConclusive(preview))}.`]),
@@ -59,7 +59,7 @@ export function previewMarkdown(preview: PlanPreview): string {
     ...(comparison
       ? comparisonSections(comparison)
       : [textSection('Whether the plan runs', [describeExecution(executionOf(policy))])]),
-    block('Drains', drainLines(maintenances, PLAIN_VIEW)),
+    block('Drains and reboots', maintenanceLines(maintenances, PLAIN_VIEW)),
     textSection(
       "The policy's plan",
       present([verdict(made, plainStyle), summary && movabilityText(summary)]),
@@ -87,6 +87,8 @@ export function previewReport({ explained, maintenances, comparison }: PlanPrevi
 function maintenanceReport(preview: MaintenancePreview): object {
   const { name } = preview;
   if (preview.kind === 'LeftOut') return { name, leftOut: preview.reason, message: preview.message };
-  const { node, migrations, staying } = preview;
-  return { name, node, migrations: migrations.map(migrationReport), staying };
+  if (preview.kind === 'Reboot')
+    return { name, preview: preview.summary, missingPrivileges: preview.missingPrivileges };
+  const { node, migrations, staying, summary } = preview;
+  return { name, node, migrations: migrations.map(migrationReport), staying, preview: summary };
 }

@@ -53,7 +53,7 @@ export const NO_SHUTDOWN: KubernetesShutdown = {
 };
 
 interface HostGuests {
-  readonly host: MaintainedNode;
+  readonly host: Pick<MaintainedNode, 'name' | 'state'>;
   readonly cluster: Cluster;
   /** The guests that cannot migrate. */
   readonly bound: readonly Guest[];

@@ -17,6 +17,7 @@ import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { BLOCK_NATURES, type BlockNature } from './block-natures.ts';
+import { withoutHaRefusals } from './projected-cluster.ts';
 
 /** Whether a guest can leave its node, judged by all other nodes. A plan names only the best one. */
 export interface Mobility {
@@ -118,5 +119,5 @@ export function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex)
     const isPartnerThere = (vmid: number) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, node.name);
     return rule.affinity === 'Positive' || !rule.vmids.some(isPartnerThere);
   });
-  return isAllowed && ownTargetBlock(guest, node, index) === undefined;
+  return isAllowed && ownTargetBlock(withoutHaRefusals(guest), node, index) === undefined;
 }

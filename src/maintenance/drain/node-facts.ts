@@ -15,7 +15,13 @@ import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isDue } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
-import { notesOf, obstacleOf, type RebootPreconditions, type WaitReason } from '../state/obstacles.ts';
+import {
+  type NodeSurvey,
+  notesOf,
+  obstacleOf,
+  type RebootPreconditions,
+  type WaitReason,
+} from '../state/obstacles.ts';
 import { whyLocked } from '../state/reboot-lock.ts';
 import { partitionGuests } from './bound-guests.ts';
 import { decideDrain } from './decide-drain.ts';
@@ -126,21 +132,56 @@ function hasGuests(name: string, { cluster }: Inventory): boolean {
   return [...guests, ...cluster.unreadable, ...cluster.incoming].some(({ node }) => node === name);
 }
 
+/** Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`. */
+export function startsOnlyByOnboot({ status, template, ha }: Guest): boolean {
+  return status === 'stopped' && !template && !ha;
+}
+
 /**
  * Returns the stopped guests that `onboot` would start. They may be stopped on purpose, for example because a
- * replacement server uses the same IP address. HA guests ignore `onboot`.
+ * replacement server uses the same IP address.
  */
 async function stoppedWithOnboot(
   { proxmox, signal }: MaintenanceContext,
   node: string,
   { cluster }: Inventory,
 ): Promise<readonly Guest[]> {
-  const stopped = cluster.guests.filter(
-    (guest) => guest.node === node && guest.status === 'stopped' && !guest.template && !guest.ha,
-  );
+  const stopped = cluster.guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));
   if (stopped.length === 0) return [];
   const vmids = await proxmox.startingWithNode(stopped, signal);
   return stopped.filter(({ vmid }) => vmids.includes(vmid));
+}
+
+/** Reads what decides whether a node may go down, apart from its running guests. */
+export async function surveyNode(
+  context: MaintenanceContext,
+  { name: node, state }: MaintainedNode,
+  inventory: Inventory,
+  signal: AbortSignal,
+): Promise<NodeSurvey> {
+  const { proxmox, record, peers } = context;
+  const { action, qdevice, guestsThatCannotMove } = record.object.spec;
+  // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
+  // further step depends on the votes.
+  const skipsVotes = state === ACTIONS[action].finalState;
+  const impact = await proxmox.readShutdownImpact(node, signal, {
+    skipsVotes,
+    hasNoQDevice: qdevice === 'None',
+  });
+  const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
+  return {
+    impact,
+    missingPrivileges: rebootsNodes(action)
+      ? await proxmox.missingPowerPrivileges(signal, guestsThatCannotMove === 'Shutdown')
+      : [],
+    othersNodes: heldNodes(peers.maintenances),
+    foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
+      ({ vmid, user }) => `${vmid} (${user})`,
+    ),
+    lock: await whyLocked(context, inventory),
+    seesAllGuests: await proxmox.seesAllGuests(signal),
+    wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
+  };
 }
 
 async function evaluateNode(
@@ -150,21 +191,11 @@ async function evaluateNode(
 ): Promise<
   Pick<NodeReading, 'obstacle' | 'notes' | 'isBackupRunning' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
 > {
-  const { proxmox, signal, record, peers } = context;
+  const { proxmox, signal, record } = context;
   const { spec } = record.object;
-  const { action } = spec;
   const node = entry.name;
-  const shutsDown = spec.guestsThatCannotMove === 'Shutdown';
-  // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
-  // further step depends on the votes.
-  const skipsVotes = entry.state === ACTIONS[action].finalState;
-  const impact = await proxmox.readShutdownImpact(node, signal, {
-    skipsVotes,
-    hasNoQDevice: spec.qdevice === 'None',
-  });
-  const missingPrivileges = rebootsNodes(action)
-    ? await proxmox.missingPowerPrivileges(signal, shutsDown)
-    : [];
+  const survey = await surveyNode(context, entry, inventory, signal);
+  const { impact } = survey;
   const names = inventory.cluster.nodes.map(({ name }) => name);
   const decision = await decideDrain(
     { node, spec, impact, settings: settingsFor(context, entry, names) },
@@ -174,22 +205,14 @@ async function evaluateNode(
     },
   );
   const { cluster } = decision.drain;
-  const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
-  const foreign = foreignMigrations(entries, inventory.runningMigrations);
   const partition = await partitionGuests(context, entry, decision, impact);
   const { kubernetes } = partition;
   const preconditions: RebootPreconditions = {
+    ...survey,
     node,
     cluster,
-    impact,
-    kubernetes: kubernetes.clusters,
     spec,
-    missingPrivileges,
-    othersNodes: heldNodes(peers.maintenances),
-    foreignMigrations: foreign.map(({ vmid, user }) => `${vmid} (${user})`),
-    lock: await whyLocked(context, inventory),
-    seesAllGuests: await proxmox.seesAllGuests(signal),
-    wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
+    kubernetes: kubernetes.clusters,
   };
   return {
     ...partition,

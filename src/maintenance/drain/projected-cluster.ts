@@ -30,7 +30,9 @@ export function afterMoves(cluster: Cluster, targets: ReadonlyMap<number, string
   const copied = new Map(moves.map(({ guest }) => [guest, copiedBytes([guest], index)]));
   const moved: Cluster = {
     ...cluster,
-    guests: cluster.guests.map((guest) => movedTo(guest, targets.get(guest.vmid) ?? guest.node)),
+    guests: cluster.guests.map((guest) =>
+      movedTo(withoutHaRefusals(guest), targets.get(guest.vmid) ?? guest.node),
+    ),
     ha: {
       ...cluster.ha,
       services: cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node })),
@@ -70,4 +72,14 @@ function movedTo(guest: Guest, target: string): Guest {
       examination: { ...examination, allowedNodes: swapped(examination.allowedNodes) },
     }),
   };
+}
+
+/** Drops what Proxmox has said about HA rules, which holds only for the cluster as it is. Our own rules remain. */
+export function withoutHaRefusals(guest: Guest): Guest {
+  const examination = examined(guest);
+  const lifted = examination?.refusals.filter(({ isOnlyByHa }) => isOnlyByHa).map(({ node }) => node) ?? [];
+  if (examination === undefined || lifted.length === 0) return guest;
+  const refusals = examination.refusals.filter(({ isOnlyByHa }) => !isOnlyByHa);
+  const allowedNodes = examination.allowedNodes && [...examination.allowedNodes, ...lifted];
+  return { ...guest, examination: { ...examination, refusals, allowedNodes } };
 }

@@ -2,7 +2,7 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/no
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
-import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -57,21 +57,31 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
   const deselected = (status.nodes ?? []).filter(
     ({ name, state }) => state === 'Done' && names.includes(name) && !named.includes(name),
   );
-  const running = inventory.cluster.guests.filter(({ status }) => status !== 'stopped');
-  const runningOn = Map.groupBy(running, ({ node }) => node);
-  const memoryOn = ({ name }: MaintainedNode) =>
-    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
   const waiting = entries.filter((entry) => entry.state === 'Waiting' && !isSkippedAsOffline(entry));
   return {
-    waiting: waiting.sort(
-      (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
-    ),
+    waiting: inTurnOrder(waiting, inventory.cluster),
     nodes: [...entries, ...deselected].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names) ??
       whyTooMany(selected) ??
       (waiting.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unknown)),
   };
+}
+
+/** Sorts nodes by their guests' total memory, smallest first, so that guests move as rarely as possible. */
+export function inTurnOrder<T extends { readonly name: string }>(
+  nodes: readonly T[],
+  { guests }: Cluster,
+): readonly T[] {
+  const runningOn = Map.groupBy(
+    guests.filter(({ status }) => status !== 'stopped'),
+    ({ node }) => node,
+  );
+  const memoryOn = ({ name }: T) =>
+    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  return nodes.toSorted(
+    (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
+  );
 }
 
 /**

@@ -42,6 +42,8 @@ export interface MaintenanceMemory {
     /** The time spent waiting for each reason in earlier windows, since a node last finished. */
     readonly earlierMs: ReadonlyMap<string | undefined, number>;
   };
+  /** When `status.preview` was made, and a digest of the settings that it was made with. */
+  preview?: { readonly digest: string; readonly madeAt: number };
   /** The node whose Kubernetes drain has timed out, until a node reboots. */
   timedOutNode?: string | undefined;
   /** The recent migrations off the node that is being drained. */

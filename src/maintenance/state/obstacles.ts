@@ -50,6 +50,9 @@ export interface RebootPreconditions {
   readonly spec: NodeMaintenanceSpec;
 }
 
+/** What is known about a node apart from its running guests. */
+export type NodeSurvey = Omit<RebootPreconditions, 'node' | 'cluster' | 'spec' | 'kubernetes'>;
+
 /** Returns the most severe reason against taking the node down now. */
 export function obstacleOf(preconditions: RebootPreconditions): WaitReason | undefined {
   return obstaclesOf(preconditions)[0];

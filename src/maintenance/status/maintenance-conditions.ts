@@ -2,8 +2,9 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { needsPerson } from '../../api/remedies.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
-import { present } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { startCommand } from '../state/foreign-lock.ts';
@@ -23,7 +24,7 @@ export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow'
  */
 export function conditionsOf(
   { spec: { action }, metadata }: StoredMaintenance,
-  { nodes = [], node, reboot }: NodeMaintenanceStatus,
+  { nodes = [], node, reboot, preview }: NodeMaintenanceStatus,
   why: WaitReason | undefined,
   notes: readonly string[],
   warning: string | undefined,
@@ -47,7 +48,10 @@ export function conditionsOf(
   const done = countDone(action, nodes);
   const message = `${done} of ${nodes.length} nodes are done.`;
   const ready: WaitReason = working
-    ? { reason: 'Maintaining', message: describeWork(working) }
+    ? {
+        reason: 'Maintaining',
+        message: present([describeWork(working), describeLater(preview, nodes)]).join(' '),
+      }
     : { reason: 'Complete', message: [message, ...notes].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
   const current = obstacle ?? ready;
@@ -90,6 +94,18 @@ function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedN
     default:
       return `${name} is next.`;
   }
+}
+
+/** Warns of the blockers that the maintenance will meet after the node in progress. */
+function describeLater(
+  preview: NodeMaintenanceStatus['preview'],
+  nodes: readonly MaintainedNode[],
+): string | undefined {
+  const isLater = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
+  const blocked = preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isLater(node)) ?? [];
+  if (blocked.length === 0 || !preview?.blockers.some(needsPerson)) return undefined;
+  const named = blocked.map(({ vmid, name, node }) => `${vmid} ${name} on ${node}`);
+  return `Later nodes are blocked by ${abbreviateList(named, 3)}: see status.preview.blockers.`;
 }
 
 function countDone(action: MaintenanceAction, nodes: readonly MaintainedNode[]): number {

@@ -11,7 +11,10 @@ export function parseNodeRejections(
 ): readonly NodeRejection[] {
   return Object.entries(refused).flatMap(([node, details]) => {
     const reasons = Object.entries(details).flatMap(([reason, items]) => describeReason(reason, items));
-    return reasons.length === 0 ? [] : [{ node, reasons }];
+    const isOnlyByHa = Object.entries(details).every(
+      ([reason, items]) => reason === 'blocking-ha-resources' || describeReason(reason, items).length === 0,
+    );
+    return reasons.length === 0 ? [] : [{ node, reasons, ...(isOnlyByHa && { isOnlyByHa }) }];
   });
 }
 

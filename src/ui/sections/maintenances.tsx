@@ -1,4 +1,5 @@
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
+import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
 import { Ago } from '../components/times.tsx';
@@ -10,7 +11,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   return (
     <section aria-labelledby="maintenances">
       <h2 id="maintenances">Maintenance</h2>
-      {maintenances.map(({ namespace, name, indicator, purpose, suspended, message, nodes }) => (
+      {maintenances.map(({ namespace, name, indicator, purpose, suspended, message, nodes, preview }) => (
         <div class="maintenance" key={`${namespace}/${name}`}>
           <p class="said">
             <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
@@ -22,6 +23,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
               <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
             )}
           </FirstItems>
+          {preview && <Preview {...preview} />}
         </div>
       ))}
     </section>
@@ -60,5 +62,41 @@ function Node({ name, state, done, steps, isActive, isFailed, since, message }: 
       </span>
       {message && <p>{message}</p>}
     </li>
+  );
+}
+
+/** Shows what will happen to the guests of each node that waits. It is open if a person has to act. */
+function Preview({ turns, remedies }: PreviewView) {
+  const isBlocked = remedies.some(({ needsPerson }) => needsPerson);
+  return (
+    <details class="preview" open={isBlocked}>
+      <summary>{isBlocked ? 'Preview: it cannot finish yet' : 'Preview of the remaining nodes'}</summary>
+      <dl>
+        {turns.map(({ node, outcomes, isEmpty, notes }) => (
+          <div key={node}>
+            <dt>{node}</dt>
+            {outcomes.map(({ label, harm, guests }) => (
+              <dd key={label}>
+                <b class={harm === 'Blocked' ? 'failed' : ''}>{label}:</b> {guests.join(', ')}
+              </dd>
+            ))}
+            {isEmpty && <dd class="quiet">no guest has to leave</dd>}
+            {notes.map((note) => (
+              <dd key={note} class="quiet">
+                {note}
+              </dd>
+            ))}
+          </div>
+        ))}
+        {remedies.map(({ advice, blockers }) => (
+          <div key={advice}>
+            <dt>{advice}</dt>
+            {blockers.map((blocker) => (
+              <dd key={blocker}>{blocker}</dd>
+            ))}
+          </div>
+        ))}
+      </dl>
+    </details>
   );
 }

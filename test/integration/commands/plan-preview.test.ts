@@ -119,8 +119,32 @@ describe('cslb plan for a pull request', function () {
       expect((await plan([idle, drain()], '--exit-code')).code).to.equal(3);
     });
 
+    it('shows each node of a reboot, and names the blockers of all nodes under their remedy', async () => {
+      const { plan, report } = await start();
+      const reboot = drain({ action: 'Reboot', nodes: ['*'] });
+      const { stdout, code } = await plan([policy(), reboot], '--strict');
+      expect(code).to.equal(4);
+      expect(unwrapped(stdout))
+        .to.include('1. pve2 migrate live 102 guest-102')
+        .and.match(
+          /201 guest-201 on pve3; 200 guest-200 on pve1: it is a container.*→ Set `migration.containers: Restart`/,
+        )
+        .and.include('Its token needs Sys.PowerMgmt on /nodes');
+      expect((await report([policy(), reboot])).migrations).to.deep.equal(
+        (await report([policy()])).migrations,
+      );
+    });
+
+    it("previews a maintenance's own migration settings, even without a policy beside it", async () => {
+      const { plan } = await start();
+      const { stdout, code } = await plan([drain({ action: 'Reboot', nodes: ['*'], ...RESTART })]);
+      expect(code).to.equal(0);
+      expect(unwrapped(stdout))
+        .to.match(/1\. pve3 migrate live 103 guest-103 restart 201 guest-201/)
+        .and.not.include('Blocked');
+    });
+
     for (const [situation, maintenance, leftOut] of [
-      ['a reboot', drain({ action: 'Reboot' }), 'Reboot'],
       ['a suspended drain', drain({ suspend: true }), 'Suspended'],
       ['a drain in another cluster', drain({ clusterRef: { name: 'other' } }), 'OtherCluster'],
       ['a drain in another namespace', drain({}, { namespace: 'theirs' }), 'OtherCluster'],
@@ -141,7 +165,7 @@ describe('cslb plan for a pull request', function () {
         const reboot = drain({ action: 'Reboot', nodes: ['*'] }, { name: 'kernel' });
         const { stdout, code } = await plan([policy(), drain(), reboot], '-o', output);
         expect(code).to.equal(0);
-        expect(unwrapped(stdout)).to.include('reboot *, which this plan does not show');
+        expect(unwrapped(stdout)).to.match(/reboots up to 3 nodes|name"?: "?kernel/);
         expect(stdout).to.match(/'disk' drains pve3|name"?: "?disk/);
       });
     }

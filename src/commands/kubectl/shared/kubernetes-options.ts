@@ -9,6 +9,7 @@ import { loadKubeConfig } from '../../../kubernetes/kubeconfig/load-kubeconfig.t
 import { systemClock } from '../../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../../lib/errors.ts';
 import { silentLogger } from '../../../lib/logger.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { CommandIo } from '../../command.ts';
 import type { OptionValues } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
@@ -42,6 +43,13 @@ export interface CommandClient extends ApiClient {
 }
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
+
+/** Returns the `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
+export function clusterOptionsOf(values: KubernetesValues): string {
+  return (['context', 'kubeconfig'] as const)
+    .flatMap((option) => (values[option] === undefined ? [] : ` --${option} ${shellQuote(values[option])}`))
+    .join('');
+}
 
 const REQUEST_TIMEOUT_MS = 15_000;
 /** The retry limit, which matches kubectl's. */

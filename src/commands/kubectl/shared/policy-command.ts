@@ -19,7 +19,7 @@ import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
 import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
 import { findNamespace } from './find-namespace.ts';
-import { KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
+import { clusterOptionsOf, KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
 import {
   createObjectClient,
   createPolicies,
@@ -110,9 +110,7 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
     const values = parsed.values as OptionValues<T>;
     const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
     const format = outputFormat(output, ['text', 'json']);
-    const clusterOptions = (['context', 'kubeconfig'] as const)
-      .flatMap((option) => (access[option] === undefined ? [] : ` --${option} ${shellQuote(access[option])}`))
-      .join('');
+    const clusterOptions = clusterOptionsOf(access);
     const given = parsed.positionals;
     const needed = words.filter((word) => !word.startsWith('['));
     if (given.length < needed.length || given.length > words.length) {

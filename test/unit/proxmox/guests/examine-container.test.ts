@@ -63,7 +63,7 @@ describe('examination of a container', () => {
   it('reads the refusals of nodes, whose keys have dashes', async () => {
     const migrate = fixtureData('9.1/GET_nodes_pve2_lxc_200_migrate_ha');
     expect((await examinedOf(ofContainer({ migrate }))).refusals).to.deep.equal([
-      { node: 'pve1', reasons: ['HA rules keep it away from vm:100'] },
+      { node: 'pve1', reasons: ['HA rules keep it away from vm:100'], isOnlyByHa: true },
     ]);
   });
 

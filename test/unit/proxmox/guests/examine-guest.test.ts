@@ -73,7 +73,7 @@ describe('examination of a VM', () => {
       ],
       [
         fixtureData('9.1/GET_nodes_pve1_qemu_100_migrate_ha'),
-        [{ node: 'pve2', reasons: ['HA rules keep it away from ct:200'] }],
+        [{ node: 'pve2', reasons: ['HA rules keep it away from ct:200'], isOnlyByHa: true }],
       ],
       [
         fixtureData('9.1/GET_nodes_pve3_qemu_104_migrate_local'),
@@ -115,7 +115,13 @@ describe('examination of a VM', () => {
             },
           },
         },
-        [{ node: 'pve2', reasons: ['HA rules keep vm:100 off it', 'HA rules keep it away from ct:200'] }],
+        [
+          {
+            node: 'pve2',
+            reasons: ['HA rules keep vm:100 off it', 'HA rules keep it away from ct:200'],
+            isOnlyByHa: true,
+          },
+        ],
       ],
     ];
     for (const [migrate, refusals] of cases) {

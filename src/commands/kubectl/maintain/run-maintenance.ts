@@ -1,0 +1,208 @@
+import { isDeepStrictEqual } from 'node:util';
+import { stringify } from 'yaml';
+import { findCondition } from '../../../api/condition-updates.ts';
+import { rebootsNodes } from '../../../api/maintenance-actions.ts';
+import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
+import { isDraft } from '../../../api/suspension.ts';
+import { orAborted } from '../../../lib/abort.ts';
+import { usageError } from '../../../lib/errors.ts';
+import { present } from '../../../lib/text/listing.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import { viewPreview } from '../../../presentation/view-preview.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../../proxmox/proxmox-cluster.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import type { ExitCode, TextSink } from '../../command.ts';
+import { confirm } from '../../init/progress.ts';
+import { previewLines } from '../../terminal/preview-lines.ts';
+import { type Style, styleFor } from '../../terminal/style.ts';
+import { noteLines, paragraphs, wrapText } from '../../terminal/table.ts';
+import { createObjectClient } from '../shared/objects.ts';
+import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
+import { followMaintenance } from './follow-maintenance.ts';
+import { describeCost, type Proposal, propose, SETTINGS } from './proposal.ts';
+import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
+
+export interface MaintenanceOrder {
+  readonly spec: NewSpec;
+  /** The settings that flags have accepted. */
+  readonly accepted: readonly SettingRemedy[];
+  /** `Start` and `Watch` create the maintenance, and `Watch` follows it to its end. */
+  readonly goal: 'Preview' | 'Export' | 'Start' | 'Watch';
+  readonly asks: boolean;
+}
+
+/** Previews a maintenance, asks once, creates it and follows it. */
+export async function runMaintenance(
+  session: MaintenanceSession,
+  order: MaintenanceOrder,
+): Promise<ExitCode> {
+  const { io, client, namespace } = session;
+  const { spec, goal } = order;
+  const all = await createObjectClient<StoredMaintenance>(client, NODE_MAINTENANCES, namespace).list();
+  const begun = all.find((each) => isUnderWay(each, spec));
+  if (begun && (goal === 'Start' || goal === 'Watch')) {
+    const { name } = begun.metadata;
+    write(io.stdout, [noteLines([`The NodeMaintenance ${name} already does this, and keeps its settings.`])]);
+    return await finish(session, name, order);
+  }
+  await deleteAbandonedDrafts(session, all);
+  io.stderr.write('Asking the operator for a preview…\n');
+  // A draft selects every named node, whatever the clocks say.
+  const everyNode = rebootsNodes(spec.action) ? ({ onlyIf: 'Always' } as const) : {};
+  const proposal = await propose(spec, order.accepted, (each) =>
+    previewOf(session, { ...each, ...everyNode }),
+  );
+  const { preview } = proposal;
+  const sink = goal === 'Export' ? io.stderr : io.stdout;
+  const style = styleFor({
+    env: io.env,
+    isTerminal: goal === 'Export' ? io.isStderrTerminal : io.isTerminal,
+  });
+  const isBlocked = preview.blockers.some(needsPerson);
+  write(sink, [
+    noteLines([
+      rebootsNodes(spec.action)
+        ? `These nodes of ${spec.clusterRef.name} reboot, one at a time:`
+        : `This node of ${spec.clusterRef.name} is drained:`,
+    ]),
+    previewLines(viewPreview(preview), style),
+    settingLines(proposal, style),
+    noteLines(alternatives(proposal, order)),
+    isBlocked
+      ? noteLines([
+          'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.',
+        ])
+      : [],
+  ]);
+  const name = nameOf(spec, preview.time);
+  const once = rebootsNodes(spec.action) ? oneRound(preview.time) : {};
+  const complete = { ...spec, ...once, ...proposal.settings };
+  if (goal === 'Export')
+    io.stdout.write(stringify(manifestOf(session, { name }, complete), { version: '1.1' }));
+  if (isBlocked) return 3;
+  if (goal === 'Preview' || goal === 'Export') return 0;
+  await obtainConsent(session, proposal, order);
+  await createMaintenance(session, { name }, complete);
+  write(io.stdout, [noteLines([`Created the NodeMaintenance ${name}.`])]);
+  return await finish(session, name, order);
+}
+
+/** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
+function isUnderWay(maintenance: StoredMaintenance, { clusterRef, action, nodes }: NewSpec): boolean {
+  const { spec, status, metadata } = maintenance;
+  const isSame =
+    spec.clusterRef.name === clusterRef.name &&
+    spec.action === action &&
+    isDeepStrictEqual(spec.nodes.toSorted(), nodes.toSorted());
+  if (!isSame || isDraft(maintenance) || metadata.deletionTimestamp !== undefined) return false;
+  if (!rebootsNodes(action)) return true;
+  const isOneRound = spec.onlyIf === 'BootedBefore' && spec.windows.length === 0;
+  return isOneRound && findCondition(status?.conditions, 'Complete')?.status !== 'True';
+}
+
+/**
+ * Selects the nodes that have not booted since the preview. Unlike `Always`, this reboots no node again if Git or
+ * a backup recreates the object. The time is in the past for every node, because a future one selects none.
+ */
+function oneRound(previewTime: string): Pick<NewSpec, 'onlyIf' | 'bootedBefore'> {
+  return {
+    onlyIf: 'BootedBefore',
+    bootedBefore: formatTime(Date.parse(previewTime) - MAX_NODE_CLOCK_SKEW_MS),
+  };
+}
+
+function nameOf({ action, nodes, clusterRef }: NewSpec, time: string): string {
+  const suffix = rebootsNodes(action) ? time.replaceAll(/[-:Z]/g, '').replace('T', '-') : nodes.join('-');
+  return `${action}-${clusterRef.name.slice(0, 100)}-${suffix}`.toLowerCase();
+}
+
+function settingLines({ used, preview }: Proposal, style: Style): readonly string[] {
+  if (used.length === 0)
+    return preview.blockers.length > 0 ? [] : ['No guest goes down, and no setting is needed.'];
+  return [
+    style('bold', 'It uses these settings, for this maintenance only:'),
+    ...used.flatMap((setting) => [
+      `  ${SETTINGS[setting].field}`,
+      ...wrapText(describeCost(setting, preview), 79, '      '),
+    ]),
+  ];
+}
+
+/** Names the flags that choose another way than the proposed one. */
+function alternatives({ used, preview }: Proposal, { accepted }: MaintenanceOrder): readonly string[] {
+  return present([
+    used.includes('ShutDownGuests') &&
+      !accepted.includes('CopyLocalDisks') &&
+      'If only local disks keep a guest, --copy-local-disks moves it instead.',
+    preview.blockers.some(({ remedy }) => remedy === 'LetHaMigrate') &&
+      !accepted.includes('ShutDownHaGuests') &&
+      'Or leave HA as it is, and accept their downtime with --shut-down-ha-guests.',
+  ]);
+}
+
+/** @throws OperatorError `Usage` unless the user agrees. `--yes` agrees to no downtime. */
+async function obtainConsent(
+  { io, stop }: MaintenanceSession,
+  { used }: Proposal,
+  { accepted, asks }: MaintenanceOrder,
+): Promise<void> {
+  const flags = used
+    .filter((setting) => !accepted.includes(setting))
+    .flatMap((setting) => SETTINGS[setting].consent ?? [])
+    .map((flag) => `--${flag}`);
+  if (asks) {
+    const hasDowntime = used.some((setting) => SETTINGS[setting].consent !== undefined);
+    const unattended = `nothing was started: without a terminal, add ${['--yes', ...flags].join(' ')}.`;
+    await orAborted(
+      confirm(io, hasDowntime ? 'Accept this downtime, and start?' : 'Start?', unattended),
+      stop,
+    );
+  } else if (flags.length > 0) {
+    throw usageError(`nothing was started, because --yes accepts no downtime: add ${flags.join(' ')}.`);
+  }
+  stop.throwIfAborted();
+}
+
+async function finish(
+  session: MaintenanceSession,
+  name: string,
+  { spec, goal }: MaintenanceOrder,
+): Promise<ExitCode> {
+  const { io, scope } = session;
+  const reboots = rebootsNodes(spec.action);
+  const end = goal === 'Watch' ? await followMaintenance(session, name) : ({ kind: 'Started' } as const);
+  const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
+  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  kubectl delete nmaint ${name}${scope}`]]);
+  const ending = reboots
+    ? 'To end it after the node that is rebooting:'
+    : 'To end the drain, so that guests may return:';
+  switch (end.kind) {
+    case 'Complete':
+      say(
+        reboots
+          ? 'Complete: every node has rebooted.'
+          : `Complete: ${spec.nodes.join(', ')} is drained, and is kept empty.`,
+      );
+      howToEnd(reboots ? 'The object starts nothing more. To remove it:' : ending);
+      return 0;
+    case 'Started':
+      howToEnd(ending);
+      return 0;
+    case 'Deleted':
+      say('The maintenance was deleted before it was complete.');
+      return 1;
+    case 'Interrupted':
+      say('Stopped watching. The maintenance continues: run this command again to watch it.');
+      howToEnd(ending);
+      return 1;
+    case 'Stalled':
+      say(`Stalled: ${end.message}`, 'It continues once that is fixed: run this command again to watch it.');
+      howToEnd(ending);
+      return 3;
+  }
+}
+
+/** Prints paragraphs, after a blank line. */
+function write(sink: TextSink, texts: readonly (readonly string[])[]): void {
+  sink.write(`\n${paragraphs(texts)}`);
+}

@@ -1,0 +1,39 @@
+import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
+import { API_VERSION } from '../../../api/resource.ts';
+import { invalidInput } from '../../../lib/errors.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import type { CommandIo } from '../../command.ts';
+import { explainAuthError } from '../shared/auth-errors.ts';
+import type { CommandClient } from '../shared/kubernetes-options.ts';
+
+/** What the steps of `kubectl cslb drain` and `reboot` share. */
+export interface MaintenanceSession {
+  readonly client: CommandClient;
+  readonly namespace: string;
+  readonly io: CommandIo;
+  /** Aborted by Ctrl-C. */
+  readonly stop: AbortSignal;
+  /** The options that select the namespace and the Kubernetes cluster, for commands that are printed. */
+  readonly scope: string;
+}
+
+/** A spec without the fields that have defaults. */
+export type NewSpec = Partial<NodeMaintenanceSpec> & Pick<NodeMaintenanceSpec, 'clusterRef' | 'nodes' | 'action'>;
+
+interface NewMetadata {
+  readonly name: string;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+export function manifestOf({ namespace }: MaintenanceSession, metadata: NewMetadata, spec: NewSpec) {
+  return { apiVersion: API_VERSION, kind: NODE_MAINTENANCES.kind, metadata: { ...metadata, namespace }, spec };
+}
+
+/** Ctrl-C does not abort the request, so that the command knows whether the object exists. */
+export async function createMaintenance(session: MaintenanceSession, metadata: NewMetadata, spec: NewSpec): Promise<void> {
+  try {
+    await session.client.create(NODE_MAINTENANCES, manifestOf(session, metadata, spec), new AbortController().signal);
+  } catch (error) {
+    throw explainAuthError(error);
+  }
+}

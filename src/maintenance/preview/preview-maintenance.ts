@@ -1,0 +1,223 @@
+import type { NodeMaintenanceSpec, PreviewedGuest } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { localDisks } from '../../balancing/constraints/volumes.ts';
+import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import { type BalanceSettings, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import type { Reading } from '../../balancing/outage/outage.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
+import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { withShutdown } from '../drain/bound-guests.ts';
+import { decideDrain } from '../drain/decide-drain.ts';
+import {
+  drainSettings,
+  type PolicySpec,
+  returnSettings,
+  withoutDrainedTargets,
+} from '../drain/inherited-settings.ts';
+import type { KubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
+import { afterMoves } from '../drain/projected-cluster.ts';
+import { inTurnOrder } from '../state/candidates.ts';
+import type { LeavingGuest } from '../state/next-step.ts';
+import { type NodeSurvey, notesOf, obstaclesOf, type WaitReason } from '../state/obstacles.ts';
+
+export interface PreviewQuestion {
+  readonly spec: NodeMaintenanceSpec;
+  /** The inherited settings, with the maintenance's own. */
+  readonly policy: PolicySpec;
+  readonly inventory: Inventory;
+  /** The nodes that need the maintenance, by name. */
+  readonly surveys: ReadonlyMap<string, Reading<NodeSurvey>>;
+}
+
+export interface PreviewSource {
+  /** Its examinations must be those of the guests where the inventory has them, and must not change. */
+  readonly planning: Planning;
+  /** Says which of a node's bound guests Kubernetes lets go down. */
+  checkShutdown(node: string, bound: readonly number[]): Promise<KubernetesShutdown>;
+}
+
+/** What a maintenance does to one node. */
+export interface NodeTurn {
+  readonly node: string;
+  readonly migrations: readonly PlannedMigration[];
+  /** Every guest that the turn concerns, sorted by VMID. */
+  readonly guests: readonly PreviewedGuest[];
+  readonly stuck: readonly LeavingGuest[];
+  readonly obstacles: readonly WaitReason[];
+  /** The ties that its migrations break, each with a phrase for the harm. */
+  readonly brokenTies: readonly { readonly vmid: number; readonly name: string; readonly harm: string }[];
+  /** Whether all guests with a broken tie return after the reboot. */
+  readonly returnsHome: boolean;
+  readonly notes: readonly string[];
+}
+
+/**
+ * Walks through a maintenance, node by node, with the maintenance's own decisions. It changes nothing, and
+ * reads nothing but what `source` gives it.
+ *
+ * Like the maintenance, it passes over a node whose guests cannot leave. Once only such nodes are left, it
+ * describes each of them in the cluster in which the maintenance would stall.
+ */
+export async function previewMaintenance(
+  question: PreviewQuestion,
+  source: PreviewSource,
+): Promise<readonly NodeTurn[]> {
+  const turns: NodeTurn[] = [];
+  let { cluster } = question.inventory;
+  let waiting = [...question.surveys.keys()].map((name) => ({ name }));
+  while (waiting.length > 0) {
+    const blocked: NodeTurn[] = [];
+    for (const { name } of inTurnOrder(waiting, cluster)) {
+      const { turn, after } = await previewNode(name, cluster, question, source);
+      if (turn.stuck.some(({ why }) => why?.stalled)) {
+        blocked.push(turn);
+        continue;
+      }
+      turns.push(turn);
+      cluster = after;
+      break;
+    }
+    if (blocked.length === waiting.length) return [...turns, ...blocked];
+    waiting = waiting.filter(({ name }) => name !== turns.at(-1)?.node);
+  }
+  return turns;
+}
+
+async function previewNode(
+  node: string,
+  cluster: Cluster,
+  question: PreviewQuestion,
+  source: PreviewSource,
+): Promise<{ readonly turn: NodeTurn; readonly after: Cluster }> {
+  const { spec, policy, inventory, surveys } = question;
+  const survey = surveys.get(node);
+  if (survey?.kind !== 'Read') return { turn: unreadTurn(node, survey?.detail ?? ''), after: cluster };
+  const { planning } = source;
+  const planIn = (known: Cluster, settings: PlanSettings) =>
+    planMigrations(planning, {
+      inventory: { ...inventory, cluster: known },
+      settings,
+      history: NO_HISTORY,
+      isRequested: false,
+    });
+  const names = cluster.nodes.map(({ name }) => name);
+  const others = names.filter((name) => name !== node);
+  const settings = drainSettings(withoutDrainedTargets(policy, others), node, spec.action);
+  const decision = await decideDrain(
+    { node, spec, settings, impact: survey.value.impact },
+    {
+      plan: (each) => planIn(cluster, each),
+      examine: (guest) => planning.proxmox.examineGuest(guest, planning.signal),
+    },
+  );
+  const kubernetes = await source.checkShutdown(
+    node,
+    decision.bound.map(({ guest }) => guest.vmid),
+  );
+  const { guests: leaving, shutDown, drain } = withShutdown(decision, kubernetes);
+  const { migrations } = drain.plan;
+  const drained = afterMoves(drain.cluster, targetsOf(migrations));
+  const ties = brokenTies(drain.cluster, migrations, drain.settings);
+  const away = rebootsNodes(spec.action)
+    ? (spec.afterwards === 'Return' ? leaving : ties).map(({ vmid }) => vmid)
+    : [];
+  const back =
+    away.length > 0
+      ? await planIn(drained, returnSettings(withoutDrainedTargets(policy, names), node, away))
+      : undefined;
+  const returns = targetsOf(back?.plan.migrations ?? []);
+  const stuck = leaving.filter(({ why }) => why !== undefined);
+  const preconditions = {
+    ...survey.value,
+    node,
+    spec,
+    cluster: inventory.cluster,
+    kubernetes: kubernetes.clusters,
+  };
+  const guests: PreviewedGuest[] = [
+    ...(back ? movedGuests(node, back) : []),
+    ...movedGuests(node, drain),
+    ...decision.leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
+    ...cluster.guests.filter(({ vmid }) => shutDown.includes(vmid)).map((guest) => shutDownWith(node, guest)),
+    ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
+  ];
+  const turn: NodeTurn = {
+    node,
+    migrations,
+    // A guest that returns is listed once.
+    guests: [...new Map(guests.map((guest) => [guest.vmid, guest])).values()].sort(
+      (one, other) => one.vmid - other.vmid,
+    ),
+    stuck,
+    obstacles: [...obstaclesOf(preconditions), ...(kubernetes.obstacle ? [kubernetes.obstacle] : [])],
+    brokenTies: ties,
+    returnsHome: ties.every(({ vmid }) => returns.get(vmid) === node),
+    notes: [...kubernetes.notes, ...notesOf(preconditions)],
+  };
+  return { turn, after: back ? afterMoves(back.cluster, returns) : drained };
+}
+
+function unreadTurn(node: string, detail: string): NodeTurn {
+  const why: WaitReason = {
+    reason: 'NodeUnavailable',
+    message: `${node} could not be read: ${detail}.`,
+    remedies: ['ReadAgain'],
+  };
+  return {
+    node,
+    migrations: [],
+    guests: [],
+    stuck: [],
+    obstacles: [why],
+    brokenTies: [],
+    returnsHome: true,
+    notes: [],
+  };
+}
+
+function movedGuests(node: string, { plan, cluster, settings }: LivePlan): readonly PreviewedGuest[] {
+  const index = indexCluster(cluster, settings);
+  const targets = targetsOf(plan.migrations);
+  return cluster.guests
+    .filter(({ vmid }) => targets.has(vmid))
+    .map((guest) => ({ ...moved(node, guest), ...disksOf(guest, index) }));
+}
+
+function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGuest {
+  if (status === 'stopped') return { vmid, name, node, outcome: 'Offline' };
+  return { vmid, name, node, outcome: type === 'lxc' ? 'Restart' : 'Live' };
+}
+
+function shutDownWith(node: string, { vmid, name, ha }: Guest): PreviewedGuest {
+  return { vmid, name, node, outcome: 'Shutdown', ...(ha && { via: 'HA' }) };
+}
+
+function disksOf(guest: Guest, index: ClusterIndex): Pick<PreviewedGuest, 'via'> {
+  const examination = examined(guest);
+  const disks = examination ? localDisks(examination, index) : [];
+  if (disks.length === 0) return {};
+  const isReplicated = guest.replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
+  return { via: isReplicated ? 'Replica' : 'Copy' };
+}
+
+function brokenTies(
+  { guests }: Cluster,
+  migrations: readonly PlannedMigration[],
+  { ignoredTies }: BalanceSettings,
+): NodeTurn['brokenTies'] {
+  const targets = targetsOf(migrations);
+  return guests
+    .toSorted((one, other) => one.vmid - other.vmid)
+    .flatMap((guest) => {
+      const target = targets.get(guest.vmid);
+      const ties = target === undefined ? [] : tiesAgainst(guest, target, ignoredTies);
+      return [...new Set(ties.map(({ detail }) => detail))].map((harm) => ({
+        vmid: guest.vmid,
+        name: guest.name,
+        harm,
+      }));
+    });
+}

@@ -1,0 +1,138 @@
+import type { MaintainedNode, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import { specInForce } from '../../api/suspension.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import { withTimeout } from '../../lib/abort.ts';
+import { isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
+import { digestOf } from '../../policy/spec-digest.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { toReading } from '../../proxmox/nodes/reading.ts';
+import { readKubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
+import { policySpecOf } from '../drain/maintenance-migrations.ts';
+import { surveyNode, whyPaused } from '../drain/node-facts.ts';
+import type { Candidates } from '../state/candidates.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { previewMaintenance } from './preview-maintenance.ts';
+import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
+
+/** Keeps `status.preview` current. No decision depends on it, so a failure only leaves the preview unknown. */
+
+/** How long a preview with blockers is kept while the maintenance may work, because a user may be removing them. */
+const BLOCKED_MAX_AGE_MS = 600_000;
+const MAX_AGE_MS = 6 * 3_600_000;
+const TIMEOUT_MS = 60_000;
+/** How many guests a preview reads although they are cached. */
+const MAX_REREADS = 100;
+
+export async function refreshPreview(
+  context: MaintenanceContext,
+  { waiting, why }: Candidates,
+  inventory: Inventory,
+): Promise<void> {
+  const { record, memory, clock } = context;
+  if (waiting.length === 0) return await record.store(({ preview: _, ...status }) => status);
+  const { generation = 0, uid } = record.object.metadata;
+  const digest = digestOf({ uid, generation, policy: policySpecOf(context) });
+  if (isCurrent(context, digest, waiting)) return;
+  const summary = await previewOrFailure(context, waiting, inventory, why);
+  memory.preview = { digest, madeAt: clock.monotonic() };
+  const preview: PreviewStatus = {
+    observedGeneration: generation,
+    time: formatTime(inventory.proxmoxTime),
+    ...fitPreview(summary),
+  };
+  await record.store((status) => ({ ...status, preview }));
+}
+
+function isCurrent(
+  { record, memory, clock }: MaintenanceContext,
+  digest: string,
+  waiting: readonly MaintainedNode[],
+): boolean {
+  if (memory.preview?.digest !== digest) return false;
+  // A CRD that is older than the operator stores no preview.
+  const { nodes = waiting, blockers = [] } = record.status.preview ?? {};
+  if (!waiting.every(({ name }) => nodes.some((node) => node.name === name))) return false;
+  const isBlocked = blockers.length > 0 || waiting.some(({ reason }) => reason !== undefined);
+  const isPaused = whyPaused(specInForce(record.object), clock.now(), 0) !== undefined;
+  return (
+    clock.monotonic() - memory.preview.madeAt < (isBlocked && !isPaused ? BLOCKED_MAX_AGE_MS : MAX_AGE_MS)
+  );
+}
+
+async function previewOrFailure(
+  context: MaintenanceContext,
+  waiting: readonly MaintainedNode[],
+  inventory: Inventory,
+  why: Candidates['why'],
+): Promise<PreviewSummary> {
+  const reason = new OperatorError('DeadlineExceeded', `It took longer than ${TIMEOUT_MS / 1_000} s.`);
+  try {
+    const turns = await withTimeout(
+      { clock: context.clock, milliseconds: TIMEOUT_MS, reason },
+      context.signal,
+      (signal) => readTurns(context, waiting, inventory, signal),
+    );
+    return summarizePreview(turns, why ? [why] : []);
+  } catch (error) {
+    if (context.signal.aborted || !isOperatorError(error)) throw error;
+    const blockers = [{ remedy: 'ReadAgain', message: `The preview failed: ${error.message}` }];
+    return { nodes: waiting.map(({ name }) => ({ name })), guests: [], blockers, notes: [] };
+  }
+}
+
+async function readTurns(
+  context: MaintenanceContext,
+  waiting: readonly MaintainedNode[],
+  inventory: Inventory,
+  signal: AbortSignal,
+) {
+  const { cluster } = inventory;
+  const surveys = await Promise.all(
+    waiting.map(
+      async (node) => [node.name, await toReading(surveyNode(context, node, inventory, signal))] as const,
+    ),
+  );
+  return await previewMaintenance(
+    { spec: context.record.object.spec, policy: policySpecOf(context), inventory, surveys: new Map(surveys) },
+    {
+      planning: previewPlanning(context, signal),
+      checkShutdown(name, vmids) {
+        const bound = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
+        return readKubernetesShutdown(context, {
+          host: { name, state: 'Waiting' },
+          cluster,
+          bound,
+          unbound: [],
+        });
+      },
+    },
+  );
+}
+
+/** Returns a way to plan that reads each guest at most once. */
+function previewPlanning(
+  { proxmox, planner, clock, record }: MaintenanceContext,
+  signal: AbortSignal,
+): Planning {
+  const cached = proxmox.cachedExaminations();
+  const known = new Map<number, Promise<GuestExamination>>();
+  const source: Planning['proxmox'] = {
+    examineGuest(guest) {
+      const old = known.size < MAX_REREADS ? undefined : cached.get(guest.vmid)?.examination;
+      const examination =
+        known.get(guest.vmid) ?? (old ? Promise.resolve(old) : proxmox.examineGuest(guest, signal));
+      known.set(guest.vmid, examination);
+      return examination;
+    },
+    cachedExaminations: () => new Map(),
+    refreshExaminations: () => undefined,
+    readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
+  };
+  const tenant = record.object.metadata.namespace;
+  return {
+    ...commandPlanning({ proxmox: source, clock, signal }, planner),
+    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant, signal }),
+  };
+}

@@ -1,0 +1,120 @@
+import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
+import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
+import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import type { NodeTurn } from './preview-maintenance.ts';
+
+/** A preview as it is shown and stored. */
+export type PreviewSummary = Omit<PreviewStatus, 'observedGeneration' | 'time'>;
+
+type Blocker = PreviewSummary['blockers'][number];
+
+/**
+ * Groups the blockers of all nodes by remedy, and within a remedy by cause.
+ *
+ * @param general What blocks the maintenance as a whole.
+ */
+export function summarizePreview(
+  turns: readonly NodeTurn[],
+  general: readonly WaitReason[] = [],
+): PreviewSummary {
+  const obstacles = new Map(
+    [...general, ...turns.flatMap((turn) => turn.obstacles)].map((why) => [why.message, why]),
+  );
+  const blockers = [
+    ...[...obstacles.values()].map((why) => ({ remedy: remedyOf(why), message: why.message })),
+    ...guestBlockers(turns),
+  ];
+  const order: readonly string[] = Object.keys(REMEDIES);
+  const notes = turns.flatMap(({ node, brokenTies, returnsHome, notes: own }, at) => {
+    const ties = [...Map.groupBy(brokenTies, ({ harm }) => harm)].map(
+      ([harm, guests]) =>
+        `A tie breaks for ${namesOf(guests)}: ${harm}.${returnsHome ? ' They return after the reboot.' : ''}`,
+    );
+    // A note about the whole cluster is shown with the first node only.
+    const earlier = turns.slice(0, at).flatMap((turn) => turn.notes);
+    return [...ties, ...own.filter((note) => !earlier.includes(note))].map((message) => ({ node, message }));
+  });
+  return {
+    nodes: turns.map(({ node }) => ({ name: node })),
+    guests: turns.flatMap(({ guests }) => guests),
+    blockers: blockers.toSorted((one, other) => order.indexOf(one.remedy) - order.indexOf(other.remedy)),
+    notes,
+  };
+}
+
+function remedyOf({ reason, stalled, remedies = [] }: WaitReason): Remedy {
+  if (reason === 'Forbidden') return 'GrantPrivileges';
+  return remedies[0] ?? (stalled ? 'FixCluster' : 'Wait');
+}
+
+function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {
+  const entries = turns.flatMap(({ node, stuck }) =>
+    stuck.flatMap(({ vmid, name, why }) =>
+      (why?.remedies ?? ['Wait']).map((remedy) => ({ vmid, name, node, remedy, cause: why?.message ?? '' })),
+    ),
+  );
+  return [...Map.groupBy(entries, ({ remedy }) => remedy)].flatMap(([remedy, all]) =>
+    [...Map.groupBy(all, ({ cause }) => cause)].map(([cause, guests]) => {
+      const byNode = [...Map.groupBy(guests, ({ node }) => node)].map(
+        ([node, some]) => `${namesOf(some)} on ${node}`,
+      );
+      return { remedy, message: asSentence(`${abbreviateList(byNode, 3, '; ')}: ${cause}`) };
+    }),
+  );
+}
+
+function namesOf(guests: readonly { readonly vmid: number; readonly name: string }[]): string {
+  return abbreviateList(
+    guests.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()),
+    4,
+  );
+}
+
+/**
+ * Cuts a preview to the size of a status. It keeps a guest of every kind of outcome and a blocker of every
+ * remedy, because users give their consent by those.
+ */
+export function fitPreview({ nodes, guests, blockers, notes }: PreviewSummary): PreviewSummary {
+  const hasDowntime = ({ outcome }: PreviewedGuest) => outcome !== 'Live' && outcome !== 'Offline';
+  const kept = firstOf(
+    guests,
+    LIMITS['preview.guests'],
+    ({ outcome, via }) => `${outcome} ${via}`,
+    hasDowntime,
+  );
+  return {
+    nodes: nodes.map(({ name }) => {
+      const [all = 0, shown = 0] = [guests, kept].map(
+        (some) => some.filter(({ node }) => node === name).length,
+      );
+      return { name, ...(all > shown && { omitted: all - shown }) };
+    }),
+    guests: kept.map((guest) => ({ ...guest, name: shorten(guest.name, LIMITS['preview.guests[].name']) })),
+    blockers: firstOf(blockers, LIMITS['preview.blockers'], ({ remedy }) => remedy).map(
+      ({ remedy, message }) => ({
+        remedy,
+        message: shortenMessage(message, LIMITS['preview.blockers[].message']),
+      }),
+    ),
+    notes: firstOf(notes, LIMITS['preview.notes'], ({ node }) => node).map(({ node, message }) => ({
+      node,
+      message: shortenMessage(message, LIMITS['preview.notes[].message']),
+    })),
+  };
+}
+
+/** Keeps `count` items in their order: the first of each kind, then the important ones, then the others. */
+function firstOf<T>(
+  items: readonly T[],
+  count: number,
+  kindOf: (item: T) => string,
+  isImportant = (_: T) => false,
+): readonly T[] {
+  const firsts = [...Map.groupBy(items, kindOf).values()].flatMap((some) => some.slice(0, 1));
+  const kept = new Set([...new Set([...firsts, ...items.filter(isImportant), ...items])].slice(0, count));
+  return items.filter((item) => kept.has(item));
+}

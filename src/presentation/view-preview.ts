@@ -1,0 +1,76 @@
+import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
+import { adviceFor, needsPerson } from '../api/remedies.ts';
+
+/** A maintenance's preview in words, for the terminal and the web UI. */
+export interface PreviewView {
+  readonly turns: readonly TurnView[];
+  readonly remedies: readonly RemedyView[];
+}
+
+export interface TurnView {
+  readonly node: string;
+  /** What happens to which guests, the mildest first. */
+  readonly outcomes: readonly OutcomeView[];
+  readonly notes: readonly string[];
+  /** Whether it is known that no guest has to leave the node. */
+  readonly isEmpty: boolean;
+}
+
+export interface OutcomeView {
+  /** A verb for the guests, such as `migrate live`. */
+  readonly label: string;
+  readonly harm: 'None' | 'Downtime' | 'Blocked';
+  /** Each guest's VMID and name. */
+  readonly guests: readonly string[];
+}
+
+export interface RemedyView {
+  readonly advice: string;
+  readonly needsPerson: boolean;
+  readonly blockers: readonly string[];
+}
+
+const OUTCOMES: Readonly<Record<PreviewedGuest['outcome'], Omit<OutcomeView, 'guests'>>> = {
+  Live: { label: 'migrate live', harm: 'None' },
+  Offline: { label: 'move stopped', harm: 'None' },
+  Restart: { label: 'restart', harm: 'Downtime' },
+  Shutdown: { label: 'shut down', harm: 'Downtime' },
+  Blocked: { label: 'cannot leave', harm: 'Blocked' },
+};
+
+const VIA: Readonly<Record<NonNullable<PreviewedGuest['via']>, string>> = {
+  Copy: ' (copies disks)',
+  Replica: '',
+  HA: ' (by HA)',
+};
+
+export function viewPreview({
+  nodes,
+  guests,
+  blockers,
+  notes,
+}: Omit<PreviewStatus, 'observedGeneration' | 'time'>): PreviewView {
+  const isRead = !blockers.some(({ remedy }) => remedy === 'ReadAgain');
+  const turns = nodes.map(({ name, omitted }) => ({
+    node: name,
+    isEmpty: isRead && !omitted && !guests.some(({ node }) => node === name),
+    outcomes: Object.entries(OUTCOMES)
+      .map(([outcome, words]) => ({
+        ...words,
+        guests: guests
+          .filter((guest) => guest.node === name && guest.outcome === outcome)
+          .map((guest) => `${guest.vmid} ${guest.name}`.trimEnd() + (guest.via ? VIA[guest.via] : '')),
+      }))
+      .filter((outcome) => outcome.guests.length > 0),
+    notes: [
+      ...(omitted ? [`Guests that are not listed here: ${omitted}.`] : []),
+      ...notes.filter(({ node }) => node === name).map(({ message }) => message),
+    ],
+  }));
+  const remedies = [...Map.groupBy(blockers, ({ remedy }) => remedy)].map(([remedy, some]) => ({
+    advice: adviceFor(remedy),
+    needsPerson: needsPerson({ remedy }),
+    blockers: some.map(({ message }) => message),
+  }));
+  return { turns, remedies };
+}

@@ -1,0 +1,73 @@
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../src/resources/kinds.ts';
+import { type RecordedIoOptions, recordedIo } from '../commands/command-io.ts';
+import { createTestNamespace, sharedControlPlane } from '../control-plane/shared-control-plane.ts';
+import { installCrds } from '../crds/install-crds.ts';
+import { connectAsAdmin } from '../crds/widget-crd.ts';
+import type { PolicySpec } from '../lab/lab-objects.ts';
+import { openScenarioWorld, type ScenarioWorld } from '../scenarios/scenario-world.ts';
+
+/** An operator, a simulated cluster and a real API server, for `kubectl cslb`. Time passes while a command waits. */
+export interface CommandWorld
+  extends Pick<ScenarioWorld, 'namespace' | 'simulator' | 'pass' | 'close' | 'policy'> {
+  /** @param options `onWait` is called whenever the command waits, with what it has printed. */
+  run(words: string, options?: RecordedIoOptions & { onWait?(stdout: string): void }): Promise<CommandResult>;
+  maintenances(): Promise<readonly StoredMaintenance[]>;
+}
+
+interface CommandResult {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+  /** Stdout with every run of white space as one space. */
+  readonly text: string;
+}
+
+/** A command that watches sleeps this many times longer, so that it sends fewer requests. */
+const WATCH_FACTOR = 8;
+const MAX_VIRTUAL_MS = 6 * 3_600_000;
+
+export async function openCommandWorld(
+  document: ScenarioDocument,
+  policy: PolicySpec = {},
+): Promise<CommandWorld> {
+  const controlPlane = await sharedControlPlane();
+  await installCrds(controlPlane);
+  const { client, kubeConfig } = connectAsAdmin(controlPlane);
+  const namespace = await createTestNamespace('maintain');
+  const script = {
+    title: '',
+    steps: [],
+    policies: { lab: { mode: 'DryRun', interval: '1h', ...policy } },
+    expect: { tasks: [] },
+  } as const;
+  const world = await openScenarioWorld(script, { controlPlane, client, namespace, document });
+  world.startOperator();
+  await world.pass(1_000);
+  return {
+    ...world,
+    async run(words, { onWait, ...options } = {}) {
+      async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+        if (world.clock.monotonic() > MAX_VIRTUAL_MS) throw new Error(`It never ends:\n${io.written.stdout}`);
+        onWait?.(io.written.stdout);
+        signal?.throwIfAborted();
+        await world.pass(milliseconds < 1_000 ? milliseconds : milliseconds * WATCH_FACTOR);
+      }
+      const env = { KUBECONFIG: controlPlane.adminKubeconfig };
+      const io = recordedIo({ ...options, env, clock: { ...world.clock, sleep } });
+      const args = [...words.split(' '), '--namespace', namespace];
+      const code = await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
+      return { code, ...io.written, text: io.written.stdout.replaceAll(/\s+/g, ' ') };
+    },
+    async maintenances() {
+      const { signal } = new AbortController();
+      return (await client.list<StoredMaintenance>(NODE_MAINTENANCES, { namespace }, signal)).items;
+    },
+    async close() {
+      await world.close();
+      await kubeConfig.close();
+    },
+  };
+}
