@@ -269,8 +269,8 @@ spec:
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    Stay (the default) leaves drained guests where they are. Return moves them back before the
-                    next node starts, if rules and capacity allow.
+                    Stay (the default) moves back only the guests whose ties were broken, and Return all drained
+                    guests. They return before the next node starts, if rules and capacity allow.
                   type: string
                   enum: [Stay, Return]
                   maxLength: 16
@@ -422,9 +422,9 @@ spec:
                   type: string
                   maxLength: 16
                 conditions:
-                  description: The conditions Ready, Reconciling, Stalled and Complete.
+                  description: The conditions Ready, Reconciling, Stalled, Complete and GuestsDisplaced.
                   type: array
-                  maxItems: 4
+                  maxItems: 5
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -701,6 +701,35 @@ spec:
                     type: integer
                     minimum: 1
                     maximum: 999999999
+                displaced:
+                  description: Guests that move despite a tie, until they are home.
+                  type: array
+                  maxItems: 128
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A guest.
+                    type: object
+                    required: [vmid, home, ties]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      home:
+                        description: The node that it is tied to.
+                        type: string
+                        maxLength: 63
+                      ties:
+                        description: The kinds of the broken ties.
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: A kind of tie.
+                          type: string
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                          maxLength: 12
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.
                   description: The node that the guests in `away` left.

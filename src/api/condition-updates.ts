@@ -14,11 +14,11 @@ export type ConditionUpdate =
       readonly message: string;
     }
   /**
-   * Removes a condition. `Reconciling` and `Stalled` exist only while they are True. `Drained` and
+   * Removes a condition. `Reconciling`, `Stalled` and `GuestsDisplaced` exist only while True. `Drained` and
    * `SurvivesNodeLoss` exist only while the spec enables them.
    */
   | {
-      readonly type: 'Reconciling' | 'Stalled' | 'Drained' | 'SurvivesNodeLoss';
+      readonly type: 'Reconciling' | 'Stalled' | 'GuestsDisplaced' | 'Drained' | 'SurvivesNodeLoss';
       readonly status: 'Absent';
     };
 

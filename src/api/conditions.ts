@@ -1,6 +1,6 @@
 /**
  * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
- * Reconciling and Stalled are present only while True. Drained is present only if a policy sets
+ * Reconciling, Stalled and GuestsDisplaced are present only while True. Drained is present only if a policy sets
  * `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
 export const CONDITION = {
@@ -19,6 +19,7 @@ export const CONDITION = {
   SurvivesNodeLoss: 'SurvivesNodeLoss',
   // NodeMaintenance
   Complete: 'Complete',
+  GuestsDisplaced: 'GuestsDisplaced',
 } as const;
 
 export type ConditionType = keyof typeof CONDITION;
@@ -114,5 +115,6 @@ export const CONDITION_MEANINGS: Readonly<
       False: 'Some nodes remain, or need another reboot.',
       Unknown: 'The nodes have not been read.',
     },
+    GuestsDisplaced: { True: 'Guests stay away from the node that they are tied to.' },
   },
 };

@@ -74,6 +74,7 @@ export const MAINTENANCE_REASONS = {
   NodeMaintenance: 'Policies wait while a NodeMaintenance works on a node.',
   Maintaining: 'A node is being drained or rebooted.',
   Complete: 'Every node is done.',
+  TieBroken: 'A drain has moved guests despite their ties.',
   NodesLeft: 'Some nodes still need a reboot.',
   NoRoom: 'The other nodes lack the capacity for a drain.',
   HaTakesBack: 'HA would move guests back to the node, and would not evacuate them for the reboot.',

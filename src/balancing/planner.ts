@@ -2,6 +2,8 @@ import { keepFailoverCapacity } from './capacity/keep-capacity.ts';
 import { evaluateNodeLoss } from './capacity/node-loss.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
+import { withHomeRules } from './home-rules.ts';
+import { planKeepingTies } from './keep-ties.ts';
 import { planWithLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { withSwappedMemory } from './load/load.ts';
@@ -30,7 +32,14 @@ export function makePlan(
   { shouldStop = () => false }: { readonly shouldStop?: TimeCheck } = {},
 ): Plan {
   const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
-    planWithinDailyLimit(given, wanted, (each, limited) => planByStrategy(each, limited, shouldStop));
+    planWithinDailyLimit(given, wanted, (each, limited) =>
+      planKeepingTies(
+        each,
+        limited,
+        (tied, isTimeUp) => planByStrategy(tied, withHomeRules(tied, limited), isTimeUp),
+        shouldStop,
+      ),
+    );
   if (settings.placement.failures === undefined) return replan(cluster, settings);
   // The failover check runs first, because planning may use all the remaining time.
   const { nodeLoss, capacity } = evaluateNodeLoss(cluster, settings, (fraction = 1) =>

@@ -4,7 +4,6 @@ import { specInForce } from '../api/suspension.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { watchContainers } from '../migrations/outcome/watch-containers.ts';
-import { movedGuests } from '../migrations/record/companions.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
@@ -13,7 +12,7 @@ import { drainKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { releaseHold } from './drain/release-hold.ts';
-import { guestsToReturn, returnGuests } from './drain/return-guests.ts';
+import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
@@ -62,10 +61,13 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         seen = { ...seen, migrations: isBusy(migrations) ? 'InFlight' : 'None' };
         break;
       }
-      case 'ReadCluster':
-        seen = { ...seen, inventory: await migrations.readInventory(context.signal, context.ended) };
-        await recoverFromLock(context, seen.inventory);
+      case 'ReadCluster': {
+        const inventory = await migrations.readInventory(context.signal, context.ended);
+        await recoverFromLock(context, inventory);
+        await reportDisplacedGuests(context, inventory);
+        seen = { ...seen, inventory };
         break;
+      }
       case 'ReleaseHold': {
         // Keep the cordons if the lock records an unfinished reboot. The reboot may belong to this
         // maintenance, if the object was restored from a backup without its status.
@@ -163,8 +165,7 @@ async function awaitMigrations(
     return await report(context, { why, node: node?.name, requeueMs });
   }
   const { spec } = context.record.object;
-  const { record, memory } = context.migrations;
-  const { migrations = [] } = record.status;
+  const { migrations = [] } = context.record.status;
   const now = context.clock.now();
   // Only time inside the maintenance windows counts towards the drain timeout.
   const draining = withDrainTime(node, !whyPaused(specInForce(context.record.object), now, 0), now);
@@ -176,12 +177,13 @@ async function awaitMigrations(
     const message = `${late.message} Migrations in flight: ${abbreviateList(vmids)}.`;
     return await failNode(context, node, { ...late, message });
   }
-  // These are only the guests of the current plan. The next plan may find more.
-  const guests = [...migrations, ...(memory.run?.remaining ?? [])]
-    .flatMap(movedGuests)
-    .map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  // After a restart, the last count stands until the next plan.
+  const { leaving: guests } = context.memory;
   const notes = node.reason === undefined && node.message !== undefined ? [node.message] : [];
-  const entry = inState(draining, 'Draining', now, { guests, notes });
+  const entry = {
+    ...inState(draining, 'Draining', now, { ...(guests && { guests }), notes }),
+    ...(!guests && guestsOf(node)),
+  };
   return await report(context, { node: node.name, entry, requeueMs });
 }
 
@@ -267,14 +269,14 @@ async function executeStep(
       // The drain timer is cleared during a backup, because guests cannot migrate then.
       const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
       const entry = inState(timed, 'Draining', now, { guests, notes });
-      const returns = starts && record.object.spec.afterwards === 'Return';
-      const away = guestsToReturn(record.object, node, guests, now);
+      context.memory.leaving = guests;
       const message = `${name} is being drained, guests left: ${guests.length}.`;
       const requeueMs = await report(context, {
         node: name,
         why: whyStuck(context, name, guests),
         entry,
-        change: ({ reboot: __, ...status }) => ({ ...status, ...(returns && { away, awayFrom: name }) }),
+        change: ({ reboot: __, ...status }) =>
+          withLeavingGuests({ ...record.object, status }, node, facts, now),
         event: starts ? [message, ...notes].join(' ') : undefined,
         // Poll less often during a backup, which may take hours.
         requeueMs: facts.isBackupRunning ? WAITING_POLL_MS : REBOOT_POLL_MS,

@@ -6,7 +6,7 @@ import type { Sample, StatusGauges } from './read-gauge.ts';
 
 const { Ready, Reconciling, Stalled, Reachable, Authorized, Quorate, Complete } = CONDITION;
 const CLUSTER_CONDITIONS = [Ready, Reconciling, Stalled, Reachable, Authorized, Quorate];
-const MAINTENANCE_CONDITIONS = [Ready, Reconciling, Stalled, Complete];
+const MAINTENANCE_CONDITIONS = [Ready, Reconciling, Stalled, Complete, CONDITION.GuestsDisplaced];
 const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
 /** Returns the gauges for the conditions of each PveCluster. */

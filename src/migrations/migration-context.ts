@@ -1,4 +1,4 @@
-import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { StatusStore } from '../api/status-store.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Logger } from '../lib/logger.ts';
@@ -74,6 +74,10 @@ export interface MigrationLimits {
 export interface OtherMigrations extends MigrationRestrictions, Pick<MigrationRecord, 'hardToMigrate'> {
   /** The migrations in flight. */
   readonly entries: readonly MigrationEntry[];
+  /** The guests that maintenances have displaced, each with the UID of its maintenance. */
+  readonly displaced?: BalancePolicyStatus['displaced'];
+  /** The UIDs of the maintenances that still exist. */
+  readonly maintenanceUids?: readonly string[];
   /** The end times of finished migrations, in Proxmox time. */
   readonly endTimes: readonly number[];
 }

@@ -2,6 +2,7 @@ import type { BalancePolicyStatus, MigrationEntry } from '../api/generated/balan
 import { isSuspended } from '../api/suspension.ts';
 import { type ObjectMeta, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { OtherMigrations } from '../migrations/migration-context.ts';
+import { outlivingEntries } from '../migrations/record/displaced.ts';
 import type { MigrationRecord } from '../migrations/record/migration-record.ts';
 import { windowState } from '../policy/windows.ts';
 import type { ClusterIdentity } from '../proxmox/access/identity.ts';
@@ -118,12 +119,25 @@ export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSou
  *   `status.history` is not enough, because it may be disabled or out of date.
  */
 export function migrationsOf(
-  { all, entries }: Peers,
+  { all, entries, policies, maintenances }: Peers,
   lastEnd: (key: string) => number | undefined,
 ): OtherMigrations {
   const records = all.map(({ record }) => record);
+  const maintenanceUids = maintenances.map(({ metadata }) => metadata.uid);
   return {
     entries,
+    maintenanceUids,
+    displaced: [
+      ...maintenances.flatMap(({ metadata, status }) =>
+        (status?.displaced ?? []).map(({ vmid, home, ties }) => ({
+          vmid,
+          home,
+          ties,
+          maintenanceUid: metadata.uid,
+        })),
+      ),
+      ...policies.flatMap(({ status = {} }) => outlivingEntries(status, maintenanceUids)),
+    ],
     failingTargets: records.flatMap(({ failingTargets = [] }) => failingTargets),
     cooldowns: records.flatMap(({ cooldowns = [] }) => cooldowns),
     departures: records.flatMap(({ departures = [] }) => departures),

@@ -74,6 +74,7 @@ export const PROBLEM_KINDS = [
   'ClusterNotReady',
   'NodeDown',
   'MaintenanceStalled',
+  'GuestsDisplaced',
   'MigrationFailed',
   'MigrationSlow',
   'PolicyNotReady',

@@ -62,6 +62,16 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     expect(await activeAlerts(world)).to.deep.equal([]);
   });
 
+  it('report a guest that a drain has moved despite a tie', async () => {
+    const world = outdatedWorld();
+    world.proxmox.backedUpOn.set(100, 'pve1');
+    world.maintain({ action: 'Drain', nodes: ['pve1'] });
+    await world.run(30 * MINUTE);
+    expect(await activeAlerts(world)).to.deep.equal([
+      'PveCslbGuestsDisplaced maintenance=kernel,namespace=lab',
+    ]);
+  });
+
   it('report an imbalance that lasts, and nothing for a CPU burst', async () => {
     const lasting = worldWithBusyNode();
     await lasting.run(10 * MINUTE);

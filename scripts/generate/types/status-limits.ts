@@ -14,6 +14,7 @@ const KINDS = [
       'cooldowns[].failures',
       'dailyMigrations',
       'departures',
+      'displaced',
       'evaluation.violations',
       'failingTargets',
       'failingTargets[].failures',
@@ -38,6 +39,7 @@ const KINDS = [
     resource: NODE_MAINTENANCE,
     paths: [
       'away',
+      'displaced',
       'hold.cordoned',
       'nodes',
       'nodes[].guests',

@@ -544,6 +544,31 @@ export interface BalancePolicyStatus {
    */
   readonly history?: readonly HistoryEntry[];
   /**
+   * Guests that a maintenance has moved despite a tie, until they are home.
+   *
+   * Items: A guest.
+   */
+  readonly displaced?: {
+    /**
+     * The guest's VMID.
+     */
+    readonly vmid: number;
+    /**
+     * The node that it is tied to.
+     */
+    readonly home: string;
+    /**
+     * The kinds of the broken ties.
+     *
+     * Items: A kind of tie.
+     */
+    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+    /**
+     * The UID of the NodeMaintenance, which may be deleted.
+     */
+    readonly maintenanceUid: string;
+  }[];
+  /**
    * VMs that do not move for balance because a migration did not converge or paused them for over a second. The newest are kept, and come first.
    *
    * Items: A VM that is hard to migrate.

@@ -123,7 +123,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly qdevice?: 'None';
   /**
-   * Stay (the default) leaves drained guests where they are. Return moves them back before the next node starts, if rules and capacity allow.
+   * Stay (the default) moves back only the guests whose ties were broken, and Return all drained guests. They return before the next node starts, if rules and capacity allow.
    */
   readonly afterwards?: 'Stay' | 'Return';
   /**
@@ -198,7 +198,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly progress?: string;
   /**
-   * The conditions Ready, Reconciling, Stalled and Complete.
+   * The conditions Ready, Reconciling, Stalled, Complete and GuestsDisplaced.
    */
   readonly conditions?: readonly Condition[];
   /**
@@ -244,6 +244,27 @@ export interface NodeMaintenanceStatus {
    * Items: A VMID.
    */
   readonly away?: readonly number[];
+  /**
+   * Guests that move despite a tie, until they are home.
+   *
+   * Items: A guest.
+   */
+  readonly displaced?: {
+    /**
+     * The guest's VMID.
+     */
+    readonly vmid: number;
+    /**
+     * The node that it is tied to.
+     */
+    readonly home: string;
+    /**
+     * The kinds of the broken ties.
+     *
+     * Items: A kind of tie.
+     */
+    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+  }[];
   /**
    * The node that the guests in `away` left.
    */

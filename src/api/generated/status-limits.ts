@@ -7,6 +7,7 @@ export const POLICY_LIMITS = {
   'cooldowns[].failures': 1000,
   'dailyMigrations': 25,
   'departures': 64,
+  'displaced': 64,
   'evaluation.violations': 1024,
   'failingTargets': 16,
   'failingTargets[].failures': 1000,
@@ -29,6 +30,7 @@ export const POLICY_LIMITS = {
 /** The most entries, the most characters or the highest value of a NodeMaintenance's status fields. */
 export const MAINTENANCE_LIMITS = {
   'away': 256,
+  'displaced': 128,
   'hold.cordoned': 32,
   'nodes': 64,
   'nodes[].guests': 8,

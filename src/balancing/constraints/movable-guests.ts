@@ -54,7 +54,7 @@ export function leavesForDrain(
 
 /**
  * Blocks the guest if it is marked as hard to migrate, or if HA would move such a guest along with it. A
- * guest on a drained node is not blocked.
+ * guest on a drained node is not blocked, nor one that is away from the node that it is tied to.
  */
 function lastResortBlock(
   guest: Guest,
@@ -64,7 +64,10 @@ function lastResortBlock(
   const until =
     guest.hardToMigrateUntil ??
     companionsOf(guest, index).find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
-  return until === undefined || usesLastResort || isDrained(guest.node, placement)
+  return until === undefined ||
+    usesLastResort ||
+    guest.homeNode !== undefined ||
+    isDrained(guest.node, placement)
     ? undefined
     : { kind: 'HardToMigrate', until };
 }

@@ -16,10 +16,19 @@ import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const { ignoredTies, terms = SPEC_TERMS } = index.settings;
   const ties = tiesAgainst(guest, target, ignoredTies);
-  if (ties.length === 0) return undefined;
-  const tie = isMandated(guest, target, index)
-    ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped')
-    : ties[0];
+  const isLimited = guest.onlyTargets?.includes(target) === false;
+  const isAstray = guest.homeNode !== undefined && guest.homeNode !== target;
+  if (ties.length === 0 && !isLimited && !isAstray) return undefined;
+  const mayBreak = !isLimited && isMandated(guest, target, index);
+  if (!mayBreak && guest.homeNode !== undefined) {
+    const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
+    return {
+      kind: 'TiedToNode',
+      detail,
+      setting: terms.ignoreTie.replace('KIND', guest.homeTies?.join(', ') ?? ''),
+    } as const;
+  }
+  const tie = mayBreak ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped') : ties[0];
   return (
     tie &&
     ({
@@ -33,7 +42,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
 
 /** If the guest's node ties rule out every other online node, returns the reason for the first such node. */
 export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
-  if (examined(guest)?.ties === undefined) return undefined;
+  if (examined(guest)?.ties === undefined && guest.homeNode === undefined) return undefined;
   const blocks = onlineNodes(index)
     .filter(({ name }) => name !== guest.node)
     .map(({ name }) => tieBlock(guest, name, index));
@@ -60,8 +69,24 @@ export function tiesAgainst(
   target: string,
   ignored: BalanceSettings['ignoredTies'],
 ): readonly NodeTie[] {
-  const ties = examined(guest)?.ties ?? [];
+  // A displaced guest's ties are to the node that it is on by mistake.
+  const ties = target === guest.homeNode ? [] : (examined(guest)?.ties ?? []);
   return ties.filter(({ kind, nodes }) => nodes.includes(target) && !ignored?.includes(kind));
+}
+
+/** Counts the ties that are broken once the guest is on the target, including one that is broken already. */
+export function countBrokenTies(
+  guest: Guest,
+  target: string,
+  ignored: BalanceSettings['ignoredTies'],
+): number {
+  return tiesAgainst(guest, target, ignored).length + Number((guest.homeNode ?? target) !== target);
+}
+
+/** Returns the guest's networks that reach only the guests on the same node. */
+export function privateNetworksOf(guest: Guest, ignored: BalanceSettings['ignoredTies']): readonly string[] {
+  const ties = examined(guest)?.ties?.filter(({ kind }) => !ignored?.includes(kind)) ?? [];
+  return ties.flatMap(({ privateNetwork }) => privateNetwork ?? []);
 }
 
 /**

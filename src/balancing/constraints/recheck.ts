@@ -1,7 +1,8 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
 import { withoutZfsCache } from '../load/zfs-cache.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
-import { type Cluster, type Guest, hasHugepages } from '../model/cluster.ts';
+import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
+import { isDrained } from '../model/exclusions.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
@@ -49,7 +50,7 @@ function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
 
 /**
  * Whether a plan is still valid now that the configurations of the `examined` guests have been read. Planning
- * assumed that these guests can migrate, have no local disks to copy and use no undetected hugepages. Only
+ * assumed that these guests can migrate, have no ties, no local disks to copy and no undetected hugepages. Only
  * the planned targets are checked.
  */
 export function isConfirmed(
@@ -66,6 +67,7 @@ export function isConfirmed(
       node?.availability === 'Online' &&
       guestBlock(guest, index, settings) === undefined &&
       ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
+      !(isDrained(source, settings.placement) && examinedGuest(guest)?.ties) &&
       copiedBytes([guest], index).size === 0 &&
       hasHugepages(guest) === hasHugepages({ ...guest, examination: undefined })
     );

@@ -10,6 +10,7 @@ const profiles = new WeakMap<ExaminedGuest, string>();
  */
 export function targetProfile(guest: Guest): string {
   const examination = examined(guest);
+  if (guest.homeNode !== undefined) return String(guest.vmid);
   if (examination === undefined) return '';
   const profile = profiles.get(examination) ?? profileOf(examination);
   profiles.set(examination, profile);

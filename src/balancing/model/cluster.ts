@@ -167,6 +167,12 @@ export interface Guest {
    * use in messages.
    */
   readonly hardToMigrateUntil?: string;
+  /** The node that a maintenance has taken the guest from despite a tie, while the guest is elsewhere. */
+  readonly homeNode?: string | undefined;
+  /** The kinds of ties that bind the guest to `homeNode`. */
+  readonly homeTies?: readonly string[];
+  /** The only nodes to which this plan may take a tied guest (see `keep-ties.ts`). */
+  readonly onlyTargets?: readonly string[];
   /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
   /**

@@ -69,6 +69,8 @@ export interface NodeTie {
   readonly isUncertain?: boolean;
   /** What would happen to the guest and why, as part of a sentence. */
   readonly detail: string;
+  /** The guest's bridge or VNet, if it reaches only the guests on the same node. */
+  readonly privateNetwork?: string;
   /** The target nodes on which the dependency would not, or might not, be met. */
   readonly nodes: readonly string[];
 }

@@ -59,6 +59,8 @@ export interface BalanceSettings {
   readonly contentionThreshold?: number;
   /** Whether the guests that are hard to migrate may move for `URGENT_GOALS` (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
+  /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
+  readonly takesGuestsHome?: boolean;
   /** How many more load-balancing migrations are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
   /**

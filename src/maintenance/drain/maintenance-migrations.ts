@@ -134,7 +134,12 @@ export async function planWith(
   settings: PlanSettings,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const { cooldowns = [], failingTargets = [], hardToMigrate = [] } = migrations.record.status;
+  const {
+    cooldowns = [],
+    failingTargets = [],
+    hardToMigrate = [],
+    displaced = [],
+  } = migrations.record.status;
   const others = migrations.others();
   return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
     inventory,
@@ -145,6 +150,7 @@ export async function planWith(
       departures: [],
       failingTargets: [...failingTargets, ...others.failingTargets],
       hardToMigrate: [...hardToMigrate, ...(others.hardToMigrate ?? [])],
+      displaced: [...displaced, ...(others.displaced ?? [])],
       dailyMigrations: [],
     },
     isRequested: false,

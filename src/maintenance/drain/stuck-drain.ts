@@ -1,5 +1,6 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -21,13 +22,14 @@ export function countDepartures(
   before: readonly HistoryEntry[],
 ): void {
   const { record, memory, clock } = context;
-  const added = (record.status.history ?? [])
-    .filter(
-      ({ id, source, outcome }) =>
-        source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
-    )
-    .map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
+  const ended = (record.status.history ?? []).filter(
+    ({ id, source, outcome }) =>
+      source === node && outcome === 'Succeeded' && !before.some((each) => each.id === id),
+  );
+  const added = ended.map(({ vmid }) => ({ vmid, at: clock.monotonic() }));
   memory.departures = [...recentDepartures(context), ...added];
+  const gone = ended.flatMap(movedGuests).map(({ vmid }) => vmid);
+  if (memory.leaving) memory.leaving = memory.leaving.filter(({ vmid }) => !gone.includes(vmid));
 }
 
 /** Why the drain has to stop; undefined if no guest has come back too often. */

@@ -81,11 +81,11 @@ export function latestCopy(
 
 function withCopy(
   empty: NodeMaintenanceStatus,
-  { nodes = [], hold, reboot, lastHandledRetry }: NodeMaintenanceStatus,
+  { nodes = [], hold, reboot, displaced, lastHandledRetry }: NodeMaintenanceStatus,
   isRecreated: boolean,
 ): NodeMaintenanceStatus {
   // Cordons in other Kubernetes clusters must still be reported if the operator has lost its access to them.
-  const status = hold?.cordoned ? { hold, ...empty } : empty;
+  const status = { ...(hold?.cordoned && { hold }), ...(displaced && { displaced }), ...empty };
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (!node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);

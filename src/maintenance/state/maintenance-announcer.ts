@@ -13,6 +13,8 @@ export interface MaintenanceAnnouncer extends MigrationAnnouncer, Pick<PolicyAnn
   reached(node: string, state: MaintainedNode['state'], message: string): void;
   /** Reports a new or changed reason to wait. */
   waiting(why: WaitReason): void;
+  /** Reports that guests stay away from the node that they are tied to. */
+  displaced(message: string): void;
   failed(outcome: ErrorOutcome): void;
 }
 
@@ -36,6 +38,10 @@ export function createMaintenanceAnnouncer(
         message,
       });
       logger[stalled ? 'warn' : 'info']({ reason, detail: message }, 'Maintenance is waiting');
+    },
+    displaced(message) {
+      events.record(maintenance, { type: 'Warning', reason: 'TieBroken', action: 'Maintain', message });
+      logger.warn({ detail: message }, 'Guests stay away from the node that they are tied to');
     },
     failed({ event, reason, message }) {
       if (event) events.record(maintenance, { type: 'Warning', reason, action: 'Maintain', message });

@@ -2,6 +2,7 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { LeavingGuest } from './next-step.ts';
 import { unfinishedReboot } from './node-entries.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
@@ -46,6 +47,8 @@ export interface MaintenanceMemory {
   preview?: { readonly digest: string; readonly madeAt: number };
   /** The node whose Kubernetes drain has timed out, until a node reboots. */
   timedOutNode?: string | undefined;
+  /** The guests that have yet to leave the node that is being drained. The status lists only a few. */
+  leaving?: readonly LeavingGuest[];
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
   /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */

@@ -55,8 +55,10 @@ export async function makeExaminedPlan({
     known = withExaminations(known, new Map(examined));
   }
   // First examine the guests that may use hugepages. The planner needs to know how much memory they occupy,
-  // even if they do not move.
-  await examineAll(known.guests.filter(mayHideHugepages).slice(0, remaining));
+  // even if they do not move. It also needs to know which displaced guests share a private network.
+  const isNeeded = (guest: Guest) =>
+    mayHideHugepages(guest) || (guest.homeNode !== undefined && !guest.examination);
+  await examineAll(known.guests.filter(isNeeded).slice(0, remaining));
   for (;;) {
     const plan = await makePlan(known);
     const unexamined = unexaminedOf(plan, known);

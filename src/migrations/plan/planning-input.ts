@@ -7,6 +7,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { remainingDailyMigrations } from '../record/daily-migrations.ts';
 import { liveDepartures } from '../record/departures.ts';
+import { markDisplaced } from '../record/displaced.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
 import { markHardToMigrate, mergeHardToMigrate } from '../record/hard-to-migrate.ts';
 import { withIncomingMemory } from '../record/in-flight.ts';
@@ -27,7 +28,10 @@ export interface PlanSettings extends BalanceSettings {
  */
 export interface MigrationHistory
   extends Required<
-    Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets' | 'hardToMigrate' | 'dailyMigrations'>
+    Pick<
+      MigrationRecord,
+      'cooldowns' | 'departures' | 'failingTargets' | 'hardToMigrate' | 'displaced' | 'dailyMigrations'
+    >
   > {
   /** The migrations that other owners have in flight. */
   readonly inFlight: readonly MigrationEntry[];
@@ -40,6 +44,7 @@ export const NO_HISTORY: MigrationHistory = {
   departures: [],
   failingTargets: [],
   hardToMigrate: [],
+  displaced: [],
   dailyMigrations: [],
 };
 
@@ -69,6 +74,7 @@ export function planningInput(
     (known) => withFailingTargets(known, history.failingTargets, proxmoxTime, terms),
     (known) => markHardToMigrate(known, mergeHardToMigrate({}, history, now)),
     (known) => markDepartures(known, history, now, proxmoxTime),
+    (known) => markDisplaced(known, history.displaced, settings.ignoredTies),
   ];
   return {
     cluster: steps.reduce((known, step) => step(known), cluster),

@@ -5,6 +5,7 @@ import type {
   HistoryEntry,
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
+import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { storedReason } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -38,7 +39,15 @@ export interface MigrationRecord {
   readonly hardToMigrate?: { readonly vmid: number; readonly until: string }[];
   /** The number of balancing migrations that started in each hour of the last day. */
   readonly dailyMigrations?: { readonly time: string; readonly count: number }[];
+  readonly displaced?: readonly Displacement[];
   readonly lastEvaluationTime?: string;
+}
+
+/** A guest that a maintenance has moved away from `home` despite these kinds of ties. */
+export interface Displacement {
+  readonly vmid: number;
+  readonly home: string;
+  readonly ties: readonly NodeTie['kind'][];
 }
 
 /**

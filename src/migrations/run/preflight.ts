@@ -13,6 +13,7 @@ import { isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationContext, OtherMigrations } from '../migration-context.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
+import { markDisplaced } from '../record/displaced.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
 import { withIncomingMemory } from '../record/in-flight.ts';
 
@@ -127,7 +128,9 @@ function checkInFlightEntries(runContext: RunContext, migration: PlannedMigratio
 function currentCluster(runContext: RunContext): Cluster {
   const { context, inventory, others, settings } = runContext;
   const failing = [...(context.record.status.failingTargets ?? []), ...others.failingTargets];
-  const cluster = withIncomingMemory(inventory.cluster, allInFlightEntries(runContext));
+  const displaced = [...(context.record.status.displaced ?? []), ...(others.displaced ?? [])];
+  const known = markDisplaced(inventory.cluster, displaced, settings.ignoredTies);
+  const cluster = withIncomingMemory(known, allInFlightEntries(runContext));
   return withFailingTargets(cluster, failing, inventory.proxmoxTime, settings.terms);
 }
 

@@ -8,7 +8,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { isEvaluationRequested, isRetryRequested } from '../requests.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { planPolicy, withEndedMigrations } from './plan-policy.ts';
+import { planPolicy, withDisplaced, withEndedMigrations } from './plan-policy.ts';
 
 /** Options for an evaluation outside Kubernetes. */
 export interface EvaluationOptions {
@@ -63,7 +63,7 @@ export async function assessPolicy(
   // recorded.
   const recordedUser = isCommand && proxmox.user === 'root@pam' ? undefined : proxmox.user;
   const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
-  const before = mergeHardToMigrate(updated, others, now);
+  const before = mergeHardToMigrate(withDisplaced({ spec, status: updated, inventory, others }), others, now);
   const live = await planPolicy(
     isCommand ? commandPlanning(context, planner) : operatorPlanning(context, planner, host?.tenant ?? ''),
     {

@@ -1,10 +1,12 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
+import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
@@ -34,6 +36,7 @@ export async function planPolicy(
     departures: [...(status.departures ?? []), ...others.departures],
     failingTargets: [...(status.failingTargets ?? []), ...others.failingTargets],
     hardToMigrate: [...(status.hardToMigrate ?? []), ...(others.hardToMigrate ?? [])],
+    displaced: [...(others.displaced ?? []), ...(status.displaced ?? [])],
     dailyMigrations: status.dailyMigrations ?? [],
   };
   const planFor = (spec: BalancePolicySpec, using: Planning) =>
@@ -43,7 +46,12 @@ export async function planPolicy(
 }
 
 function settingsOf({ spec, status, terms }: PolicyRequest): PlanSettings {
-  const settings = { ...balanceSettings(spec), continues: isBalancing({ spec, status }), terms };
+  const settings = {
+    ...balanceSettings(spec),
+    continues: isBalancing({ spec, status }),
+    takesGuestsHome: true,
+    terms,
+  };
   if (spec.mode !== 'Approve') return settings;
   // An approved plan is read back from `status.plan`, so limit it to the migrations that fit in that field.
   return { ...settings, maxMigrations: Math.min(settings.maxMigrations, MAX_STORED_MIGRATIONS) };
@@ -66,4 +74,20 @@ export function withEndedMigrations(
     .filter(({ user, endTime }) => user !== recordedUser && endTime < inventory.proxmoxTime + MAX_FUTURE_MS)
     .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: inventory.proxmoxTime - endTime }));
   return withDepartures(withForeignMoves(status, moves, migrationLimits(spec).cooldownMs, now), moves, now);
+}
+
+/** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */
+export function withDisplaced({
+  spec,
+  status,
+  inventory,
+  others,
+}: Pick<PolicyRequest, 'spec' | 'status' | 'inventory' | 'others'>): BalancePolicyStatus {
+  const known = [...(others.displaced ?? []), ...outlivingEntries(status, others.maintenanceUids ?? [])];
+  const displaced = stillDisplaced(known, inventory.cluster, spec.migration.ignoreTies).slice(
+    0,
+    POLICY_LIMITS.displaced,
+  );
+  const { displaced: _, ...rest } = status;
+  return displaced.length === 0 ? rest : { ...rest, displaced };
 }

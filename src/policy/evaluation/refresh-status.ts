@@ -3,6 +3,7 @@ import { assessPolicy } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { evaluationOf, publishFindings, withFindings } from './findings.ts';
+import { withDisplaced } from './plan-policy.ts';
 import { approvedProposal, propose } from './propose.ts';
 
 /**
@@ -27,6 +28,7 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
   const findings = { ...assessment, proposal, evaluation, activity };
-  await record.store((status) => withFindings(status, findings, context, now));
+  const known = { spec: record.policy.spec, inventory: assessment.inventory, others: context.others() };
+  await record.store((status) => withFindings(withDisplaced({ ...known, status }), findings, context, now));
   publishFindings(context, findings);
 }

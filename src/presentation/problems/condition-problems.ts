@@ -33,6 +33,13 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
   return [
     ...clusterProblems,
     ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
+    ...maintenances.flatMap(({ status }) =>
+      fromCondition(
+        findCondition(status?.conditions, 'GuestsDisplaced'),
+        'GuestsDisplaced',
+        'Guests are away from the node they depend on',
+      ),
+    ),
     ...(policy && !isConsequence(policy) ? policyProblems(policy) : []),
   ].map((problem) => withRebootNote(problem, maintenances));
 }

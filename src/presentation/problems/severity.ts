@@ -37,6 +37,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   QuorumAtRisk: 'Warning',
   NodeUnavailable: 'Warning',
   CephUnhealthy: 'Warning',
+  TieBroken: 'Warning',
 
   // These reasons describe how the user set up the connection, not the cluster's health.
   CertificateUnverified: 'None',

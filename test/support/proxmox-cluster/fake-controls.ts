@@ -52,6 +52,8 @@ export interface FakeProxmoxCluster extends ProxmoxCluster {
   readonly badNodes: Set<string>;
   /** Guests with a disk on local storage. */
   readonly withLocalDisks: Set<number>;
+  /** The only node on which a guest is backed up, by VMID. */
+  readonly backedUpOn: Map<number, string>;
   /** Nodes that have just lost the bridge `vmbr1`. Only a check of the node as a target reveals this. */
   readonly withoutBridge: Set<string>;
   /** Guests that the background scan has not cached yet. */

@@ -102,7 +102,16 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
     const node = guest.target;
     const lacksBridge = node !== undefined && withoutBridge.has(node);
     const lacks = lacksBridge ? [{ node, kind: 'Network', network: 'vmbr1' } as const] : [];
-    return examined({ volumes, dependents, lacks });
+    const home = fake.backedUpOn.get(guest.vmid);
+    const others = nodes.filter((name) => name !== home);
+    const tie = {
+      kind: 'BackupJob',
+      harm: 'Later',
+      detail: 'its backups would stop',
+      nodes: others,
+    } as const;
+    const isTied = home !== undefined && guests.get(guest.vmid)?.node === home;
+    return examined({ volumes, dependents, lacks, ...(isTied && { ties: [tie] }) });
   }
 
   const fake: FakeProxmoxCluster = {
@@ -128,6 +137,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
     downCauses: new Map(),
     badNodes: tasks.badNodes,
     withLocalDisks,
+    backedUpOn: new Map(),
     withoutBridge,
     uncached: new Set(),
     onStart: () => undefined,

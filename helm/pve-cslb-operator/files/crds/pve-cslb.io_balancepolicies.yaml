@@ -1586,6 +1586,39 @@ spec:
                           companions, the longest pause.
                         type: string
                         maxLength: 16
+                displaced:
+                  description: Guests that a maintenance has moved despite a tie, until they are home.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A guest.
+                    type: object
+                    required: [vmid, home, ties, maintenanceUid]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      home:
+                        description: The node that it is tied to.
+                        type: string
+                        maxLength: 63
+                      ties:
+                        description: The kinds of the broken ties.
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: A kind of tie.
+                          type: string
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                          maxLength: 12
+                      maintenanceUid:
+                        description: The UID of the NodeMaintenance, which may be deleted.
+                        type: string
+                        maxLength: 36
                 hardToMigrate:
                   description: >-
                     VMs that do not move for balance because a migration did not converge or paused them for

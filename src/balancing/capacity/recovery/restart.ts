@@ -47,12 +47,13 @@ export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
   const examination = examined(guest);
   // A container's configured memory is only a limit, so the container can start on a node with less memory.
   const memoryMaxBytes = guest.type === 'lxc' ? 0 : guest.memoryMaxBytes;
-  if (examination === undefined) return { ...guest, memoryMaxBytes, examination };
+  if (examination === undefined) return { ...guest, memoryMaxBytes, homeNode: undefined, examination };
   const { cpu, mappedDevices } = examination;
   const volumes = neededVolumes(examination.volumes);
   return {
     ...guest,
     memoryMaxBytes,
+    homeNode: undefined,
     replicationTargets: volumes.some((volume) => isLocal(volume, index))
       ? guest.replicationTargets
       : undefined,

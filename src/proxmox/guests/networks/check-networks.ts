@@ -6,7 +6,7 @@ import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
 import { type BridgeReading, bridgeOf } from './bridge.ts';
 import { type CardFacts, judgeCard, type Zone } from './judge-card.ts';
 import type { NetworkCard } from './network-card.ts';
-import { parseVlans } from './vlan-set.ts';
+import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
 
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
 const interfacesIn = parsedOnce(
@@ -44,7 +44,12 @@ export async function checkNetworks(
   const results = await Promise.all(
     cards.map(async (card) => {
       const { facts, isHidden } = await readFacts(card, context);
-      return { card, isHidden, verdicts: facts.map((each) => judgeCard(card, each)) };
+      return {
+        card,
+        isHidden,
+        privateNetwork: facts[0] && privateNetworkOf(card, facts[0]),
+        verdicts: facts.map((each) => judgeCard(card, each)),
+      };
     }),
   );
   const lacks = targets.flatMap((node, at) =>
@@ -57,12 +62,28 @@ export async function checkNetworks(
     lacks: EFFECTS.flatMap((effect) =>
       lacks.filter(({ defect }) => (defect?.effect ?? 'FailsStart') === effect),
     ),
-    ties: results.flatMap(({ verdicts }) =>
-      tiesByTarget('LocalNetwork', targets, (_, at) => verdicts[at]?.tie),
+    ties: results.flatMap(({ verdicts, privateNetwork }) =>
+      tiesByTarget('LocalNetwork', targets, (_, at) => verdicts[at]?.tie).map((tie) => ({
+        ...tie,
+        ...(privateNetwork && { privateNetwork }),
+      })),
     ),
     unverifiedNodes: targets.filter((_, at) => results.some(({ verdicts }) => verdicts[at]?.isUnverified)),
     hiddenNetworks: [...new Set(results.filter(({ isHidden }) => isHidden).map(({ card }) => card.network))],
   };
+}
+
+/** Names the card's network if it reaches only the guests on the same node. */
+function privateNetworkOf(
+  { network, tag }: NetworkCard,
+  { source, uplink, zone }: CardFacts,
+): string | undefined {
+  const bridge = uplink?.source ?? source;
+  if (zone.kind === 'Simple') return network;
+  if (typeof bridge !== 'object') return undefined;
+  if (bridge.hasNoPorts) return network;
+  const isUncarried = !uplink && bridge.vlans !== undefined && (tag & ~bridge.vlans) !== NO_VLANS;
+  return isUncarried ? `${network}.${formatVlans(tag)}` : undefined;
 }
 
 /** Reads what `judgeCard` needs for each target, in the order of the targets. */

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { findCondition } from '../../../../src/api/condition-updates.ts';
 import {
   expectNoHarm,
   guestsOn,
@@ -70,5 +71,42 @@ describe('guests that left a node for its reboot', () => {
     world.proxmox.withLocalDisks.add(900);
     expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
     expect(guestsOn(world, 'pve1')).to.deep.equal([900]);
+  });
+
+  for (const [what, reason] of [
+    ['is suspended', 'the maintenance was suspended'],
+    ['times out', 'the return took longer than timeouts.drain'],
+  ] as const) {
+    it(`are named in the node's message and Event if the return ${what}`, async () => {
+      const world = createPolicyWorld(3, 1);
+      const spec = { nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' };
+      world.maintain(spec);
+      await world.run(HOUR, () => stateOf(world, 'pve1') === 'Settling');
+      Object.assign(world.proxmox.guests.get(100) ?? {}, { lock: 'backup' });
+      await world.run(HOUR, () => stateOf(world, 'pve1') === 'Returning');
+      if (what === 'is suspended') world.maintain({ ...spec, suspend: true });
+      expect(await world.run(3 * HOUR, () => stateOf(world, 'pve1') === 'Done')).to.equal(true);
+      const staying = `(100) stays on ${world.proxmox.guests.get(100)?.node}: ${reason}.`;
+      expect(world.maintenance().status?.nodes?.[0]?.message).to.include(staying);
+      expect(world.events.findLast((event) => event.reason === 'NodeDone')?.message).to.include(staying);
+    });
+  }
+
+  it('are named in a lasting condition if they are tied to it and cannot return, until they are home', async () => {
+    const world = createPolicyWorld(3, 1);
+    const displaced = () => findCondition(world.maintenance().status?.conditions, 'GuestsDisplaced');
+    world.proxmox.backedUpOn.set(100, 'pve1');
+    world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
+    await world.run(2 * HOUR, () => rebooted(world).length === 1);
+    world.proxmox.addGuest(900, 'pve1', { memoryBytes: 94 * 2 ** 30 });
+    world.proxmox.withLocalDisks.add(900);
+    expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
+    world.restart();
+    await world.run(24 * HOUR);
+    expect(displaced()?.message).to.include('(100) may get no backups while away from pve1');
+    expect(world.events.filter(({ reason }) => reason === 'TieBroken')).to.have.length(1);
+    Object.assign(world.proxmox.guests.get(100) ?? {}, { node: 'pve1' });
+    expect(await world.run(HOUR, () => displaced() === undefined)).to.equal(true);
+    expectNoHarm(world);
   });
 });

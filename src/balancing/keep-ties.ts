@@ -1,0 +1,250 @@
+import { abbreviateList } from '../lib/text/listing.ts';
+import { guestBlock } from './constraints/guest-block.ts';
+import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
+import { countBrokenTies, privateNetworksOf } from './constraints/node-ties.ts';
+import { availableMemoryBytes, targetBlock } from './constraints/target-block.ts';
+import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
+import { compareNames } from './model/order.ts';
+import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
+import { SPEC_TERMS } from './model/setting-terms.ts';
+import type { TimeCheck } from './optimize/state/search-context.ts';
+import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
+
+/**
+ * Limits the targets of tied guests, so that a drain does the least harm
+ * (docs/development/decisions/node-ties.md).
+ */
+
+type PlanFor = (cluster: Cluster, shouldStop: TimeCheck) => Plan;
+
+/** Guests, and the only nodes to which they may go. */
+interface Limit {
+  readonly guests: readonly Guest[];
+  readonly nodes: readonly string[];
+}
+
+interface Attempt {
+  readonly limits: readonly Limit[];
+  readonly plan: Plan;
+}
+
+interface Scope {
+  readonly cluster: Cluster;
+  readonly index: ClusterIndex;
+  readonly settings: BalanceSettings;
+}
+
+/** The share of the planning time for the first attempt, in which every guest has its best targets. */
+const FIRST_ATTEMPT_TIME_FRACTION = 0.5;
+/** How many nodes are tried for the guests of a private network. Each takes a plan. */
+const MAX_GROUP_TARGETS = 3;
+
+/**
+ * Plans so that a drain breaks a tie only if no target with capacity keeps it. Guests that share a private
+ * network leave for one node together, and return to their home node together.
+ */
+export function planKeepingTies(
+  cluster: Cluster,
+  settings: BalanceSettings,
+  planFor: PlanFor,
+  shouldStop: TimeCheck,
+): Plan {
+  const tied = cluster.guests.filter(
+    ({ examination, homeNode }) => homeNode !== undefined || (examination && 'ties' in examination),
+  );
+  if (tied.length === 0) return planFor(cluster, shouldStop);
+  const index = indexCluster(cluster, settings);
+  const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index, settings));
+  const returning = groupsOf(
+    tied.filter((guest) => guest.homeNode && guest.status !== 'stopped' && !leaving.includes(guest)),
+    settings,
+  );
+  const planWhole: PlanFor = (given, isTimeUp) => {
+    const plan = planFor(given, isTimeUp);
+    const targets = targetsOf(plan.migrations);
+    const moves = ({ vmid }: Guest) => targets.has(vmid);
+    const split = returning.filter(
+      (guests) =>
+        guests.some(moves) &&
+        !(settings.strategy === 'Optimize' ? movesAll(plan, guests, settings) : guests.every(moves)),
+    );
+    if (split.length === 0) return plan;
+    return planWhole(withLimits(given, split.map(staying)), isTimeUp);
+  };
+  if (leaving.length === 0) return planWhole(cluster, shouldStop);
+  return planDrain({ cluster, index, settings }, leaving, planWhole, shouldStop);
+}
+
+function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, shouldStop: TimeCheck): Plan {
+  const { cluster, index, settings } = scope;
+  const attempt = (limits: readonly Limit[], isTimeUp = shouldStop): Attempt => ({
+    limits,
+    plan: planFor(withLimits(cluster, limits), isTimeUp),
+  });
+  const mayLeave = (guest: Guest) => guestBlock(guest, index, settings) === undefined;
+  // A guest that cannot leave a rebooting node goes down with it, or keeps the drain from starting.
+  const members = settings.placement.leavesStoppedGuests ? leaving.filter(mayLeave) : leaving;
+  const groups = groupsOf(members, settings)
+    .filter((guests) => guests.length > 1 || nodeOfFirstLeavers(guests, scope) !== undefined)
+    .map((guests) => ({ guests, targets: guests.every(mayLeave) ? groupTargets(guests, scope) : [] }));
+  const singles = leaving
+    .filter((guest) => mayLeave(guest) && !groups.some(({ guests }) => guests.includes(guest)))
+    .map((guest) => ({ guest, tiers: targetTiers(guest, scope) }))
+    .filter(({ tiers }) => tiers.length > 0)
+    .sort((one, other) => requiredMemoryBytes(one.guest) - requiredMemoryBytes(other.guest));
+  const wishes = (tier: number, taken: readonly Limit[]) =>
+    singles.flatMap(({ guest, tiers }) => {
+      const nodes = tiers[tier];
+      return nodes && !taken.some(({ guests }) => guests.includes(guest)) ? [{ guests: [guest], nodes }] : [];
+    });
+  const explained = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, scope);
+
+  const ideal = [
+    ...groups.map(({ guests, targets }) => ({ guests, nodes: targets.slice(0, 1) })),
+    ...wishes(0, []),
+  ];
+  if (ideal.length === 0) return planFor(cluster, shouldStop);
+  const first = attempt(ideal, (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION));
+  const mustMove = cluster.guests.filter(
+    (guest) =>
+      leavesForDrain(guest, index, settings) &&
+      mayLeave(guest) &&
+      !ideal.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
+  );
+  if (!overfills(first.plan) && movesAll(first.plan, mustMove, settings)) return explained(first);
+
+  let best = attempt(groups.map(({ guests }) => staying(guests)));
+  for (const { guests, targets } of groups) {
+    const others = best.limits.filter((limit) => limit.guests !== guests);
+    for (const target of targets) {
+      const next = attempt([...others, { guests, nodes: [target] }]);
+      if (movesAll(next.plan, guests, settings) && shortfall(next.plan) < shortfall(best.plan)) best = next;
+    }
+  }
+  /** Adds as many of the limits as cost the drain nothing. It halves those that do. */
+  const add = (limits: readonly Limit[]): void => {
+    if (limits.length === 0 || shouldStop()) return;
+    const next = attempt([...best.limits, ...limits]);
+    const keepsGroups = next.limits.every(
+      ({ guests, nodes }) => nodes.length === 0 || movesAll(next.plan, guests, settings),
+    );
+    if (keepsGroups && shortfall(next.plan) <= shortfall(best.plan)) best = next;
+    else if (limits.length > 1) {
+      add(limits.slice(0, limits.length >> 1));
+      add(limits.slice(limits.length >> 1));
+    }
+  };
+  for (let tier = 0; singles.some(({ tiers }) => tier < tiers.length); tier += 1)
+    add(wishes(tier, best.limits));
+  return explained(best);
+}
+
+function staying(guests: readonly Guest[]): Limit {
+  return { guests, nodes: [] };
+}
+
+function withLimits(cluster: Cluster, limits: readonly Limit[]): Cluster {
+  const byVmid = new Map(
+    limits.flatMap(({ guests, nodes }) => guests.map(({ vmid }) => [vmid, nodes] as const)),
+  );
+  const guests = cluster.guests.map((guest) => {
+    const onlyTargets = byVmid.get(guest.vmid);
+    return onlyTargets ? { ...guest, onlyTargets } : guest;
+  });
+  return { ...cluster, guests };
+}
+
+/** Whether the plan moves all of the guests, or `maxMigrations` leaves the rest to the next plan. */
+function movesAll(
+  { migrations }: Plan,
+  guests: readonly Guest[],
+  { maxMigrations }: BalanceSettings,
+): boolean {
+  const targets = targetsOf(migrations);
+  return migrations.length >= maxMigrations || guests.every(({ vmid }) => targets.has(vmid));
+}
+
+function overfills({ problems }: Plan): boolean {
+  return problems.some(({ kind }) => kind === 'Overfill');
+}
+
+/** Ranks a plan by the guests that it leaves misplaced, and then by whether it overfills a node. */
+function shortfall(plan: Plan): number {
+  return 2 * plan.unmet.after + Number(overfills(plan));
+}
+
+/** Groups the guests of each node that private networks connect, directly or through other guests. */
+function groupsOf(guests: readonly Guest[], { ignoredTies }: BalanceSettings): readonly (readonly Guest[])[] {
+  let groups: readonly { readonly networks: readonly string[]; readonly guests: readonly Guest[] }[] = [];
+  for (const guest of guests) {
+    const own = privateNetworksOf(guest, ignoredTies).map((network) => `${guest.node} ${network}`);
+    if (own.length === 0) continue;
+    const joined = groups.filter(({ networks }) => networks.some((network) => own.includes(network)));
+    const networks = [...new Set([...own, ...joined.flatMap((group) => group.networks)])];
+    const members = [...joined.flatMap((group) => group.guests), guest];
+    groups = [...groups.filter((group) => !joined.includes(group)), { networks, guests: members }];
+  }
+  return groups.map((group) => group.guests.toSorted((one, other) => one.vmid - other.vmid));
+}
+
+/** Returns the node to which an earlier plan has taken other guests of the group's networks. */
+function nodeOfFirstLeavers(group: readonly Guest[], { cluster, settings }: Scope): string | undefined {
+  const networks = group.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies));
+  const hasLeft = ({ node, homeNode, leftNodes = [] }: Guest) =>
+    group.some((each) => each.node !== node && [homeNode, ...leftNodes].includes(each.node));
+  return cluster.guests.find(
+    (guest) =>
+      hasLeft(guest) &&
+      privateNetworksOf(guest, settings.ignoredTies).some((each) => networks.includes(each)),
+  )?.node;
+}
+
+/** Returns the nodes that could take the whole group. Those that keep more ties, or are emptier, come first. */
+function groupTargets(group: readonly Guest[], scope: Scope): readonly string[] {
+  const { index, settings } = scope;
+  const [first, ...others] = group;
+  const begun = nodeOfFirstLeavers(group, scope);
+  return onlineNodes(index)
+    .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, scope, others))
+    .map((node) => ({
+      name: node.name,
+      broken: group.reduce((sum, guest) => sum + countBrokenTies(guest, node.name, settings.ignoredTies), 0),
+      freeBytes: availableMemoryBytes(node, index, settings.placement),
+    }))
+    .sort(
+      (one, other) =>
+        one.broken - other.broken || other.freeBytes - one.freeBytes || compareNames(one.name, other.name),
+    )
+    .slice(0, MAX_GROUP_TARGETS)
+    .map(({ name }) => name);
+}
+
+/** Returns ever larger sets of targets, by how many ties they break. The set of all targets is left out. */
+function targetTiers(guest: Guest, scope: Scope): readonly (readonly string[])[] {
+  const targets = onlineNodes(scope.index)
+    .filter((node) => targetBlock(guest, node, scope) === undefined)
+    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, scope.settings.ignoredTies) }));
+  const counts = [...new Set(targets.map(({ broken }) => broken))].sort((one, other) => one - other);
+  return counts
+    .slice(0, -1)
+    .map((most) => targets.flatMap(({ name, broken }) => (broken <= most ? name : [])));
+}
+
+/** Explains why the guests of a private network stay, unless a guest has a reason of its own. */
+function withStayingGroups(plan: Plan, limits: readonly Limit[], { index, settings }: Scope): Plan {
+  const { ignoredTies, terms = SPEC_TERMS } = settings;
+  const remedy = `${terms.ignoreTie.replace('KIND', 'LocalNetwork')} lets them part`;
+  const explained = new Map<number, SkippedGuest>();
+  for (const { guests } of limits.filter(({ nodes }) => nodes.length === 0)) {
+    const bound = guests.filter((guest) => guestBlock(guest, index, settings) !== undefined);
+    const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, ignoredTies)));
+    const who = `the guests of the private network ${abbreviateList([...networks])}`;
+    const reason =
+      bound.length > 0
+        ? `${who} stay with ${abbreviateList(bound.map(({ vmid }) => String(vmid)))}, which cannot leave (${remedy})`
+        : `no node can take all ${who} (${remedy})`;
+    for (const guest of guests.filter((each) => !bound.includes(each)))
+      explained.set(guest.vmid, skippedGuest(guest, bound.length > 0 ? 'TiedToNode' : 'NoRoom', reason));
+  }
+  return { ...plan, skipped: plan.skipped.map((guest) => explained.get(guest.vmid) ?? guest) };
+}
