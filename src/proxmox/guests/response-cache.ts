@@ -18,8 +18,6 @@ export type CachedResponse =
   /** The request failed, and may succeed later. */
   | { readonly kind: 'Failed' };
 
-export type ResponseCache = ReturnType<typeof createResponseCache>;
-
 /** How long an error is cached. Callers that need recent data also pass this value as `maxAgeMs`. */
 export const SHORT_TTL_MS = 300_000;
 /** The maximum age of any cached response. */

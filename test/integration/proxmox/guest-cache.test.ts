@@ -133,6 +133,22 @@ describe('evaluations with cached guests', () => {
     expect((await evaluate(300, STRICT)).paths).to.have.lengthOf(8 + 3 + 1 + 3);
   });
 
+  it('read no bridge again at steady state, although a missing VLAN keeps all guests on their node', async () => {
+    const tagged = { ...VM, memory: '8Gi', config: { net0: 'virtio,bridge=vmbr0,tag=30' } };
+    const { evaluate } = await connect({
+      guests: [100, 101, 102].map((vmid) => ({ ...tagged, vmid })),
+      networks: [
+        { name: 'vmbr0', nodes: ['pve1'], vlans: '2-4094' },
+        { name: 'vmbr0', nodes: ['pve2', 'pve3'], vlans: '10' },
+      ],
+    });
+    await evaluate(60, STRICT);
+    for (const afterSeconds of [360, 360]) {
+      const { moved, paths } = await evaluate(afterSeconds, STRICT);
+      expect([moved, paths.filter((path) => path.includes('/network'))]).to.deep.equal([[], []]);
+    }
+  });
+
   it("reuse the host's view of memory on Proxmox VE 8, and leave out a node that withholds it", async () => {
     const guests = [{ ...VM, config: { ostype: 'win11' } }];
     const { evaluate, replaced, proxmox } = await connect({ cluster: { version: '8.4' }, guests });

@@ -40,6 +40,7 @@ describe('probe', () => {
       identity: `lab/${FINGERPRINT}`,
       identityProven: false,
       quorate: true,
+      offlineNodes: [],
       nodes: { total: 3, online: 3 },
       guests: { total: 10, running: 7 },
       missingPrivileges: [],
