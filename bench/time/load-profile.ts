@@ -20,6 +20,16 @@ export interface LoadProfile {
   readonly steps: number;
   /** @param guest The guest's index in `start.guests`. */
   readonly factorsOf: (guest: number, minute: number) => LoadFactors;
+  /** The steps in which each guest of `start.guests` exists. By default, all guests always do. */
+  readonly lifetimes?: readonly { readonly firstStep: number; readonly endStep: number }[];
+  readonly reboots?: readonly Reboot[];
+}
+
+/** After `step`, another user migrates the node's guests away. The node is then offline for `steps` steps. */
+export interface Reboot {
+  readonly node: string;
+  readonly step: number;
+  readonly steps: number;
 }
 
 const MINUTES_A_DAY = 1_440;

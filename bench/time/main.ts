@@ -2,7 +2,8 @@
 //
 //   npm run bench:time                    prints the table for generated loads, in a few minutes
 //   npm run bench:time -- --write         writes bench/results/time.md and the chart
-//   npm run bench:time -- --trace FILE    replays a trace with the default Optimize policy
+//   npm run bench:time -- --trace FILE... replays traces with the default Optimize policy and two baselines
+//       --mixes 1-12                      replays clusters that these seeds draw from the traces' guests
 //       --moves OUT.json                  also writes the migrations
 //       --spec '{strategy: Cslb}'         changes fields of the policy
 //   npm run bench:time:operator -- --trace FILE --operator-day N
@@ -16,7 +17,7 @@ import type { Table } from '../planner/tables.ts';
 import { spreadChart } from './chart.ts';
 import { measureOverTime, type PlannerName, type ScenarioResult } from './results.ts';
 import { timeTable } from './table.ts';
-import { measureTrace } from './trace-command.ts';
+import { measureTraces } from './trace-command.ts';
 
 const DOCUMENT = new URL('../results/time.md', import.meta.url);
 const CHART = new URL('../../docs/images/week.svg', import.meta.url);
@@ -32,14 +33,17 @@ const TEXT = { type: 'string' } as const;
 try {
   const options = {
     write: { type: 'boolean' },
-    trace: TEXT,
+    trace: { ...TEXT, multiple: true },
+    mixes: TEXT,
     moves: TEXT,
     spec: TEXT,
     'operator-day': TEXT,
   } as const;
-  const { write: writes, trace, ...others } = parseArgs({ options }).values;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const { write: writes, trace = [], ...others } = values;
+  const paths = [...trace, ...positionals];
   const [stray] = Object.keys(others);
-  if (trace !== undefined) print(await measureTrace(trace, others));
+  if (paths.length > 0) print(await measureTraces(paths, others));
   else if (stray !== undefined) throw invalidInput(`--${stray} needs --trace FILE.`);
   else if (writes) write(await measureOverTime(console.error));
   else print(timeTable(await measureOverTime(console.error)));

@@ -1,4 +1,5 @@
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
+import { invalidInput } from '../../src/lib/errors.ts';
 import {
   createTestNamespace,
   sharedControlPlane,
@@ -10,7 +11,7 @@ import { openScenarioWorld } from '../../test/support/scenarios/scenario-world.t
 import { HOUR_STEPS, STEP_MINUTES } from './load-profile.ts';
 import { policyBalancer } from './policy-balancer.ts';
 import { replay } from './replay.ts';
-import { FIRST_VMID, loadProfileOf, NODE_MEMORY_MIB, nodeName, type Trace } from './trace.ts';
+import { FIRST_VMID, loadProfileOf, NODE_MEMORY_MIB, nodeName, nodeSizes, type Trace } from './trace.ts';
 
 /** The hours of a trace to compare. `firstHour` counts from the end of the trace's history. */
 interface Period {
@@ -27,6 +28,9 @@ export async function compareWithOperator(
   period: Period,
   onHour: (hour: number) => void = () => undefined,
 ): Promise<{ readonly replayed: number; readonly operator: number }> {
+  if (whole.reboots?.length || whole.guests.some(({ firstStep, endStep }) => firstStep ?? endStep)) {
+    throw invalidInput('--operator-day needs a trace without reboots, and without guests that come and go.');
+  }
   const trace = partOf(whole, period);
   const { moves } = await replay(loadProfileOf(trace), policyBalancer({}));
   const policies = { lab: { strategy: 'Optimize', interval: `${STEP_MINUTES}m` } } as const;
@@ -66,7 +70,7 @@ function partOf(trace: Trace, { firstHour, hours }: Period): Trace {
   return { ...trace, guests };
 }
 
-function scenarioOf({ nodes, guests }: Trace): ScenarioDocument {
+function scenarioOf(trace: Trace): ScenarioDocument {
   const demandOf = <T>(series: readonly number[], convert: (value: number) => T) => ({
     steps: series
       .map((value, step) => ({ at: `${step * STEP_MINUTES}m`, value: convert(value) }))
@@ -74,14 +78,14 @@ function scenarioOf({ nodes, guests }: Trace): ScenarioDocument {
   });
   return {
     ...skewedCluster('lab'),
-    nodes: Array.from({ length: nodes.count }, (_, position) => ({
+    nodes: nodeSizes(trace).map(({ cpus, memoryGiB }, position) => ({
       name: nodeName(position),
-      cpus: nodes.cpus,
-      memory: `${nodes.memoryGiB}Gi`,
+      cpus,
+      memory: `${memoryGiB}Gi`,
       uptime: '240h',
       base: { cpu: 0, memory: `${NODE_MEMORY_MIB}Mi` },
     })),
-    guests: guests.map(({ cpus, memoryMiB, node, cpuPermille, heldMiB }, position) => ({
+    guests: trace.guests.map(({ cpus, memoryMiB, node, cpuPermille, heldMiB }, position) => ({
       vmid: FIRST_VMID + position,
       type: 'qemu',
       node: nodeName(node),

@@ -22,6 +22,8 @@ export interface ReplayStep {
   readonly peak: number;
   /** The larger of the CPU and the memory spread, with loads averaged over `SPREAD_MINUTES`. */
   readonly spread: number;
+  /** The CPUs that guests wanted beyond what their nodes have. */
+  readonly missingCpus: number;
   readonly conditions: BalancePolicyStatus['conditions'];
 }
 
@@ -52,6 +54,9 @@ export async function replay(
     steps.push({
       peak: Math.max(...averageLoads(course, cluster, minute, 1).flat()),
       spread: Math.max(...averages.map((loads) => Math.max(...loads) - Math.min(...loads))),
+      missingCpus: cluster
+        .demandAt(minute)
+        .nodes.reduce((sum, { node, load }) => sum + Math.max(0, load.busyCpus - node.stats.cpuThreads), 0),
       conditions: decision.status?.conditions,
     });
     for (const move of decision.moves) {
@@ -59,24 +64,36 @@ export async function replay(
       moves.push({ ...move, step, bytes: guest?.load.memoryBytes ?? 0 });
       cluster.migrate(move.vmid, move.target, minute);
     }
+    for (const reboot of course.reboots ?? [])
+      if (reboot.step === step) cluster.evacuate(reboot.node, minute);
   }
   return { steps, moves };
 }
 
-/** Returns the CPU loads and the memory loads of all nodes, averaged over the minutes up to `last`. */
+/** Returns the CPU loads and the memory loads of the online nodes, averaged over the minutes up to `last`. */
 function averageLoads({ start }: LoadProfile, cluster: ReplayedCluster, last: number, minutes: number) {
   const samples = Array.from({ length: minutes }, (_, before) => cluster.loadsAt(last - before).nodes);
   const loadsOf = (use: 'busyCpus' | 'memoryBytes', capacity: 'cpuThreads' | 'memoryTotalBytes') =>
-    onlineNodes(start).map(({ name, stats }) => {
-      const total = samples.reduce((sum, nodes) => sum + (nodes.get(name)?.load[use] ?? 0), 0);
-      return total / minutes / stats[capacity];
-    });
+    onlineNodes(start)
+      .filter(({ name }) => samples[0]?.has(name))
+      .map(({ name, stats }) => {
+        const total = samples.reduce((sum, nodes) => sum + (nodes.get(name)?.load[use] ?? 0), 0);
+        return total / minutes / stats[capacity];
+      });
   return [loadsOf('busyCpus', 'cpuThreads'), loadsOf('memoryBytes', 'memoryTotalBytes')];
 }
 
 /** Returns the hours in which the CPU or the memory of any node was above 90 %. */
 export function hotHours({ steps }: Replay): number {
   return steps.filter(({ peak }) => peak > HOT_LOAD).length / HOUR_STEPS;
+}
+
+export function unservedCpuHours({ steps }: Replay): number {
+  return steps.reduce((sum, { missingCpus }) => sum + missingCpus, 0) / HOUR_STEPS;
+}
+
+export function movedGiB({ moves }: Replay): number {
+  return moves.reduce((sum, { bytes }) => sum + bytes, 0) / 2 ** 30;
 }
 
 export function hoursAbove(tolerance: number, { steps }: Replay): number {

@@ -1,8 +1,9 @@
 import { currentLoad, currentNodeLoad } from '../../src/balancing/load/load.ts';
 import { splitLoads } from '../../src/balancing/load/load-history.ts';
-import { type Cluster, type Load, onlineNodes } from '../../src/balancing/model/cluster.ts';
+import { type Cluster, type Load, type OnlineNode, onlineNodes } from '../../src/balancing/model/cluster.ts';
 import type { ObservedLoads } from '../../src/proxmox/loads/load-store.ts';
-import type { LoadProfile } from './load-profile.ts';
+import { absentNode } from '../../test/support/balancing/cluster-model.ts';
+import { type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 
 const MINUTE_MS = 60_000;
 const START_TIME = Date.UTC(2026, 0, 5);
@@ -12,40 +13,78 @@ export function timeOf(minute: number): number {
   return START_TIME + (minute + 1) * MINUTE_MS;
 }
 
+export interface Demand {
+  readonly nodes: readonly { readonly node: OnlineNode; readonly load: Load }[];
+  readonly guests: readonly { readonly vmid: number; readonly node: string; readonly load: Load }[];
+}
+
 export type ReplayedCluster = ReturnType<typeof createReplayedCluster>;
 
 /** Computes what Proxmox would report while the loads follow a load profile and guests migrate instantly. */
-export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
+export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [] }: LoadProfile) {
   const online = onlineNodes(start);
-  const running = start.guests.map((guest) => ({ ...guest, load: currentLoad(guest) }));
-  const ownLoads = splitLoads(new Map(online.map((node) => [node.name, currentNodeLoad(node)])), running);
-  const places = new Map(running.map(({ vmid, node }) => [vmid, node]));
+  const all = start.guests.map((guest, position) => {
+    const { firstStep = 0, endStep = Number.POSITIVE_INFINITY } = lifetimes?.[position] ?? {};
+    const [firstMinute, endMinute] = [firstStep * STEP_MINUTES, endStep * STEP_MINUTES];
+    return { guest, position, firstMinute, endMinute, load: currentLoad(guest) };
+  });
+  const byVmid = new Map(all.map((each) => [each.guest.vmid, each]));
+  const ownLoads = splitLoads(
+    new Map(online.map((node) => [node.name, currentNodeLoad(node)])),
+    all.map(({ guest, load }) => ({ ...guest, load })),
+  );
+  const places = new Map(start.guests.map(({ vmid, node }) => [vmid, node]));
+  const startMinutes = new Map(
+    all.flatMap((each) => (each.firstMinute > 0 ? [[each.guest.vmid, each.firstMinute]] : [])),
+  );
   const cache = new Map<number, ObservedLoads>();
-  const migrationMinutes = new Map<number, number>();
+
+  /** Returns the seconds since the node's last reboot, which are negative while it is offline. */
+  function uptimeAt(minute: number, { name, uptimeSeconds }: OnlineNode): number {
+    const last = reboots.findLast(({ node, step }) => node === name && (step + 1) * STEP_MINUTES <= minute);
+    return last ? (minute + 0.5 - (last.step + 1 + last.steps) * STEP_MINUTES) * 60 : uptimeSeconds;
+  }
+
+  /** Returns what the guests and the online nodes would use if every node were large enough. */
+  function demandAt(minute: number): Demand {
+    const sums = new Map(online.map(({ name }) => [name, { ...NO_LOAD, ...ownLoads.get(name) }]));
+    const guests = all
+      .filter(({ firstMinute, endMinute }) => firstMinute <= minute && minute < endMinute)
+      .map(({ guest: { vmid, cpuCount }, position, load: first }) => {
+        const { cpu, memory } = factorsOf(position, minute);
+        const node = places.get(vmid) ?? '';
+        const busyCpus = Math.min(cpuCount, first.busyCpus * cpu);
+        const load = { busyCpus, memoryBytes: Math.round(first.memoryBytes * memory) };
+        const sum = sums.get(node) ?? { ...NO_LOAD };
+        sum.busyCpus += load.busyCpus;
+        sum.memoryBytes += load.memoryBytes;
+        return { vmid, node, load };
+      });
+    const nodes = online
+      .filter((node) => uptimeAt(minute, node) >= 0)
+      .map((node) => ({ node, load: sums.get(node.name) ?? NO_LOAD }));
+    return { nodes, guests };
+  }
 
   /** The guests of a saturated node share its CPUs, so their reported use is below their demand. */
   function computeLoads(minute: number): ObservedLoads {
-    const sums = new Map(online.map(({ name }) => [name, { ...NO_LOAD, ...ownLoads.get(name) }]));
-    const guests = running.map(({ vmid, cpuCount, load: first }, position) => {
-      const { cpu, memory } = factorsOf(position, minute);
-      const node = places.get(vmid) ?? '';
-      const busyCpus = Math.min(cpuCount, first.busyCpus * cpu);
-      const load = { busyCpus, memoryBytes: Math.round(first.memoryBytes * memory) };
-      const sum = sums.get(node) ?? { ...NO_LOAD };
-      sum.busyCpus += load.busyCpus;
-      sum.memoryBytes += load.memoryBytes;
-      return { vmid, node, load, settling: false };
-    });
-    const nodes = online.map(({ name, uptimeSeconds, stats: { cpuThreads: cpus, memoryTotalBytes } }) => {
-      const { busyCpus, memoryBytes } = sums.get(name) ?? NO_LOAD;
-      if (busyCpus > cpus) {
-        for (const { node, load } of guests) if (node === name) load.busyCpus *= cpus / busyCpus;
-      }
+    const demand = demandAt(minute);
+    const served = new Map(
+      demand.nodes.map(({ node, load }) => [node.name, Math.min(1, node.stats.cpuThreads / load.busyCpus)]),
+    );
+    const guests = demand.guests.map(({ vmid, node, load }) => ({
+      vmid,
+      node,
+      load: { ...load, busyCpus: load.busyCpus * (served.get(node) ?? 1) },
+      settling: false,
+    }));
+    const nodes = demand.nodes.map(({ node, load: { busyCpus, memoryBytes } }) => {
+      const { cpuThreads: cpus, memoryTotalBytes } = node.stats;
       const load = {
         busyCpus: Math.max(0, Math.min(cpus, busyCpus)),
         memoryBytes: Math.min(memoryTotalBytes, memoryBytes),
       };
-      return [name, { load, cpus, uptimeSeconds }] as const;
+      return [node.name, { load, cpus, uptimeSeconds: uptimeAt(minute, node) }] as const;
     });
     return { nodes: new Map(nodes), guests };
   }
@@ -58,20 +97,23 @@ export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
 
   function clusterAt(minute: number): Cluster {
     const loads = loadsAt(minute);
-    const guests = start.guests.map((guest, position) => {
-      const { node = '', load = NO_LOAD } = loads.guests[position] ?? {};
-      const migrated = migrationMinutes.get(guest.vmid);
+    const guests = loads.guests.flatMap(({ vmid, node, load }) => {
+      const guest = byVmid.get(vmid)?.guest;
+      if (guest === undefined) return [];
+      const started = startMinutes.get(vmid);
       return {
         ...guest,
         node,
         cpuUsedShare: load.busyCpus / guest.cpuCount,
         memoryBytes: load.memoryBytes,
         memoryHostBytes: load.memoryBytes,
-        uptimeSeconds: migrated === undefined ? guest.uptimeSeconds : (minute - migrated) * 60,
+        uptimeSeconds: started === undefined ? guest.uptimeSeconds : (minute - started) * 60,
       };
     });
     const nodes = online.map((node) => {
-      const { busyCpus, memoryBytes } = loads.nodes.get(node.name)?.load ?? NO_LOAD;
+      const observed = loads.nodes.get(node.name);
+      if (observed === undefined) return absentNode(node.name, 'Offline');
+      const { busyCpus, memoryBytes } = observed.load;
       const stats = {
         ...node.stats,
         memoryUsedBytes: memoryBytes,
@@ -79,20 +121,21 @@ export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
         cpuUsedShare: busyCpus / node.stats.cpuThreads,
         loadAverage: [busyCpus, busyCpus, busyCpus] as const,
       };
-      return { ...node, stats };
+      return { ...node, uptimeSeconds: observed.uptimeSeconds, stats };
     });
     return { ...start, guests, nodes };
   }
 
   /** Returns the rows of `rrddata` as Proxmox VE 9 has them: an hour for a node, or a day for a guest. */
   function historyAt(now: number, node: string, vmid: number | undefined): readonly object[] {
-    const length = Math.min(now + 1, vmid === undefined ? 60 : 1_440);
-    const position = start.guests.findIndex((guest) => guest.vmid === vmid);
-    const guest = start.guests[position];
+    const known = vmid === undefined ? undefined : byVmid.get(vmid);
+    const length = Math.min(now + 1 - (known?.firstMinute ?? 0), known ? 1_440 : 60);
     return Array.from({ length }, (_, row) => {
       const minute = now - length + 1 + row;
       const time = timeOf(minute) / 1_000;
-      if (guest) return { time, cpu: Math.min(1, guest.cpuUsedShare * factorsOf(position, minute).cpu) };
+      if (known) {
+        return { time, cpu: Math.min(1, known.guest.cpuUsedShare * factorsOf(known.position, minute).cpu) };
+      }
       const { load = NO_LOAD, cpus = 1 } = loadsAt(minute).nodes.get(node) ?? {};
       return { time, cpu: load.busyCpus / cpus, memused: load.memoryBytes };
     });
@@ -101,10 +144,25 @@ export function createReplayedCluster({ start, factorsOf }: LoadProfile) {
   function migrate(vmid: number, target: string, minute: number): void {
     cache.clear();
     places.set(vmid, target);
-    migrationMinutes.set(vmid, minute);
+    startMinutes.set(vmid, minute);
   }
 
-  return { loadsAt, clusterAt, historyAt, migrate };
+  /** Empties a node as an admin would: the largest guest first, each to where memory ends up lowest. */
+  function evacuate(name: string, minute: number): void {
+    const leaving = demandAt(minute)
+      .guests.filter(({ node }) => node === name)
+      .sort((left, right) => right.load.memoryBytes - left.load.memoryBytes);
+    for (const guest of leaving) {
+      const usedShare = ({ node, load }: Demand['nodes'][number]) =>
+        (load.memoryBytes + guest.load.memoryBytes) / node.stats.memoryTotalBytes;
+      const [target] = demandAt(minute)
+        .nodes.filter(({ node }) => node.name !== name)
+        .sort((left, right) => usedShare(left) - usedShare(right));
+      if (target) migrate(guest.vmid, target.node.name, minute);
+    }
+  }
+
+  return { demandAt, loadsAt, clusterAt, historyAt, migrate, evacuate };
 }
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };

@@ -1,8 +1,6 @@
 import type { Table } from '../planner/tables.ts';
-import { countReturns, countRuns, hoursAbove, type Replay } from './replay.ts';
+import { countReturns, countRuns, hoursAbove, movedGiB, type Replay } from './replay.ts';
 import type { ScenarioResult } from './results.ts';
-
-const GIB = 2 ** 30;
 
 /** Tabulates the means over all seeds, with the worst seed in brackets. */
 export function timeTable(results: readonly ScenarioResult[]): Table {
@@ -29,7 +27,7 @@ export function timeTable(results: readonly ScenarioResult[]): Table {
         figure((replay) => hoursAbove(tolerance, replay), 1),
         figure(countRuns),
         figure(({ moves }) => moves.length),
-        figure(({ moves }) => moves.reduce((sum, { bytes }) => sum + bytes, 0) / GIB),
+        figure(movedGiB),
         figure(countReturns),
         goal,
       ];

@@ -1,46 +1,22 @@
 // @extended: It is a soak test or a long replay.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { burstyTrace } from '../../../bench/time/bursty-trace.ts';
 import { policyBalancer } from '../../../bench/time/policy-balancer.ts';
-import { hotHours, noBalancer, type Replay, replay } from '../../../bench/time/replay.ts';
-import { loadProfileOf, readTrace, type Trace, type TraceGuest } from '../../../bench/time/trace.ts';
-import { measureTrace } from '../../../bench/time/trace-command.ts';
-
-const DAY = 288;
-
-/** `busy` gives the busy CPUs of each step; the history has negative steps. */
-type Vm = readonly [node: number, busy: (step: number) => number, gib?: number];
-
-/** Builds a trace for three nodes with 20 CPUs and 100 GiB. The VMIDs start at 100. */
-function traceOf(steps: number, vms: readonly Vm[]): Trace {
-  const guests = vms.map(([node, busy, gib = 2]): TraceGuest => {
-    const cpuPermille = Array.from({ length: DAY + steps }, (_, step) => 100 * busy(step - DAY));
-    return {
-      node,
-      cpus: 10,
-      memoryMiB: gib * 1_024,
-      cpuPermille,
-      heldMiB: cpuPermille.map(() => gib * 1_024),
-    };
-  });
-  return { stepSeconds: 300, historySteps: DAY, nodes: { count: 3, cpus: 20, memoryGiB: 100 }, guests };
-}
-
-const steady = (cpus: number) => () => cpus;
-const during = (first: number, end: number, cpus: number) => (step: number) =>
-  step >= first && step < end ? cpus : 0;
-const hourly = (cpus: number) => (step: number) => ((step + DAY) % 12 === 6 ? cpus : 0);
-const times = (count: number, vm: Vm) => Array.from({ length: count }, () => vm);
-const run = (trace: Trace, spec: object = {}, restartSteps?: number) =>
-  replay(loadProfileOf(trace), policyBalancer(spec, restartSteps));
-const stepsOf = ({ moves }: Replay) => moves.map(({ step }) => step - DAY);
-const conditionAt = ({ steps }: Replay, step: number, type: string) =>
-  steps[step]?.conditions?.find((each) => each.type === type);
+import { hotHours, noBalancer, replay } from '../../../bench/time/replay.ts';
+import { loadProfileOf } from '../../../bench/time/trace.ts';
+import {
+  conditionAt,
+  DAY,
+  during,
+  hourly,
+  run,
+  steady,
+  stepsOf,
+  times,
+  traceOf,
+  type Vm,
+} from '../../support/balancing/made-up-trace.ts';
 
 describe('Optimize under bursty CPU load', () => {
   describe('on a generated trace', () => {
@@ -170,26 +146,6 @@ describe('Optimize under bursty CPU load', () => {
       const result = await run(traceOf(4, times(2, [0, during(1, 2, 8.8)])));
       expect(stepsOf(result)).to.deep.equal([]);
       expect(conditionAt(result, 1, 'Balanced')?.message).to.include('The CPUs of pve1 are contended');
-    });
-
-    it('writes the moves of a trace file as indexes, and rejects a file that is no trace', async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'trace-'));
-      const [file, moves] = [join(folder, 'trace.json.gz'), join(folder, 'moves.json')];
-      try {
-        writeFileSync(file, gzipSync(JSON.stringify(trace)));
-        const { rows } = await measureTrace(file, { moves }, () => undefined);
-        expect(rows.map((row) => row.slice(1))).to.deep.equal([
-          ['none', '0.4', '0'],
-          ['Optimize', '0.1', '1'],
-        ]);
-        expect(JSON.parse(readFileSync(moves, 'utf8'))).to.deep.equal([
-          { step: DAY + 1, guest: 0, target: 2 },
-        ]);
-        writeFileSync(file, JSON.stringify({ ...trace, nodes: { ...trace.nodes, count: 2 } }));
-        expect(() => readTrace(file)).to.throw('guest 3 is on a node that does not exist');
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
     });
   });
 
