@@ -70,6 +70,8 @@ export interface Run {
   readonly specDigest: string;
   /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
   readonly countsTowardsDailyLimit?: boolean;
+  /** All migrations of the plan. */
+  readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */

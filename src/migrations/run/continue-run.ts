@@ -14,8 +14,10 @@ import {
   fitsConcurrencyLimits,
   migratingGuests,
   untrackedMigrations,
+  withIncomingMemory,
 } from '../record/in-flight.ts';
-import { allInFlightEntries, type RunContext, runPreflight } from './preflight.ts';
+import { whyNoRoomYet } from './awaited-room.ts';
+import { allInFlightEntries, type PreflightResult, type RunContext, runPreflight } from './preflight.ts';
 import { requestMigration } from './request-migration.ts';
 import { dropRun, endRunIfStopped, removeStep, runStateAt } from './run.ts';
 import { guestRelations, mayStillBecomePossible, NO_RELATIONS, stepReadiness } from './step-order.ts';
@@ -103,7 +105,10 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
     }
     const inFlight = migratingGuests(allInFlightEntries(runContext), inventory.runningMigrations);
     if (!fitsConcurrencyLimits(migration, inFlight, context.limits().concurrency)) continue;
-    const preflight = await runPreflight(runContext, migration);
+    const cluster = withIncomingMemory(inventory.cluster, allInFlightEntries(runContext));
+    const reason = whyNoRoomYet(migration, memory.run ?? run, cluster);
+    const preflight: PreflightResult =
+      reason === undefined ? await runPreflight(runContext, migration) : { kind: 'Prevented', reason };
     if (
       preflight.kind === 'Prevented' &&
       guestMovesOf(migration).some((move) => mayStillBecomePossible(move, state))

@@ -24,7 +24,7 @@ export function startRun(
   },
 ): void {
   const { migrations, ...plan } = run;
-  memory.run = { ...plan, identity, remaining: migrations, ended: [] };
+  memory.run = { ...plan, identity, planned: migrations, remaining: migrations, ended: [] };
 }
 
 /** Ends the run and reports the migrations that were not started. */

@@ -100,6 +100,30 @@ describe('migrations that build on each other', () => {
     expectConsistentRecord(world);
   });
 
+  describe('in an exchange between two full nodes', () => {
+    const EXCHANGE = ['401 pve3 pve4', '402 pve4 pve3'];
+    const FULL = {
+      400: { node: 'pve3', memoryBytes: gib(85.5) },
+      401: { node: 'pve3', memoryBytes: gib(1) },
+      402: { node: 'pve4', memoryBytes: gib(1) },
+    };
+
+    it('take turns, although the second would fit by its free memory', async () => {
+      const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
+      await world.run(10 * MINUTE, () => outcomes(world).length === 2);
+      expect(tasksOf(world)).to.deep.equal(EXCHANGE);
+      expect(overlaps(world)).to.equal(false);
+    });
+
+    it('are dropped if the first fails, so that its node does not exceed relieveAbove', async () => {
+      const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
+      world.proxmox.course(401, { exitStatus: 'migration aborted' });
+      await world.run(10 * MINUTE, () => dropped(world).length > 0);
+      expect(tasksOf(world)).to.deep.equal(['401 pve3 pve4']);
+      expect(dropped(world)[0]).to.include('guest 401 has not made room on pve3');
+    });
+  });
+
   it('are dropped immediately when nothing could help them', async () => {
     const world = await begin(['402 pve3 pve1', '100 pve1 pve4'], PAIR);
     await world.run(MINUTE, () => tasksOf(world).length > 0);
