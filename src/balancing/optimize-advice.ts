@@ -35,6 +35,9 @@ function describeEmptyPlan({ exhausted, countsTowardsDailyLimit, cpuSpread, imba
   switch (cpuSpread) {
     case 'Unknown':
       return 'Optimize cannot be compared yet: it needs more CPU history.';
+    case 'Harmless':
+    case 'NotWorthwhile':
+      return 'Optimize would migrate nothing either: evening out the CPU load would not pay off';
     case 'Burst':
       return 'Optimize would migrate nothing either: the CPU spread is a burst.';
   }

@@ -76,6 +76,10 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     ...(usesCpuHistory(spec) &&
       !isBalancingOff &&
       spec.relieveAbove?.cpu === undefined && { contentionThreshold: CONTENTION_THRESHOLD }),
+    ...(usesCpuHistory(spec) &&
+      !isBalancingOff &&
+      memory > 0 &&
+      spec.relieveAbove?.memory === undefined && { relievesTightMemory: true }),
     ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
     ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
     ignoreBelow: fractionOf(spec.ignoreBelow ?? '0%', 'ignoreBelow'),

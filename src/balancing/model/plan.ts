@@ -57,6 +57,8 @@ export interface BalanceSettings {
    * if the benefit outweighs the cost of migrating.
    */
   readonly contentionThreshold?: number;
+  /** Whether a node that is nearly out of memory is relieved below `relieveAbove` too, if that pays off. */
+  readonly relievesTightMemory?: boolean;
   /** Whether the guests that are hard to migrate may move for `URGENT_GOALS` (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
@@ -210,8 +212,8 @@ export interface FullNode {
   /** The utilisation to which the node should be brought down. */
   readonly relieveAbove: number;
   /**
-   * Whether the node has CPU contention. If so, `usedShare` covers the last five minutes, and `relieveAbove`
-   * holds the value of `contentionThreshold`.
+   * Whether the node is relieved only because that pays off. If so, `usedShare` is its latest load, and
+   * `relieveAbove` holds the load at which such relief is considered.
    */
   readonly isContended?: boolean;
   /** The measured pressure and its limit. Set only if the node counts as full because of its pressure. */
@@ -261,6 +263,15 @@ export interface NodeLoss {
   readonly nodes: readonly NodeVerdict[];
 }
 
+/**
+ * Why a plan ignores a CPU imbalance above the tolerance:
+ * - `Burst`: it is short-lived;
+ * - `Harmless`: it has lasted for hours, but no node is short of CPU;
+ * - `NotWorthwhile`: it has lasted for hours, but no migration would pay off;
+ * - `Unknown`: there is not enough CPU history yet.
+ */
+export type AcceptedCpuSpread = 'Burst' | 'Harmless' | 'NotWorthwhile' | 'Unknown';
+
 export interface Plan {
   readonly strategy: StrategyName;
   /** Whether the cluster is balanced. Undefined if and only if `undecided` is set. */
@@ -275,11 +286,7 @@ export interface Plan {
   readonly evensOut: 'No' | 'InPart' | 'Wholly';
   /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
-  /**
-   * Why the plan ignores a CPU imbalance above the tolerance. `Burst` means that the imbalance is
-   * short-lived. `Unknown` means that there is not enough CPU history yet.
-   */
-  readonly cpuSpread?: 'Burst' | 'Unknown';
+  readonly cpuSpread?: AcceptedCpuSpread;
   /** The nodes above `contentionThreshold` from which the plan moves no guest. */
   readonly unrelievedNodes?: readonly string[];
   /** Whether the migrations count towards `remainingDailyMigrations`. Absent if there is no daily limit. */

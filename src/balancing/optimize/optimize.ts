@@ -17,8 +17,8 @@ import type {
   Resource,
 } from '../model/plan.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
-import { assessCpu, type CpuAssessment } from './cpu/cpu-assessment.ts';
-import { contendedNodes } from './cpu/cpu-migrations.ts';
+import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
+import { strainedNodes } from './cpu/relief.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
 import { overfillProblems } from './explain/overfilled-nodes.ts';
@@ -121,9 +121,9 @@ function planOnce(
   const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven(now, settings);
   const isCpuIgnored =
     !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
-  const contended = (cpu ? contendedNodes(cpu.timeline, settings) : []).flatMap(
-    ({ node }) => problem.nodes[node]?.name ?? [],
-  );
+  const contended = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings)
+    .filter(({ resource }) => resource === 'cpu')
+    .map(({ name }) => name);
   const staying =
     undecided !== undefined || isAcceptable(end)
       ? []
@@ -146,7 +146,7 @@ function planOnce(
     evensOut: !evensOut ? 'No' : found?.isWhole ? 'Wholly' : 'InPart',
     imbalanceIsNew:
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
-    ...(isCpuIgnored && ({ cpuSpread: cpu?.timeline.isComplete ? 'Burst' : 'Unknown' } as const)),
+    ...(isCpuIgnored && cpu && { cpuSpread: whyCpuIsAccepted(cpu.timeline, settings) }),
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
     fullNodes: withContended(fullNodes(now.assignment), relieved),
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,

@@ -1,13 +1,22 @@
 import { describeSlightGain, isBelowMinimumGain } from '../load/minimum-gain.ts';
 import type { BalanceSettings, FullNode } from '../model/plan.ts';
 import { type CpuAssessment, withPeaks } from './cpu/cpu-assessment.ts';
-import { contendedNodes, narrowLastingGaps, relieveContention } from './cpu/cpu-migrations.ts';
+import { MIN_NARROWING_FRACTION } from './cpu/lasting-gaps.ts';
+import { narrowLastingGaps } from './cpu/narrowing.ts';
+import { relieveStrain, strainedNodes } from './cpu/relief.ts';
 import type { Timeline } from './cpu/timeline.ts';
 import type { Problem } from './problem/problem.ts';
+import { at } from './problem/typed-arrays.ts';
 import { type FoundAssignment, findBestAssignment } from './search/best-assignment.ts';
-import { withoutSlightRelief, withoutSmallGuests, withRelaxedTargets } from './search/relaxed-problem.ts';
+import {
+  withoutCpuRelief,
+  withoutSlightRelief,
+  withoutSmallGuests,
+  withRelaxedTargets,
+} from './search/relaxed-problem.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
-import { fullNodes } from './state/full-nodes.ts';
+import { overfullOf } from './state/full-nodes.ts';
+import { leavesHeadroom } from './state/memory-headroom.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
 import { createSearch, type TimeCheck } from './state/search-context.ts';
 import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
@@ -17,7 +26,7 @@ export interface Solution {
   readonly problem: Problem;
   /** The search result, or undefined if no migration is worth making. */
   readonly found: FoundAssignment | undefined;
-  /** The nodes with CPU contention that the plan relieves. Only set if the plan has no other purpose. */
+  /** The strained nodes that the plan relieves. Only set if the plan has no other purpose. */
   readonly relieved?: readonly FullNode[];
   /** Explains why the plan is empty. Only set if the best migrations gain less than `minimumGain`. */
   readonly slightGain?: string;
@@ -38,7 +47,7 @@ export interface SolveOptions {
  * bursty CPU load, the goals are tried in this order:
  *
  * 1. Fix rule violations, drain nodes and relieve memory shortages.
- * 2. Relieve CPU contention.
+ * 2. Relieve CPU contention and tight memory, where that pays off.
  * 3. Balance memory utilisation.
  * 4. Reduce long-lasting differences in CPU load between nodes.
  */
@@ -48,10 +57,14 @@ export function solve(options: SolveOptions): Solution {
   const { timeline, isSteady, isLasting } = cpu;
   const present = currentAssignment(createProblem(true));
   const relieve = (): Solution | undefined => {
-    if (contendedNodes(timeline, settings).length === 0) return undefined;
+    const strained = strainedNodes(present, timeline.nodes, settings);
+    if (strained.length === 0) return undefined;
     const problem = createProblem(false);
-    const found = relieveContention({ problem, timeline, settings, isTimeUp });
-    return found && { problem, found, relieved: found.relieved };
+    const found = relieveStrain({ problem, timeline, settings, isTimeUp });
+    const relieved = strained.flatMap(({ timeline: { node }, ...full }) =>
+      found?.migrations.some(({ source }) => source === node) ? [full] : [],
+    );
+    return found && { problem, found, relieved };
   };
   const narrow = (): Solution | undefined => {
     if (isSteady || !isLasting || ignoresSpreads(present)) return undefined;
@@ -59,26 +72,46 @@ export function solve(options: SolveOptions): Solution {
     const found = narrowLastingGaps({ problem, timeline, settings, isTimeUp });
     return found && { problem, found };
   };
-  if (isSteady || outranksContention(present, settings)) {
-    const searched = search(options);
-    return searched.found ? searched : (relieve() ?? narrow() ?? searched);
-  }
-  const relief = relieve();
+  // With a `contentionThreshold`, CPU relief is left to `relieve`, also above `relieveAbove`.
+  const others =
+    settings.contentionThreshold === undefined
+      ? options
+      : {
+          ...options,
+          createProblem: (isStrictMode: boolean) => withoutCpuRelief(createProblem(isStrictMode)),
+        };
+  const remaining = currentAssignment(others.createProblem(true));
+  const isUrgent = remaining.unmet > 0 || overfullOf(remaining) > 0;
+  const searchOthers = (): Solution => {
+    if (isSatisfied(scoreOf(remaining))) return { problem: present.problem, found: undefined };
+    const searched = isSteady || isUrgent ? search(others) : searchWithBurstyLoad(others, timeline);
+    const problem = { ...searched.problem, threshold: present.problem.threshold };
+    return { ...searched, problem, ...(hardlyNarrowsCpu(searched) && { found: undefined }) };
+  };
+  const relievesFirst = !isSteady && !isUrgent;
+  const relief = relievesFirst ? relieve() : undefined;
   if (relief) return relief;
-  const searched = isSatisfied(scoreOf(present))
-    ? { problem: present.problem, found: undefined }
-    : searchWithBurstyLoad(options, timeline);
-  return searched.found ? searched : (narrow() ?? searched);
+  const searched = searchOthers();
+  if (searched.found) return searched;
+  return (relievesFirst ? undefined : relieve()) ?? narrow() ?? searched;
 }
 
-/**
- * Whether migrations are needed because of a rule violation, a drain, a memory shortage, or a node that
- * exceeds a threshold set explicitly in the policy.
- */
-function outranksContention(present: Assignment, { contentionThreshold }: BalanceSettings): boolean {
-  const isContention = ({ resource, pressure }: FullNode) =>
-    resource === 'cpu' && pressure === undefined && contentionThreshold !== undefined;
-  return present.unmet > 0 || !fullNodes(present).every(isContention);
+/** Whether all that a plan achieves is to take a few points off a CPU spread that stays above the tolerance. */
+function hardlyNarrowsCpu({ problem, found }: Solution): boolean {
+  if (found === undefined || found.isPartial) return false;
+  const present = currentAssignment(problem);
+  const { value: before = 0, resources, tolerance } = searchedImbalance(present);
+  const { value: after = 0 } = searchedImbalance(found.whole);
+  return (
+    onlyBalances(present, found.whole) &&
+    resources.every(({ name, spread }) => name === 'cpu' || spread <= tolerance) &&
+    after > tolerance &&
+    before - after < MIN_NARROWING_FRACTION * tolerance
+  );
+}
+
+function onlyBalances(present: Assignment, end: Assignment): boolean {
+  return !isBetterIgnoringCost(withoutBalance(scoreOf(end)), withoutBalance(scoreOf(present)));
 }
 
 /**
@@ -120,9 +153,18 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   };
   const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => createProblem(false));
   const relaxedProblem = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
+  const best = relaxedProblem === first.problem ? first : retry(first, () => relaxedProblem);
   return withoutSlightGain(
-    relaxedProblem === first.problem ? first : retry(first, () => relaxedProblem),
+    fillsMemory(best) ? attempt({ ...best.problem, keepsHeadroom: true }) : best,
     settings,
+  );
+}
+
+/** Whether a plan that serves no rule and no drain leaves a node nearly out of memory. */
+function fillsMemory({ problem, found }: Solution): boolean {
+  if (found === undefined || found.whole.unmet < currentAssignment(problem).unmet) return false;
+  return found.migrations.some(
+    (step) => !step.detour && !leavesHeadroom(problem, step, at(found.whole.free, step.target)),
   );
 }
 
@@ -151,9 +193,7 @@ function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings)
   if (found === undefined || found.isPartial) return solution;
   const present = currentAssignment(problem);
   const [before, after] = [searchedImbalance(present), searchedImbalance(found.whole)];
-  const isSlight =
-    !isBetterIgnoringCost(withoutBalance(scoreOf(found.whole)), withoutBalance(scoreOf(present))) &&
-    isBelowMinimumGain(before, after, minimumGain);
+  const isSlight = onlyBalances(present, found.whole) && isBelowMinimumGain(before, after, minimumGain);
   if (!isSlight) return solution;
   return { problem, found: undefined, slightGain: describeSlightGain(before, after, minimumGain) };
 }

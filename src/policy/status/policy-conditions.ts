@@ -168,6 +168,11 @@ const CPU_SPREADS = {
     reason: 'Burst',
     note: ', but counts as a CPU burst: it has not lasted long enough for a migration to pay off',
   },
+  Harmless: { reason: 'UnevenCpu', note: ', but it is in CPU load, and no node is short of CPU' },
+  NotWorthwhile: {
+    reason: 'UnevenCpu',
+    note: ', but it is in CPU load, and no migration would help enough to pay off',
+  },
   Unknown: { reason: 'Stabilizing', note: ', and the CPU history does not show yet whether it lasts' },
 } as const;
 

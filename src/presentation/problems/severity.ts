@@ -51,6 +51,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   DryRun: 'None',
   Balanced: 'None',
   Burst: 'None',
+  UnevenCpu: 'None',
   Imbalanced: 'None',
   StrategyExhausted: 'None',
   Drained: 'None',

@@ -3,6 +3,8 @@ import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import { isRestarted } from '../search/needless-restarts.ts';
+import type { Assignment } from '../state/assignment.ts';
+import { memoryShare } from '../state/memory-headroom.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -15,7 +17,7 @@ import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
  * The CPU utilisation above which guests start to wait for CPU time. It is well below 100 %, because a
  * five-minute average hides shorter peaks.
  */
-const HARMLESS_LOAD = 0.8;
+export const HARMLESS_LOAD = 0.8;
 const SEVERE_LOAD = 0.95;
 
 /** The weight of an interval by age. Recent load is more likely to continue or return. */
@@ -28,7 +30,7 @@ const WEIGHTS = {
 /**
  * The price of migrating a small VM. The migration pays off only if it prevents more contention than this.
  */
-const BASE_PRICE = 4;
+export const BASE_PRICE = 4;
 /** Copying this many bytes adds one `BASE_PRICE` to a migration's price. */
 export const BYTES_PER_BASE_PRICE = 32 * 2 ** 30;
 /** The price of the migrations that even out the memory again after a large guest has moved. */
@@ -43,12 +45,15 @@ const RESTART_PRICE = 10 * BASE_PRICE;
  * removed (`sign` is -1).
  */
 export function contentionChange({ day, capacity }: NodeTimeline, use: CpuUse, sign: 1 | -1): number {
+  const harmless = HARMLESS_LOAD * capacity;
+  const moved = use.day;
   let sum = 0;
   for (let age = 0; age < day.length; age += 1) {
+    const before = day[age] ?? 0;
+    const after = before + sign * (moved[age] ?? 0);
+    if (before <= harmless && after <= harmless) continue;
     const weight = age === 0 ? WEIGHTS.latest : age < HOUR_INTERVALS ? WEIGHTS.hour : WEIGHTS.day;
-    const cpus = at(day, age);
-    sum +=
-      weight * (contentionAt((cpus + sign * at(use.day, age)) / capacity) - contentionAt(cpus / capacity));
+    sum += weight * (contentionAt(after / capacity) - contentionAt(before / capacity));
   }
   return sum;
 }
@@ -61,6 +66,30 @@ function contentionAt(load: number): number {
   if (load <= HARMLESS_LOAD) return 0;
   const excess = (load - HARMLESS_LOAD) / (SEVERE_LOAD - HARMLESS_LOAD);
   return excess < 1 ? excess * excess : 2 * excess - 1;
+}
+
+/** Memory use is free up to `HARMLESS_MEMORY`. At `SCARCE_MEMORY`, it weighs about as much as five migrations. */
+const HARMLESS_MEMORY = 0.86;
+const SCARCE_MEMORY = 0.9;
+const SCARCE_MEMORY_PRICE = 20;
+
+/**
+ * Returns how the node's memory shortage changes if the unit arrives (`sign` is 1) or leaves (`sign` is -1),
+ * on the scale of contention.
+ */
+export function shortageChange(
+  { problem, free }: Pick<Assignment, 'problem' | 'free'>,
+  node: number,
+  unit: number,
+  sign: 1 | -1,
+): number {
+  const shortageWith = (bytes: number) => shortageAt(memoryShare(problem, node, at(free, node) - bytes));
+  return shortageWith(sign * at(problem.memoryBudget.taken, unit)) - shortageWith(0);
+}
+
+function shortageAt(share: number): number {
+  const excess = Math.max(0, share - HARMLESS_MEMORY) / (SCARCE_MEMORY - HARMLESS_MEMORY);
+  return SCARCE_MEMORY_PRICE * excess * excess;
 }
 
 /** Returns the price of migrating a unit (a group of guests that migrate together). */

@@ -1,10 +1,10 @@
 import { comparedNodeLoad } from '../../load/load.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { BalanceSettings } from '../../model/plan.ts';
+import type { AcceptedCpuSpread, BalanceSettings } from '../../model/plan.ts';
 import { countedNodes, type Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { absorbsPeaks, BYTES_PER_BASE_PRICE } from './contention.ts';
-import { findLastingGaps, hasPersistentGap } from './lasting-gaps.ts';
+import { absorbsPeaks, BYTES_PER_BASE_PRICE, HARMLESS_LOAD } from './contention.ts';
+import { findLastingGaps, hasOldGap, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
 
 /** Classifies the current CPU spread (highest minus lowest node utilisation), based on the CPU history. */
@@ -33,6 +33,18 @@ export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAsses
     !timeline.hasRecentGap &&
     (hasBursts ? findLastingGaps(nodes, threshold).length > 0 : hasPersistentGap(nodes, threshold));
   return { timeline, isLasting, isSteady: !hasBursts && (isLasting || spread <= tolerance) };
+}
+
+/** Says why a CPU spread above the tolerance is left as it is. */
+export function whyCpuIsAccepted(
+  { nodes, isComplete }: Timeline,
+  { tolerance }: BalanceSettings,
+): AcceptedCpuSpread {
+  if (!isComplete) return 'Unknown';
+  if (!hasOldGap(nodes, tolerance)) return 'Burst';
+  return nodes.some(({ recent, capacity }) => Math.max(...recent) > HARMLESS_LOAD * capacity)
+    ? 'NotWorthwhile'
+    : 'Harmless';
 }
 
 /**

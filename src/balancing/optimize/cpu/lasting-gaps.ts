@@ -13,6 +13,9 @@ export interface LastingGap {
   readonly size: number;
 }
 
+/** Narrowing a gap by less than this fraction of the tolerance, 5 points by default, is not worth a migration. */
+export const MIN_NARROWING_FRACTION = 0.25;
+
 /** The CPU utilisation at which a node counts as hot: one more burst would cause CPU contention. */
 const HOT_LOAD = 0.75;
 /**
@@ -56,6 +59,23 @@ export function findLastingGaps(nodes: readonly NodeTimeline[], threshold: numbe
       ]);
   });
   return gaps.filter(({ size }) => size > threshold).sort((left, right) => right.size - left.size);
+}
+
+/** A gap that every one of this many hours has had is no burst, even if it does not justify a migration. */
+const OLD_GAP_HOURS = 3;
+
+/** Whether some pair of nodes differed by more than `threshold` in each of the last hours, on average. */
+export function hasOldGap(nodes: readonly NodeTimeline[], threshold: number): boolean {
+  if (nodes.some(({ day }) => day.length < OLD_GAP_HOURS * HOUR_INTERVALS)) return false;
+  const hourlyLoads = nodes.map(({ day, capacity }) =>
+    Array.from(
+      { length: OLD_GAP_HOURS },
+      (_, hour) => mean([...day.subarray(hour * HOUR_INTERVALS, (hour + 1) * HOUR_INTERVALS)]) / capacity,
+    ),
+  );
+  return hourlyLoads.some((busy) =>
+    hourlyLoads.some((idle) => busy.every((load, hour) => load - (idle[hour] ?? 0) > threshold)),
+  );
 }
 
 export function isHot({ recent, capacity }: NodeTimeline): boolean {

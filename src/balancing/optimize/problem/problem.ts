@@ -91,6 +91,10 @@ export interface Problem {
   readonly isLastResort: readonly boolean[];
   /** Whether the target has CPU capacity for the unit's bursts. This is absent if bursts do not matter. */
   readonly absorbsPeaks?: (unit: number, target: number) => boolean;
+  /** Whether every migration that no rule or drain requires must satisfy `leavesHeadroom`. */
+  readonly keepsHeadroom?: boolean;
+  /** Whether a node may exceed its CPU threshold halfway through an exchange of guests. */
+  readonly allowsCpuExcess?: boolean;
 }
 
 /** A resource whose weight is not 0. */
@@ -110,6 +114,8 @@ export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
 export interface MemoryBudget {
   /** The available memory of each node. It is negative if the node is already using its reserved memory. */
   readonly free: Float64Array;
+  /** The memory of each node that guests may not use. */
+  readonly reserved: Float64Array;
   /** The memory that must be free on a target before each unit arrives. */
   readonly demand: Float64Array;
   /** The memory that each unit uses on its target and frees on its source. It may be less than `demand`. */
@@ -165,6 +171,10 @@ export function buildProblem(
     held: new Uint8Array(units.length),
     memoryBudget: {
       free: Float64Array.from(nodes, (node) => availableMemoryBytes(node, index, settings.placement)),
+      reserved: Float64Array.from(
+        nodes,
+        ({ stats }) => stats.memoryTotalBytes * settings.placement.memoryReserveFraction,
+      ),
       demand: sumsOf(units, requiredFreeBytes),
       taken: sumsOf(units, memoryDemandBytes),
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),

@@ -45,6 +45,17 @@ export function withoutBrokenPreferences(problem: Problem): Problem {
   return { ...problem, rules: { ...problem.rules, preferred: { ...problem.rules.preferred, rules } } };
 }
 
+/** Accepts the CPU load that nodes have now. Their thresholds still limit what they receive. */
+export function withoutCpuRelief(problem: Problem): Problem {
+  const { resources, pressure, used } = problem;
+  const threshold = problem.threshold.map((limit, slot) =>
+    resources[slot % resources.length]?.name === 'cpu' && !pressure[slot]?.needsRelief
+      ? Math.max(limit, at(used, slot))
+      : limit,
+  );
+  return { ...problem, threshold };
+}
+
 /**
  * If a node stays too full after the plan, each migration off it must free at least this fraction of the
  * node's capacity.

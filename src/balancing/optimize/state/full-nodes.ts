@@ -71,6 +71,7 @@ export function staysWithinThresholds({ problem, used }: Assignment, unit: numbe
     const amount = at(demand, unit * count + resource);
     const slot = target * count + resource;
     if (pressure[slot] !== undefined) return false;
+    if (problem.allowsCpuExcess && resources[resource]?.name === 'cpu') continue;
     if (amount > 0 && at(used, slot) + amount > at(threshold, slot)) return false;
   }
   return true;

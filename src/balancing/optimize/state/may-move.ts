@@ -4,6 +4,7 @@ import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
 import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
+import { leavesHeadroom } from './memory-headroom.ts';
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
 const SLACK_BYTES = 1;
@@ -47,22 +48,33 @@ function fits(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, place } = assignment;
   return (
     hasFreeMemory(assignment, unit, target) &&
-    (staysWithinThresholds(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
+    (isRoomy(assignment, unit, target) || isNecessary(assignment, unit, target)) &&
     problem.allowedTargets.allows(unit, target) &&
     keepsSeparations(assignment, unit, target) &&
     hasDiskSpace(problem.copiedDisks, place, unit, target)
   );
 }
 
+/** Whether the target is not too full with the unit. */
+function isRoomy(assignment: Assignment, unit: number, target: number): boolean {
+  const { problem, free } = assignment;
+  if (!staysWithinThresholds(assignment, unit, target)) return false;
+  if (!problem.keepsHeadroom) return true;
+  const freeBytes = at(free, target) - at(problem.memoryBudget.taken, unit);
+  return leavesHeadroom(problem, { source: at(problem.origin, unit), target }, freeBytes);
+}
+
 /** Whether the unit meets the soft constraints on the target. Only urgent migrations may ignore them. */
 function isSuitable(assignment: Assignment, unit: number, target: number): boolean {
+  return isWelcome(assignment, unit, target) && isWithinOvercommit(assignment, unit, target);
+}
+
+/** Whether the unit meets the soft constraints that do not depend on what else the target runs. */
+function isWelcome(assignment: Assignment, unit: number, target: number): boolean {
   const { left, absorbsPeaks, isLastResort } = assignment.problem;
   if (isLastResort[unit] === true) return false;
   const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
-  return (
-    (!isAvoided || unpreferredChange(assignment, unit, target) < 0) &&
-    isWithinOvercommit(assignment, unit, target)
-  );
+  return !isAvoided || unpreferredChange(assignment, unit, target) < 0;
 }
 
 /** Whether the target stays within the policy's overcommit limits with the unit on it. */
@@ -107,6 +119,15 @@ export function mayMigrate(reached: Assignment, unit: number, target: number): b
     fits(reached, unit, target) &&
     (isSuitable(reached, unit, target) || isUrgentMove(reached, unit, target)) &&
     reached.problem.allowedTargets.allowsFrom(unit, at(reached.place, unit), target) &&
+    keepsAffinities(reached, unit, target)
+  );
+}
+
+/** Whether the unit could migrate to the target once other guests have made room there. */
+export function mayMigrateGivenRoom(reached: Assignment, unit: number, target: number): boolean {
+  return (
+    isAllowedIgnoringMemory(reached, unit, target) &&
+    (isWelcome(reached, unit, target) || isUrgentMove(reached, unit, target)) &&
     keepsAffinities(reached, unit, target)
   );
 }

@@ -1,0 +1,141 @@
+import type { BalanceSettings } from '../../model/plan.ts';
+import type { Migration, Step } from '../order/migration-order.ts';
+import type { Problem } from '../problem/problem.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { FoundAssignment } from '../search/best-assignment.ts';
+import { type Assignment, currentAssignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
+import { mayMigrate } from '../state/may-move.ts';
+import { leavesHeadroom } from '../state/memory-headroom.ts';
+import type { TimeCheck } from '../state/search-context.ts';
+import { EPSILON, spreadOf } from '../state/spread.ts';
+import { FOLLOW_UP_PRICE } from './contention.ts';
+import { type CpuUse, type NodeTimeline, type Timeline, withUse } from './timeline.ts';
+
+/**
+ * Chooses migrations for a cluster with bursty CPU load, a few at a time. Each candidate is rated by replaying
+ * the CPU history as if the guest had run on the target node.
+ */
+
+export interface CpuSearch {
+  readonly problem: Problem;
+  readonly timeline: Timeline;
+  readonly settings: BalanceSettings;
+  readonly isTimeUp: TimeCheck;
+}
+
+/** The cluster after the migrations that were chosen so far. */
+export interface CpuState {
+  readonly assignment: Assignment;
+  readonly nodes: readonly NodeTimeline[];
+  /** Returns the node's units (groups of guests that migrate together) that the plan has not moved yet. */
+  candidatesOn(node: number): readonly Candidate[];
+}
+
+export interface Candidate {
+  readonly unit: number;
+  readonly use: CpuUse;
+}
+
+export interface Move extends Candidate, Step {}
+
+/** Moves that only make sense together, in an order that is possible. */
+export type Remedy = readonly (Move & { readonly purpose: string })[];
+
+/**
+ * Chooses remedies one at a time. `needsOf` lists what should be fixed: strained nodes, or load gaps between
+ * nodes. Each step applies the best remedy for the first entry that has one.
+ */
+export function chooseRemedies<Need>(
+  { problem, timeline, settings: { maxMigrations }, isTimeUp }: CpuSearch,
+  needsOf: (state: CpuState) => readonly Need[],
+  remedyFor: (state: CpuState, need: Need, maxMoves: number) => Remedy | undefined,
+): FoundAssignment | undefined {
+  const assignment = currentAssignment(problem);
+  const byOrigin = Map.groupBy(problem.units.entries(), ([unit]) => at(problem.origin, unit));
+  const candidatesOn = (node: number) =>
+    (byOrigin.get(node) ?? [])
+      .filter(([unit]) => at(assignment.place, unit) === node)
+      .map(([unit, moved]) => ({ unit, use: timeline.useOf(moved) }));
+  const migrations: Migration[] = [];
+  let state: CpuState = { assignment, nodes: timeline.nodes, candidatesOn };
+  const nextRemedy = () => {
+    for (const need of needsOf(state)) {
+      const remedy = remedyFor(state, need, Math.max(1, maxMigrations - migrations.length));
+      if (remedy !== undefined || isTimeUp()) return remedy;
+    }
+    return undefined;
+  };
+  let remedy = nextRemedy();
+  while (remedy !== undefined && migrations.length < maxMigrations) {
+    for (const { use: _, ...step } of remedy) {
+      migrations.push({ ...step, detour: false });
+      moveUnit(assignment, step.unit, step.target);
+    }
+    if (isTimeUp()) break;
+    state = { ...state, nodes: remedy.reduce(withMove, state.nodes) };
+    remedy = nextRemedy();
+  }
+  if (migrations.length === 0) return undefined;
+  return {
+    migrations,
+    reached: assignment,
+    whole: assignment,
+    isWhole: remedy === undefined,
+    isPartial: false,
+  };
+}
+
+export function withMove(
+  nodes: readonly NodeTimeline[],
+  { use, source, target }: Move,
+): readonly NodeTimeline[] {
+  return nodes.map((each) =>
+    each.node === source || each.node === target ? withUse(each, use, each.node === target ? 1 : -1) : each,
+  );
+}
+
+/** Moves in a possible order. `surcharge` is the price of evening out the memory again after them. */
+export interface Sequence {
+  readonly moves: readonly Move[];
+  readonly surcharge: number;
+}
+
+/**
+ * Orders the moves so that each is possible in its turn. Returns undefined if there is no such order, or if
+ * they leave a target too full. Halfway through, memory may rise up to `relieveAbove`.
+ */
+export function sequenceOf(assignment: Assignment, moves: readonly Move[]): Sequence | undefined {
+  const { problem, free } = assignment;
+  const memory = problem.resources.findIndex(({ name }) => name === 'memory');
+  const memorySpread = () => (memory === -1 ? 0 : spreadOf(assignment, memory));
+  const before = memorySpread();
+  for (const { unit, target } of moves) moveUnit(assignment, unit, target);
+  const isAcceptable = moves.every(
+    (move) => leavesHeadroom(problem, move, at(free, move.target)) && !isTooFull(assignment, move.target),
+  );
+  const surcharge = memorySpread() > Math.max(problem.tolerance, before) ? FOLLOW_UP_PRICE : 0;
+  for (const { unit, source } of moves) moveUnit(assignment, unit, source);
+  const ordered = isAcceptable ? possibleOrder(assignment, moves) : undefined;
+  return ordered && { moves: ordered, surcharge };
+}
+
+/** Whether the plan takes the node above a threshold, or further above it. */
+function isTooFull({ problem, used }: Assignment, node: number): boolean {
+  return problem.resources.some((_, resource) => {
+    const slot = node * problem.resources.length + resource;
+    return at(used, slot) > Math.max(at(problem.threshold, slot), at(problem.used, slot)) + EPSILON;
+  });
+}
+
+function possibleOrder(assignment: Assignment, moves: readonly Move[]): readonly Move[] | undefined {
+  if (moves.length === 0) return moves;
+  for (const [position, move] of moves.entries()) {
+    const { unit, source, target } = move;
+    if (!mayMigrate(assignment, unit, target) || unpreferredChange(assignment, unit, target) > 0) continue;
+    moveUnit(assignment, unit, target);
+    const rest = possibleOrder(assignment, moves.toSpliced(position, 1));
+    moveUnit(assignment, unit, source);
+    if (rest !== undefined) return [move, ...rest];
+  }
+  return undefined;
+}

@@ -1,0 +1,65 @@
+import { formatPercent } from '../../../lib/percent.ts';
+import { comparedNodeLoad } from '../../load/load.ts';
+import { pursues } from '../../model/goals.ts';
+import type { BalanceSettings, FullNode } from '../../model/plan.ts';
+import { at } from '../problem/typed-arrays.ts';
+import type { FoundAssignment } from '../search/best-assignment.ts';
+import type { Assignment } from '../state/assignment.ts';
+import { memoryShare, TIGHT_MEMORY } from '../state/memory-headroom.ts';
+import { type CpuSearch, type CpuState, chooseRemedies, type Remedy } from './cpu-moves.ts';
+import { bestExchange } from './exchange.ts';
+import { latestLoad, type NodeTimeline } from './timeline.ts';
+
+/** A node that is short of a resource, but that is relieved only if this pays off. */
+export interface StrainedNode extends FullNode {
+  readonly timeline: NodeTimeline;
+}
+
+/**
+ * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval,
+ * busiest first. After them come the nodes that have been nearly out of memory for the whole load window.
+ */
+export function strainedNodes(
+  { problem, free }: Assignment,
+  timelines: readonly NodeTimeline[],
+  settings: BalanceSettings,
+): readonly StrainedNode[] {
+  if (!pursues(settings, 'Relief')) return [];
+  const { contentionThreshold = Number.POSITIVE_INFINITY, relievesTightMemory } = settings;
+  const strained = timelines.flatMap((timeline): readonly StrainedNode[] => {
+    const online = problem.nodes[timeline.node];
+    if (online === undefined) return [];
+    const node = { name: online.name, timeline, isContended: true };
+    const cpu = latestLoad(timeline);
+    if (cpu > contentionThreshold) {
+      return [{ ...node, resource: 'cpu', usedShare: Math.min(1, cpu), relieveAbove: contentionThreshold }];
+    }
+    const usedShare = memoryShare(problem, timeline.node, at(free, timeline.node));
+    const average = comparedNodeLoad(online).memoryBytes / online.stats.memoryTotalBytes;
+    const isTight = relievesTightMemory && Math.min(usedShare, average) > TIGHT_MEMORY;
+    return isTight ? [{ ...node, resource: 'memory', usedShare, relieveAbove: TIGHT_MEMORY }] : [];
+  });
+  return strained.sort((left, right) => latestLoad(right.timeline) - latestLoad(left.timeline));
+}
+
+/** Finds migrations that relieve strained nodes. What they prevent must outweigh their `migrationPrice`. */
+export function relieveStrain(search: CpuSearch): FoundAssignment | undefined {
+  const problem = { ...search.problem, allowsCpuExcess: true };
+  const needsOf = ({ assignment, nodes }: CpuState) => strainedNodes(assignment, nodes, search.settings);
+  return chooseRemedies({ ...search, problem }, needsOf, bestRelief);
+}
+
+function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): Remedy | undefined {
+  const { name, resource, usedShare, timeline } = strained;
+  const relief =
+    resource === 'cpu'
+      ? `relieves CPU contention on ${name} (${formatPercent(usedShare)} in the last 5m)`
+      : `frees memory on ${name} (${formatPercent(usedShare)} used)`;
+  return bestExchange(state, timeline, maxMoves)?.map((move) => ({
+    ...move,
+    purpose:
+      move.source === timeline.node
+        ? relief
+        : `makes room on ${state.assignment.problem.nodes[move.source]?.name} for another guest`,
+  }));
+}
