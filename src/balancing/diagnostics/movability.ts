@@ -65,8 +65,17 @@ export interface Movability {
   readonly others: readonly { readonly reasons: readonly string[]; readonly count: number }[];
 }
 
-/** Counts the guests that can move, and finds out for the rest which settings would free them. */
-export function assessMovability(cluster: Cluster, settings: BalanceSettings): Movability {
+/**
+ * Counts the guests that can move, and finds out for the rest which settings would free them.
+ * @param hasVmPreconditions Whether Proxmox reported where VMs may go. A configuration alone shows only what holds a VM.
+ */
+export function assessMovability(
+  cluster: Cluster,
+  settings: BalanceSettings,
+  { hasVmPreconditions = true } = {},
+): Movability {
+  const isKnown = (guest: Guest) =>
+    examined(guest) !== undefined && (hasVmPreconditions || guest.type === 'lxc');
   const index = indexCluster(cluster, settings);
   const targets = onlineNodes(cluster).filter(
     ({ name }) => !isExcludedNode(name, settings.exclusions) && !isDrained(name, settings.placement),
@@ -74,7 +83,7 @@ export function assessMovability(cluster: Cluster, settings: BalanceSettings): M
   const all = [
     ...cluster.guests
       .filter(({ status, template }) => status === 'running' && !template)
-      .map((guest) => reasonsOf(guest, { index, targets }, settings)),
+      .map((guest) => reasonsOf(guest, { index, targets, isKnown }, settings)),
     ...cluster.unreadable.map(() => ['Unexamined']),
   ];
   const held = all.filter((reasons) => reasons.length > 0);
@@ -90,6 +99,7 @@ export function assessMovability(cluster: Cluster, settings: BalanceSettings): M
 interface Surroundings {
   readonly index: ClusterIndex;
   readonly targets: readonly OnlineNode[];
+  readonly isKnown: (guest: Guest) => boolean;
 }
 
 /** Grants one allowance after another, until the guest is free or something else holds it. */
@@ -110,13 +120,13 @@ function reasonsOf(
   return hold === 'Unexamined' ? [...granted, hold] : [hold];
 }
 
-function targetHold(guest: Guest, { index, targets }: Surroundings): Hold | undefined {
+function targetHold(guest: Guest, { index, targets, isKnown }: Surroundings): Hold | undefined {
   const companions = companionsOf(guest, index);
   let hold: Hold | undefined;
   for (const target of targets) {
     if (target.name === guest.node) continue;
     const block = persistentTargetBlock(guest, target, index, companions);
-    if (block === undefined) return [guest, ...companions].every(examined) ? undefined : 'Unexamined';
+    if (block === undefined) return [guest, ...companions].every(isKnown) ? undefined : 'Unexamined';
     // One target that might take the guest is enough to leave the answer open.
     const here = holdOf(block.kind, guest, index);
     if (hold === undefined || here === 'Unexamined') hold = here;

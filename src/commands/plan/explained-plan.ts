@@ -86,7 +86,7 @@ export async function explainPlan(
   // The remarks come first, because what is read from here on has no bearing on the plan.
   const others = earlier === 'ReadIfFew' ? await examineOthers(cluster, examinations) : [];
   const known = withExaminations(clusterWithCooldowns, new Map([...examinations, ...others]));
-  const movability = assessMovability(known, settings);
+  const movability = assessMovability(known, settings, { hasVmPreconditions: cluster.unseen().length === 0 });
   return {
     /** The cluster's name. */
     name: cluster.name,

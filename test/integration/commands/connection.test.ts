@@ -263,6 +263,7 @@ describe('how commands connect to a cluster', () => {
       expect(stderr).to.include('Without VM.Migrate');
     expect(checked.stdout).to.include('Without VM.Migrate').and.not.to.include('is not known');
     expect(JSON.parse(planned.stdout).migrations).to.have.lengthOf(1);
+    expect(JSON.parse(planned.stdout).movability.movable).to.equal(0);
     expect(replayed.stdout).to.equal(planned.stdout);
     expect(wet).to.deep.include({ code: 2, stdout: '' });
     expect(wet.stderr).to.include('lack VM.Migrate on /vms');
