@@ -4,6 +4,7 @@ import { formatTime } from '../lib/timestamp.ts';
 import { CONDITION, type ConditionType } from './conditions.ts';
 import type { ErrorOutcome } from './error-outcomes.ts';
 import type { Condition } from './generated/condition.ts';
+import { POLICY_LIMITS } from './generated/status-limits.ts';
 import type { Reason } from './reasons.ts';
 
 export type ConditionUpdate =
@@ -22,8 +23,7 @@ export type ConditionUpdate =
       readonly status: 'Absent';
     };
 
-/** The maximum length of a condition's message in the CRDs. */
-export const MAX_CONDITION_MESSAGE_LENGTH = 1024;
+export const MAX_CONDITION_MESSAGE_LENGTH = POLICY_LIMITS['conditions[].message'];
 
 /**
  * Applies the updates to the conditions. `lastTransitionTime` changes only if the condition's status changes.

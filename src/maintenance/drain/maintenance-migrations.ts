@@ -7,6 +7,7 @@ import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
+import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -134,24 +135,17 @@ export async function planWith(
   settings: PlanSettings,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const {
-    cooldowns = [],
-    failingTargets = [],
-    hardToMigrate = [],
-    displaced = [],
-  } = migrations.record.status;
-  const others = migrations.others();
+  const { status } = migrations.record;
+  const history = historyOf(status, migrations.others());
   return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
     inventory,
     settings,
     history: {
-      inFlight: others.entries,
-      cooldowns: [...cooldowns, ...others.cooldowns].filter(({ failures }) => failures > 0),
+      ...history,
+      cooldowns: history.cooldowns.filter(({ failures }) => failures > 0),
       departures: [],
-      failingTargets: [...failingTargets, ...others.failingTargets],
-      hardToMigrate: [...hardToMigrate, ...(others.hardToMigrate ?? [])],
-      displaced: [...displaced, ...(others.displaced ?? [])],
-      dailyMigrations: [],
+      // Its own entries come first, so that they count before those of other maintenances.
+      displaced: [...(status.displaced ?? []), ...history.displaced],
     },
     isRequested: false,
   });

@@ -5,6 +5,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { NO_OTHER_MIGRATIONS, type OtherMigrations } from '../migration-context.ts';
 import { remainingDailyMigrations } from '../record/daily-migrations.ts';
 import { liveDepartures } from '../record/departures.ts';
 import { markDisplaced } from '../record/displaced.ts';
@@ -37,16 +38,22 @@ export interface MigrationHistory
   readonly inFlight: readonly MigrationEntry[];
 }
 
+/** Combines an owner's record with what the other owners of the cluster have recorded. */
+export function historyOf(own: MigrationRecord, others: OtherMigrations): MigrationHistory {
+  return {
+    inFlight: others.entries,
+    cooldowns: [...(own.cooldowns ?? []), ...others.cooldowns],
+    departures: [...(own.departures ?? []), ...others.departures],
+    failingTargets: [...(own.failingTargets ?? []), ...others.failingTargets],
+    hardToMigrate: [...(own.hardToMigrate ?? []), ...(others.hardToMigrate ?? [])],
+    // The first entry for a guest counts, and a maintenance knows better than the policy's copy.
+    displaced: [...(others.displaced ?? []), ...(own.displaced ?? [])],
+    dailyMigrations: own.dailyMigrations ?? [],
+  };
+}
+
 /** The history of an owner that has not migrated any guest. */
-export const NO_HISTORY: MigrationHistory = {
-  inFlight: [],
-  cooldowns: [],
-  departures: [],
-  failingTargets: [],
-  hardToMigrate: [],
-  displaced: [],
-  dailyMigrations: [],
-};
+export const NO_HISTORY = historyOf({}, NO_OTHER_MIGRATIONS);
 
 export interface PlanRequest {
   readonly inventory: Inventory;

@@ -5,6 +5,7 @@ import type {
   HistoryEntry,
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { storedReason } from '../../balancing/model/plan.ts';
@@ -58,10 +59,7 @@ export type MigrationRestrictions = Required<
   Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>
 >;
 
-// The CRD's length limits.
-export const MAX_NAME_LENGTH = 64;
-const MAX_REASON_LENGTH = 160;
-const MAX_HISTORY_MESSAGE_LENGTH = 160;
+export const MAX_NAME_LENGTH = POLICY_LIMITS['migrations[].name'];
 
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
@@ -104,8 +102,8 @@ export function withIntent<S extends MigrationRecord>(status: S, intent: Intent)
     name: shorten(name, MAX_NAME_LENGTH),
     source,
     target,
-    ...(purpose && { purpose: shorten(purpose, MAX_REASON_LENGTH) }),
-    reason: shorten(storedReason(intent.migration), MAX_REASON_LENGTH),
+    ...(purpose && { purpose: shorten(purpose, POLICY_LIMITS['migrations[].reason']) }),
+    reason: shorten(storedReason(intent.migration), POLICY_LIMITS['migrations[].reason']),
     memory: formatBytes(movedBytes(intent.migration)),
     ...companionsField(companions),
     state: 'Pending',
@@ -215,7 +213,7 @@ export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): Histor
     ...(entry.memory === undefined ? {} : { memory: entry.memory }),
     ...companionsField(entry.companions),
     outcome: end.outcome,
-    message: shorten(end.message, MAX_HISTORY_MESSAGE_LENGTH),
+    message: shorten(end.message, POLICY_LIMITS['history[].message']),
     ...(entry.upid === undefined ? {} : { upid: entry.upid }),
     ...(entry.startTime === undefined ? {} : { startTime: entry.startTime }),
     endTime: formatTime(end.endTime),

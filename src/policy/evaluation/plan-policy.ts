@@ -3,7 +3,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
-import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
+import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
@@ -30,15 +30,7 @@ export async function planPolicy(
   cache: AdviceCache,
 ): Promise<LivePlan> {
   const { inventory, status, others, isRequested } = request;
-  const history = {
-    inFlight: others.entries,
-    cooldowns: [...(status.cooldowns ?? []), ...others.cooldowns],
-    departures: [...(status.departures ?? []), ...others.departures],
-    failingTargets: [...(status.failingTargets ?? []), ...others.failingTargets],
-    hardToMigrate: [...(status.hardToMigrate ?? []), ...(others.hardToMigrate ?? [])],
-    displaced: [...(others.displaced ?? []), ...(status.displaced ?? [])],
-    dailyMigrations: status.dailyMigrations ?? [],
-  };
+  const history = historyOf(status, others);
   const planFor = (spec: BalancePolicySpec, using: Planning) =>
     planMigrations(using, { inventory, history, isRequested, settings: settingsOf({ ...request, spec }) });
   const live = await planFor(request.spec, planning);
