@@ -56,6 +56,21 @@ describe('a maintenance that is restored', () => {
     });
   }
 
+  it('finishes a reboot that only its lock records, if it is deleted before its first reconcile', async () => {
+    const world = boundWorld();
+    world.maintain(PVE1);
+    await runUntil(world, 'Draining');
+    const backup = world.maintenance();
+    await runUntil(world, 'Rebooting');
+    restore(world, backup);
+    const restored = world.maintenance();
+    world.api.put({ ...restored, metadata: { ...restored.metadata, finalizers: ['pve-cslb.io/reboot'] } });
+    world.removeMaintenance();
+    await world.run(HOUR);
+    expect(world.proxmox.power.starts).to.deep.equal([BOUND]);
+    expect([world.proxmox.power.lock, world.api.all('NodeMaintenance')]).to.deep.equal([undefined, []]);
+  });
+
   it('does not drain a finished node again because of an old status', async () => {
     const world = outdatedWorld(4);
     world.maintain({ ...PVE1, afterwards: 'Return' });
