@@ -132,11 +132,9 @@ function blockedEntries(skipped: readonly SkippedGuest[]): BlockedEntry[] {
     .map(([reason, guests]) => ({
       reason,
       count: guests.length,
-      examples: guests
-        .slice(0, POLICY_LIMITS['plan.blocked[].examples'])
-        .map(({ vmid, name }) => ({
-          vmid,
-          name: shorten(name, POLICY_LIMITS['plan.blocked[].examples[].name']),
-        })),
+      examples: guests.slice(0, POLICY_LIMITS['plan.blocked[].examples']).map(({ vmid, name }) => ({
+        vmid,
+        name: shorten(name, POLICY_LIMITS['plan.blocked[].examples[].name']),
+      })),
     }));
 }
