@@ -1,0 +1,141 @@
+// @extended: It runs an operator for each test.
+
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { validateManifest } from '../../src/api/validation/validate-manifest.ts';
+import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import {
+  container,
+  MAINTENANCE_PRIVILEGES,
+  ON_ZFS,
+  ordinaryCluster,
+  vm,
+} from '../support/maintenance/ordinary-clusters.ts';
+
+const GUESTS = [vm(100, 'pve1', 4), container(101, 'pve1', 1), vm(102, 'pve2', 2, ON_ZFS)];
+
+describe('kubectl cslb drain and reboot', function () {
+  this.timeout(600_000);
+  let world: CommandWorld;
+
+  async function expectNothingStarted(): Promise<void> {
+    expect(await world.maintenances()).to.deep.equal([]);
+    expect(world.simulator().cluster.tasks()).to.deep.equal([]);
+  }
+
+  describe('start nothing, and leave no object,', () => {
+    before(async () => {
+      world = await openCommandWorld(ordinaryCluster(GUESTS));
+    });
+    afterEach(expectNothingStarted);
+    after(() => world.close());
+
+    it('with --dry-run, which shows each setting with its cost', async () => {
+      const { code, text } = await world.run('reboot --dry-run');
+      expect(code).to.equal(0);
+      expect(text)
+        .to.include('migration.containers: Restart 1 container: down for')
+        .and.include('guestsThatCannotMove: Shutdown 1 guest: down while the node reboots')
+        .and.include('shut down 102 vm-102');
+    });
+
+    it('with --export, which prints only a valid manifest for one round', async () => {
+      const { code, stdout } = await world.run('reboot pve1 --export');
+      expect(code).to.equal(0);
+      const manifest = parse(stdout);
+      expect(validateManifest(manifest).kind).to.equal('Valid');
+      expect(manifest.spec).to.deep.include({
+        nodes: ['pve1'],
+        onlyIf: 'BootedBefore',
+        migration: { containers: 'Restart' },
+      });
+      expect(manifest.spec).to.not.have.any.keys('suspend', 'guestsThatCannotMove');
+    });
+
+    it('with flags that choose another way than the proposed one', async () => {
+      const specOf = async (flag: string) => parse((await world.run(`reboot --export ${flag}`)).stdout).spec;
+      expect(await specOf('--shut-down-guests'))
+        .to.include({ guestsThatCannotMove: 'Shutdown' })
+        .and.not.have.property('migration');
+      expect(await specOf('--copy-local-disks'))
+        .to.deep.include({ migration: { containers: 'Restart', localDisks: true } })
+        .and.not.have.property('guestsThatCannotMove');
+    });
+
+    for (const [words, error] of [
+      ['reboot --yes', '--yes accepts no downtime: add --restart-containers --shut-down-guests.'],
+      ['reboot --yes --restart-containers', 'add --shut-down-guests.'],
+      ['drain pve1', 'without a terminal, add --yes --restart-containers.'],
+      ['drain pve9', 'The cluster has no node pve9'],
+      ['drain pve1 pve2', 'drain takes one node'],
+      ['drain pve1 --cluster other', 'with --cluster: lab.'],
+    ] as const) {
+      it(`after \`${words}\`, which is rejected`, async () => {
+        const { code, stderr } = await world.run(words);
+        expect(stderr).to.include(error);
+        expect(code).to.equal(2);
+      });
+    }
+
+    it('if the user says no', async () => {
+      expect((await world.run('reboot', { typed: ['n'] })).code).to.equal(2);
+    });
+
+    it('after Ctrl-C during the preview', async () => {
+      const stop = new AbortController();
+      const { stderr } = await world.run('reboot', {
+        signal: stop.signal,
+        typed: ['y'],
+        onWait: () => stop.abort(),
+      });
+      expect(stderr).to.include('Cancelled; nothing was started.');
+    });
+  });
+
+  describe('on a cluster of their own', () => {
+    afterEach(() => world.close());
+
+    it('name the missing privileges and init --maintenance, and start nothing', async () => {
+      const privileges = MAINTENANCE_PRIVILEGES.filter((name) => !name.endsWith('PowerMgmt'));
+      world = await openCommandWorld(ordinaryCluster(GUESTS, {}, privileges));
+      const { code, text } = await world.run('reboot', { typed: ['y'] });
+      expect(code).to.equal(3);
+      expect(text).to.include(
+        'Sys.PowerMgmt on /nodes, VM.PowerMgmt on /vms: run `kubectl cslb init HOST --maintenance`',
+      );
+      await expectNothingStarted();
+    });
+
+    it('do not take --yes for a restart that the policy allows', async () => {
+      world = await openCommandWorld(ordinaryCluster(GUESTS), { migration: { containers: 'Restart' } });
+      expect((await world.run('drain pve1 --yes')).stderr).to.include('add --restart-containers.');
+      await expectNothingStarted();
+    });
+
+    it('only stop watching at Ctrl-C, watch the same drain again, and say how to end it', async () => {
+      world = await openCommandWorld(ordinaryCluster(GUESTS));
+      const stop = new AbortController();
+      const words = 'drain pve1 --yes --restart-containers';
+      const first = await world.run(words, {
+        signal: stop.signal,
+        onWait: (stdout) => stdout.includes('Created') && stop.abort(),
+      });
+      expect(first.code).to.equal(1);
+      expect(first.text).to.include('Stopped watching. The maintenance continues');
+      const again = await world.run(words);
+      expect(again.code).to.equal(0);
+      expect(again.text)
+        .to.match(/101 ct-101 has moved to pve\d/)
+        .and.include(
+          `To end the drain, so that guests may return: kubectl delete nmaint drain-lab-pve1 -n ${world.namespace}`,
+        );
+      expect(await world.maintenances()).to.have.length(1);
+      expect(
+        world
+          .simulator()
+          .cluster.guests()
+          .filter(({ node }) => node === 'pve1'),
+      ).to.deep.equal([]);
+    });
+  });
+});

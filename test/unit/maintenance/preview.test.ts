@@ -1,0 +1,136 @@
+import { expect } from 'chai';
+import { DRAFT } from '../../../src/api/resource.ts';
+import { OperatorError } from '../../../src/lib/errors.ts';
+import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
+import { examined, volume } from '../../support/balancing/cluster-model.ts';
+import {
+  expectNoHarm,
+  isComplete,
+  rebooted,
+  stateOf,
+} from '../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { showCluster } from '../../support/proxmox-cluster/other-responses.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+
+/** Returns three nodes with two VMs each, and the container 900 on pve3, which therefore comes last. */
+function withContainer(): PolicyWorld {
+  const world = createPolicyWorld(3, 2);
+  world.proxmox.addGuest(900, 'pve3', { type: 'lxc', name: 'pihole', memoryBytes: 8 * 2 ** 30 });
+  return world;
+}
+
+const previewOf = (world: PolicyWorld) => world.maintenance().status?.preview;
+const remediesOf = (world: PolicyWorld) => previewOf(world)?.blockers.map(({ remedy }) => remedy);
+
+describe("a maintenance's preview", () => {
+  it('names the blocker of the last node while the first one drains, in the status and for the web UI', async () => {
+    const world = withContainer();
+    world.maintain({ onlyIf: 'Always' });
+    expect(await world.run(HOUR, () => world.proxmox.requests.length > 0)).to.equal(true);
+    expect(stateOf(world, 'pve3')).to.equal('Waiting');
+    expect(remediesOf(world)).to.deep.equal(['RestartContainers']);
+    expect(previewOf(world)?.blockers[0]?.message).to.match(/^900 pihole on pve3: it is a container/);
+    const { message, preview } = viewMaintenance(world.maintenance());
+    expect(message).to.include('Later nodes are blocked by 900 pihole on pve3');
+    expect(preview?.turns.at(-1)?.outcomes.at(-1)).to.deep.include({
+      label: 'cannot leave',
+      guests: ['900 pihole'],
+    });
+    expect(preview?.remedies[0]?.advice).to.include('migration.containers: Restart');
+  });
+
+  it('names all blockers at once, including missing privileges', async () => {
+    const world = withContainer();
+    world.proxmox.addGuest(901, 'pve1');
+    world.proxmox.withLocalDisks.add(901);
+    world.proxmox.power.missingPrivileges = ['Sys.PowerMgmt on /nodes'];
+    world.apply('lab', { spec: { mode: 'DryRun', exclusions: { vmids: [101] } } });
+    world.maintain({ onlyIf: 'Always', suspend: true });
+    await world.run(MINUTE);
+    expect(remediesOf(world)).to.deep.equal([
+      'GrantPrivileges',
+      'ActOnGuests',
+      'RestartContainers',
+      'ShutDownGuests',
+    ]);
+  });
+
+  it('is made for a draft, which starts nothing even if it is resumed', async () => {
+    const world = createPolicyWorld(3, 2);
+    world.maintain({ onlyIf: 'Always' }, 'kernel', { [DRAFT]: '' });
+    await world.run(HOUR);
+    expect(previewOf(world)?.nodes).to.have.length(3);
+    expect([...world.proxmox.requests, ...rebooted(world)]).to.deep.equal([]);
+  });
+
+  it('keeps the guests with downtime if the status cannot list all', async () => {
+    const world = createPolicyWorld(3, 2);
+    for (let vmid = 1_000; vmid < 1_110; vmid += 1)
+      world.proxmox.addGuest(vmid, 'pve3', { memoryBytes: 2 ** 27 });
+    world.proxmox.addGuest(9_000, 'pve3', { type: 'lxc', memoryBytes: 2 ** 27 });
+    world.maintain({
+      nodes: ['pve3'],
+      onlyIf: 'Always',
+      suspend: true,
+      migration: { containers: 'Restart' },
+    });
+    await world.run(MINUTE);
+    expect(previewOf(world)?.nodes).to.deep.equal([{ name: 'pve3', omitted: 13 }]);
+    expect(previewOf(world)?.guests.at(-1)).to.include({ vmid: 9_000, outcome: 'Restart' });
+  });
+
+  it('is unknown if a read fails, which does not stop the maintenance', async () => {
+    const world = createPolicyWorld(3, 2);
+    const { readShutdownImpact } = world.proxmox;
+    world.proxmox.readShutdownImpact = (node, ...rest) =>
+      node === 'pve3'
+        ? Promise.reject(new OperatorError('NodeUnreachable', 'It timed out.'))
+        : readShutdownImpact(node, ...rest);
+    world.maintain({ onlyIf: 'Always' });
+    expect(await world.run(HOUR, () => rebooted(world).length > 0)).to.equal(true);
+    expect(remediesOf(world)).to.deep.equal(['ReadAgain']);
+  });
+
+  it('shows no shutdown for a guest whose shared storage is only down on the other nodes', async () => {
+    const world = createPolicyWorld(3, 1);
+    const san = { name: 'san', shared: true, nodes: ['pve3'], inactiveNodes: ['pve1', 'pve2'] };
+    showCluster(world.proxmox, (cluster) => ({ ...cluster, storages: [...cluster.storages, san] }));
+    world.proxmox.examineGuest = async () => examined({ volumes: [volume({ storage: 'san' })] });
+    world.maintain({ nodes: ['pve3'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
+    await world.run(10 * MINUTE);
+    expect(remediesOf(world)).to.deep.equal(['Wait']);
+    expect(rebooted(world)).to.deep.equal([]);
+  });
+});
+
+describe("a maintenance's own spec.migration", () => {
+  it('lets it restart a container that the policy leaves alone, and its preview goes once it is complete', async () => {
+    const world = withContainer();
+    world.apply('lab', { spec: { mode: 'DryRun' } });
+    world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { containers: 'Restart' } });
+    expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+    expect(world.proxmox.guests.get(900)?.node).to.not.equal('pve3');
+    expect(viewMaintenance(world.maintenance()).preview).to.equal(undefined);
+    expectNoHarm(world);
+  });
+
+  it('forbids a restart that the policy allows', async () => {
+    const world = withContainer();
+    world.apply('lab', { spec: { mode: 'DryRun', migration: { containers: 'Restart' } } });
+    world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { containers: 'Never' } });
+    await world.run(10 * MINUTE);
+    expect(remediesOf(world)).to.deep.equal(['RestartContainers']);
+    expect(world.proxmox.requests).to.deep.equal([]);
+  });
+
+  it('overrides one limit of concurrency, and inherits the other', async () => {
+    const world = createPolicyWorld(5, 6);
+    world.apply('lab', { spec: { mode: 'DryRun', migration: { concurrency: { total: 3 } } } });
+    world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { concurrency: { perNode: 5 } } });
+    await world.run(HOUR, () => world.proxmox.requests.length > 0);
+    expect(world.maintenance().status?.migrations).to.have.length(3);
+  });
+});
