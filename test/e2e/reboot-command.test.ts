@@ -54,6 +54,16 @@ describe('kubectl cslb reboot, with a policy that has the defaults,', function (
     it(`completes on ${name} after one question`, async () => {
       world = await openCommandWorld(document);
       await expectReboot(settings);
+      if (name !== 'containers-and-usb-backup') return;
+      // Only pve1 has the backup storage.
+      expect(
+        new Set(
+          world
+            .simulator()
+            .cluster.guests()
+            .map(({ node }) => node),
+        ),
+      ).to.have.keys('pve1');
     });
   }
 

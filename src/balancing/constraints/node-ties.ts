@@ -102,7 +102,12 @@ function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex):
   );
 }
 
-function hiddenNetworkDetails(guest: Guest): readonly string[] {
+/** Returns a phrase for each of the guest's networks that the credentials cannot see. */
+export function hiddenNetworkDetails(
+  guest: Guest,
+  ignored: BalanceSettings['ignoredTies'],
+): readonly string[] {
+  if (ignored?.includes('LocalNetwork')) return [];
   return (examined(guest)?.hiddenNetworks ?? []).map(
     (name) =>
       `it is unknown whether its network ${name} works there, because seeing a VNet needs SDN.Audit on /sdn/zones`,
@@ -120,7 +125,7 @@ export function tieWarnings(
     .flatMap((guest) => {
       const details = [
         ...tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail),
-        ...(ignoredTies?.includes('LocalNetwork') ? [] : hiddenNetworkDetails(guest)),
+        ...hiddenNetworkDetails(guest, ignoredTies),
       ];
       return details.length === 0
         ? []

@@ -1,6 +1,6 @@
 import type { NodeMaintenanceSpec, PreviewedGuest } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { type BalanceSettings, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
@@ -8,6 +8,7 @@ import type { Reading } from '../../balancing/outage/outage.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
+import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { withShutdown } from '../drain/bound-guests.ts';
 import { decideDrain } from '../drain/decide-drain.ts';
@@ -20,6 +21,7 @@ import {
 import type { KubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
+import { withPlannedGuests } from '../state/displaced-guests.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { type NodeSurvey, notesOf, obstaclesOf, type WaitReason } from '../state/obstacles.ts';
 
@@ -96,11 +98,11 @@ async function previewNode(
   const survey = surveys.get(node);
   if (survey?.kind !== 'Read') return { turn: unreadTurn(node, survey?.detail ?? ''), after: cluster };
   const { planning } = source;
-  const planIn = (known: Cluster, settings: PlanSettings) =>
+  const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[] = []) =>
     planMigrations(planning, {
       inventory: { ...inventory, cluster: known },
       settings,
-      history: NO_HISTORY,
+      history: { ...NO_HISTORY, displaced },
       isRequested: false,
     });
   const names = cluster.nodes.map(({ name }) => name);
@@ -120,13 +122,13 @@ async function previewNode(
   const { guests: leaving, shutDown, drain } = withShutdown(decision, kubernetes);
   const { migrations } = drain.plan;
   const drained = afterMoves(drain.cluster, targetsOf(migrations));
-  const ties = brokenTies(drain.cluster, migrations, drain.settings);
+  const displaced = withPlannedGuests([], drain);
   const away = rebootsNodes(spec.action)
-    ? (spec.afterwards === 'Return' ? leaving : ties).map(({ vmid }) => vmid)
+    ? (spec.afterwards === 'Return' ? leaving : displaced).map(({ vmid }) => vmid)
     : [];
   const back =
     away.length > 0
-      ? await planIn(drained, returnSettings(withoutDrainedTargets(policy, names), node, away))
+      ? await planIn(drained, returnSettings(withoutDrainedTargets(policy, names), node, away), displaced)
       : undefined;
   const returns = targetsOf(back?.plan.migrations ?? []);
   const stuck = leaving.filter(({ why }) => why !== undefined);
@@ -153,11 +155,11 @@ async function previewNode(
     ),
     stuck,
     obstacles: [...obstaclesOf(preconditions), ...(kubernetes.obstacle ? [kubernetes.obstacle] : [])],
-    brokenTies: ties,
-    returnsHome: ties.every(({ vmid }) => returns.get(vmid) === node),
-    notes: [...kubernetes.notes, ...notesOf(preconditions)],
+    brokenTies: brokenTies(drain.cluster, migrations, drain.settings),
+    returnsHome: displaced.every(({ vmid }) => returns.get(vmid) === node),
+    notes: [...kubernetes.notes, ...notesOf(preconditions), ...unknownNetworks(drain)],
   };
-  return { turn, after: back ? afterMoves(back.cluster, returns) : drained };
+  return { turn, after: afterMoves(drained, returns) };
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {
@@ -201,6 +203,17 @@ function disksOf(guest: Guest, index: ClusterIndex): Pick<PreviewedGuest, 'via'>
   if (disks.length === 0) return {};
   const isReplicated = guest.replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
   return { via: isReplicated ? 'Replica' : 'Copy' };
+}
+
+function unknownNetworks({ plan, cluster, settings }: LivePlan): readonly string[] {
+  const targets = targetsOf(plan.migrations);
+  return cluster.guests
+    .filter(({ vmid }) => targets.has(vmid))
+    .flatMap((guest) =>
+      hiddenNetworkDetails(guest, settings.ignoredTies).map(
+        (detail) => `Check ${guest.vmid} ${guest.name} after it moves: ${detail}.`,
+      ),
+    );
 }
 
 function brokenTies(
