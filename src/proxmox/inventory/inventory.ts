@@ -1,6 +1,6 @@
 import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { type ClusterStatusEntry, isQuorate, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
+import { type Corosync, corosyncOf, isQuorate, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
@@ -23,8 +23,7 @@ export interface Inventory {
   /** The names of all resource pools, including empty ones. */
   readonly pools: readonly string[];
   readonly quorate: boolean;
-  /** GET /cluster/status, in which the failover check finds corosync's node IDs and version. */
-  readonly status: readonly ClusterStatusEntry[];
+  readonly corosync: Corosync;
   /** The Proxmox time of the oldest response. */
   readonly proxmoxTime: number;
   /** The running migrate tasks of all users in the cluster. */
@@ -117,7 +116,7 @@ export async function readInventory(
     // Pool names appear both in the pools' own entries and in guest entries.
     pools: [...new Set(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])))],
     quorate,
-    status: reads.status,
+    corosync: corosyncOf(reads.status),
     proxmoxTime,
     runningMigrations: migrations,
     endedMigrations: endedMigrations(reads.tasks, guests),

@@ -32,12 +32,13 @@ export async function readFailoverFacts(reader: BoundReader, inventory: Inventor
 
 async function readAll(
   reader: BoundReader,
-  { cluster: { nodes }, status, proxmoxTime }: Inventory,
+  inventory: Inventory,
   qdeviceLookup: QDeviceLookup,
 ): Promise<FactsWithSource> {
+  const { nodes } = inventory.cluster;
   const members = nodes.map(({ name, availability }) => ({ name, online: availability !== 'Offline' }));
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
-    toReading(readQuorum(reader, members, { data: status, proxmoxTime }, qdeviceLookup)),
+    toReading(readQuorum(reader, members, inventory, qdeviceLookup)),
     findCeph(reader, nodes),
     toReading(reader.read(permissions, '/access/permissions')),
   ]);

@@ -3,9 +3,8 @@ import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { fieldsOf } from '../../lib/fields.ts';
-import type { ClusterStatusEntry } from '../responses/cluster.ts';
-import { apiPath, type BoundReader, type ProxmoxResponse } from '../responses/reader.ts';
+import type { Inventory } from '../inventory/inventory.ts';
+import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { text, unexpectedResponse } from '../responses/schema.ts';
 import { parseAlgorithm, parseVotes } from './system-report.ts';
 
@@ -30,8 +29,7 @@ export interface QDeviceLookup {
 
 type QDeviceVotes = Pick<Quorum, 'qdevice' | 'disconnectedNodes'>;
 
-/** GET /cluster/status. */
-export type ClusterStatus = ProxmoxResponse<readonly ClusterStatusEntry[]>;
+export type ClusterStatus = Pick<Inventory, 'corosync' | 'quorate' | 'proxmoxTime'>;
 
 /** GET /nodes/{node}/report */
 const systemReport = text();
@@ -50,13 +48,13 @@ export function createQDeviceLookup(): QDeviceLookup {
   let configured: { readonly version: string; readonly algorithm: Report['algorithm'] } | undefined;
   return {
     async find(reader, status, local) {
-      const cluster = fieldsOf(status.data.find(({ type }) => type === 'cluster'));
+      const cluster = status.corosync;
       const version = JSON.stringify([cluster.name, cluster.version]);
       const knownAlgorithm = () => (configured?.version === version ? configured.algorithm : undefined);
       // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
       // increases with every change. If the version equals the node count, the only changes were nodes
       // joining.
-      const isUnchanged = cluster.version === status.data.filter(({ type }) => type === 'node').length;
+      const isUnchanged = cluster.version === cluster.nodes.length;
       if (!local && (isUnchanged || knownAlgorithm() === 'none')) return NO_QDEVICE;
 
       const online = onlineNodes(status);
@@ -70,7 +68,7 @@ export function createQDeviceLookup(): QDeviceLookup {
       const algorithm = local?.algorithm ?? (knownAlgorithm() === 'lms' ? 'LastManStanding' : 'FiftyFifty');
       const votes = report.kind === 'Read' ? report.value.votes : undefined;
       const disconnected = online
-        .filter((node) => !votes?.get(Number(fieldsOf(node).nodeid)))
+        .filter(({ id }) => id === undefined || !votes?.get(id))
         .map(({ name }) => name);
       const qdevice = {
         algorithm,
@@ -86,13 +84,10 @@ export function createQDeviceLookup(): QDeviceLookup {
 /**
  * Returns the online nodes. The node that we are connected to comes first, because it is known to respond.
  */
-function onlineNodes({ data }: ClusterStatus) {
-  return data
-    .filter((entry) => entry.type === 'node')
-    .filter(({ online }) => online)
-    .sort(
-      (one, other) => Number(other.local ?? 0) - Number(one.local ?? 0) || (one.name < other.name ? -1 : 1),
-    );
+function onlineNodes({ corosync }: ClusterStatus) {
+  return corosync.nodes
+    .filter(({ isOnline }) => isOnline)
+    .sort((one, other) => Number(other.isLocal) - Number(one.isLocal) || (one.name < other.name ? -1 : 1));
 }
 
 /** The parts of a system report that concern the QDevice. Each is undefined if the report lacks it. */

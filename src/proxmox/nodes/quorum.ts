@@ -1,6 +1,5 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { isQuorate } from '../responses/cluster.ts';
 import { type BoundReader, unlessError } from '../responses/reader.ts';
 import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
 import type { ClusterStatus, QDeviceLookup } from './qdevice-lookup.ts';
@@ -31,7 +30,7 @@ export async function readQuorum(
   }
   const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
   const members = [...votes].map(([node, count]) => ({ node, votes: count, isOnline: online.has(node) }));
-  const known = { members, ...(!isQuorate(status.data) && { isLost: true }) };
+  const known = { members, ...(!status.quorate && { isLost: true }) };
   if (!device && members.length === 1) return { ...known, qdevice: undefined };
   const found = await qdeviceLookup.find(reader, status, device);
   if (found.kind === 'Read') return { ...known, ...found.value };

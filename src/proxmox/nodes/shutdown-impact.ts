@@ -1,5 +1,12 @@
 import { fieldsOf } from '../../lib/fields.ts';
-import { clusterStatus, type DatacenterOptions, datacenterOptions, isRunning } from '../responses/cluster.ts';
+import {
+  clusterStatus,
+  corosyncOf,
+  type DatacenterOptions,
+  datacenterOptions,
+  isQuorate,
+  isRunning,
+} from '../responses/cluster.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
@@ -21,8 +28,9 @@ export async function readShutdownImpact(
   qdeviceLookup: QDeviceLookup,
   { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
-  const status = await reader.read(clusterStatus, '/cluster/status');
-  const members = status.data.filter((entry) => entry.type === 'node');
+  const { data, proxmoxTime } = await reader.read(clusterStatus, '/cluster/status');
+  const status = { corosync: corosyncOf(data), quorate: isQuorate(data), proxmoxTime };
+  const members = data.filter((entry) => entry.type === 'node');
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
     skipsVotes

@@ -1,4 +1,5 @@
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { type BoundReader, ifReadable } from './reader.ts';
 import {
   ANYTHING,
@@ -52,6 +53,38 @@ export function isQuorate(status: readonly ClusterStatusEntry[]): boolean {
   if (cluster) return Boolean(cluster.quorate);
   if (status.length === 1) return true;
   throw unexpectedResponse('/cluster/status', 'it has several nodes and no entry of type `cluster`');
+}
+
+/** What GET /cluster/status says about corosync. */
+export interface Corosync {
+  readonly name: string | undefined;
+  /** The version of corosync.conf. */
+  readonly version: number | undefined;
+  readonly nodes: readonly {
+    readonly name: string;
+    readonly id: number | undefined;
+    readonly isOnline: boolean;
+    /** Whether this node has sent the response. */
+    readonly isLocal: boolean;
+  }[];
+}
+
+export function corosyncOf(status: readonly ClusterStatusEntry[]): Corosync {
+  const wholeNumber = (value: unknown) =>
+    Number.isSafeInteger(value) && Number(value) >= 0 ? Number(value) : undefined;
+  const cluster = status.find((entry) => entry.type === 'cluster');
+  return {
+    name: cluster?.name,
+    version: wholeNumber(fieldsOf(cluster).version),
+    nodes: status
+      .filter((entry) => entry.type === 'node')
+      .map((node) => ({
+        name: node.name,
+        id: wholeNumber(fieldsOf(node).nodeid),
+        isOnline: Boolean(node.online),
+        isLocal: Boolean(node.local),
+      })),
+  };
 }
 
 export type DatacenterOptions = Infer<typeof datacenterOptions>;
