@@ -1,6 +1,5 @@
 import { countOf, present } from '../lib/text/listing.ts';
-import type { Imbalance, Plan } from './model/plan.ts';
-import { SPEC_TERMS } from './model/setting-terms.ts';
+import type { BalanceSettings, Imbalance, Plan } from './model/plan.ts';
 
 /** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
 export function isCslbStuck({ strategy, migrations, undecided, exhausted, violations = [] }: Plan): boolean {
@@ -9,13 +8,48 @@ export function isCslbStuck({ strategy, migrations, undecided, exhausted, violat
 }
 
 /**
- * Describes what switching to the Optimize strategy would achieve, or why it would not help either.
+ * If Cslb counts the cluster as balanced although memory is further apart than the tolerance, describes the loads.
+ * CPU alone does not count, because Cslb sees only its current use.
+ */
+export function describeLopsided(
+  { strategy, balanced, nodes }: Plan,
+  { weights, tolerance }: BalanceSettings,
+): string | undefined {
+  if (strategy !== 'Cslb' || balanced !== true || weights.memory === 0) return undefined;
+  const scored = nodes.filter(({ weight }) => weight !== undefined);
+  const memory = scored.flatMap(({ memoryUsedShare }) => memoryUsedShare ?? []);
+  if (Math.max(...memory) - Math.min(...memory) <= tolerance) return undefined;
+  const cpu = scored.flatMap(({ cpuUsedShare }) => cpuUsedShare ?? []);
+  const range = (shares: readonly number[]) =>
+    `from ${Math.round(Math.min(...shares) * 100)}% to ${Math.round(Math.max(...shares) * 100)}%`;
+  return `Cslb compares one score per node, which hides that memory ranges ${range(memory)} and CPU ${range(cpu)}.`;
+}
+
+/** A guest may return for a good reason, but this many returns in a day are a pattern. */
+const MIN_RETURNS = 3;
+
+/** If Cslb has moved guests back and forth in the last day, says how often. */
+export function describeReturns(
+  { strategy }: Plan,
+  { migrations, returns }: { readonly migrations: number; readonly returns: number },
+): string | undefined {
+  if (strategy !== 'Cslb' || returns < MIN_RETURNS) return undefined;
+  return `Cslb follows every burst: ${returns} of its last ${migrations} migrations took a guest back to a node that it had left within a day.`;
+}
+
+/** What Optimize does instead of moving guests back and forth. */
+export const OPTIMIZE_STAYS =
+  'Optimize waits until a load lasts, and does not move a guest back for balance within a day';
+
+/**
+ * Describes what switching to the Optimize strategy would achieve, or why it would not help either. The last
+ * sentence has no period.
  *
  * @param plan Optimize's plan for the same cluster and policy.
  */
-export function describeOptimizePlan(plan: Plan, terms = SPEC_TERMS): string {
+export function describeOptimizePlan(plan: Plan): string {
   const { migrations, undecided, unmet } = plan;
-  if (undecided !== undefined) return `Optimize cannot be compared yet. ${undecided}.`;
+  if (undecided !== undefined) return `Optimize cannot be compared yet. ${undecided}`;
   if (migrations.length === 0) return describeEmptyPlan(plan);
   const [before, after] = [points(plan.imbalance), points(plan.predicted)];
   const effects = present([
@@ -23,23 +57,23 @@ export function describeOptimizePlan(plan: Plan, terms = SPEC_TERMS): string {
     unmet.before > 0 && `the number of misplaced guests from ${unmet.before} to ${unmet.after}`,
   ]).join(' and ');
   const count = countOf(migrations.length, 'migration');
-  return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}: ${terms.chooseOptimize}.`;
+  return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}`;
 }
 
 function describeEmptyPlan({ exhausted, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (exhausted !== undefined) return `Optimize is stuck too. ${exhausted}.`;
-  if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up.';
+  if (exhausted !== undefined) return `Optimize is stuck too. ${exhausted}`;
+  if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
-    return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points.`;
+    return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;
   }
   switch (cpuSpread) {
     case 'Unknown':
-      return 'Optimize cannot be compared yet: it needs more CPU history.';
+      return 'Optimize cannot be compared yet: it needs more CPU history';
     case 'Harmless':
     case 'NotWorthwhile':
       return 'Optimize would migrate nothing either: evening out the CPU load would not pay off';
     case 'Burst':
-      return 'Optimize would migrate nothing either: the CPU spread is a burst.';
+      return 'Optimize would migrate nothing either: the CPU spread is a burst';
   }
 }
 

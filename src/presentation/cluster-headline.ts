@@ -1,5 +1,6 @@
 import { findCondition } from '../api/condition-updates.ts';
 import { isSuspended } from '../api/suspension.ts';
+import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
@@ -69,6 +70,30 @@ function describeActivity({ name, policy, maintenances }: ClusterFacts): Headlin
   };
 }
 
+/** The headline for each fault of the strategy, with the statuses of `Balanced` that it explains. */
+const FAULTS: Readonly<
+  Record<
+    StrategyFault,
+    { readonly indicator: Indicator; readonly text: string; readonly balanced: readonly string[] }
+  >
+> = {
+  Stuck: {
+    indicator: 'Paused',
+    text: 'is not balanced, because its strategy Cslb is stuck',
+    balanced: ['False'],
+  },
+  Lopsided: {
+    indicator: 'Paused',
+    text: 'has uneven memory, but its strategy Cslb counts it as balanced',
+    balanced: ['True'],
+  },
+  MovesBack: {
+    indicator: 'Warning',
+    text: 'has guests moving back and forth, because of its strategy Cslb',
+    balanced: ['True', 'False'],
+  },
+};
+
 function describePolicy(name: string, policy: PolicyFacts): Headline {
   const { metadata, status = {} } = policy;
   const state = (indicator: Indicator, text: string): Headline => ({
@@ -90,9 +115,15 @@ function describePolicy(name: string, policy: PolicyFacts): Headline {
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation) {
     return state('Unknown', 'has not been evaluated since its policy changed');
   }
+  const fault = status.evaluation?.strategyFault?.kind;
+  if (fault !== undefined && FAULTS[fault].balanced.includes(balanced))
+    return state(FAULTS[fault].indicator, FAULTS[fault].text);
   if (balanced !== 'False') return state(balanced === 'True' ? 'Good' : 'Unknown', balance);
-  if (status.evaluation?.result === 'Exhausted')
-    return state('Paused', `${balance}, and no migration would help`);
+  if (status.evaluation?.result === 'Exhausted') {
+    const outlook =
+      policy.spec.strategy === 'Cslb' ? 'Cslb finds no migration that helps' : 'no migration would help';
+    return state('Paused', `${balance}, and ${outlook}`);
+  }
   return state(status.activity === 'Migrating' ? 'Working' : 'Paused', balance);
 }
 

@@ -1,6 +1,7 @@
 import type { BlockedEntry, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { LoadSeriesView } from './charts/load-chart.ts';
 import type { NodesView } from './charts/node-view.ts';
+import type { StrategyAdviceView } from './strategy-advice.ts';
 import type { PreviewView } from './view-preview.ts';
 
 /**
@@ -18,6 +19,8 @@ export interface ClusterView extends NodesView {
   readonly problems: readonly Problem[];
   /** What the policy or a maintenance is doing, and why. Empty if that is unknown, as with a stale status. */
   readonly why: string;
+  /** Set if the strategy Cslb is at fault. */
+  readonly strategyAdvice?: StrategyAdviceView | undefined;
   /** When the next evaluation is due. */
   readonly next?: string | undefined;
   /** Notes on what limits the plan. */

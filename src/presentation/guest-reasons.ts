@@ -4,6 +4,7 @@ import { compareNames } from '../balancing/model/order.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { readReports } from '../resources/report-contents.ts';
 import { coverAllVmids, type ReportFacts } from '../resources/report-coverage.ts';
+import type { StrategyAdviceView } from './strategy-advice.ts';
 
 export { meaningOf } from '../api/block-reasons.ts';
 export type { ExplainedGuest, ExplainedGuests } from '../balancing/diagnostics/explained-guests.ts';
@@ -23,6 +24,8 @@ export function reportedGuests(reports: readonly ReportFacts[]): ReportedGuests 
 export interface GuestExplanation {
   /** The reason, in one or two sentences. */
   readonly why: string;
+  /** Set if the strategy is why the guest stays, or why it keeps moving. */
+  readonly strategyAdvice?: StrategyAdviceView;
   /** The rules that apply to the guest, such as `rule 'db'` or `HA rule 'apart'`. */
   readonly rules: readonly string[];
   /** The nodes that could take the guest, given enough free memory. */
@@ -41,6 +44,7 @@ export function explainGuest(
   guest: ExplainedGuest,
   nodes: ExplainedGuests['nodes'],
   maxNamed = nodes.length,
+  strategyAdvice?: StrategyAdviceView,
 ): GuestExplanation {
   const { rules, haRules } = guest;
   const isStranded = nodes.some(({ name, offline }) => name === guest.node && offline);
@@ -56,7 +60,8 @@ export function explainGuest(
   const open = found.flatMap(([detail, names]) => (detail === undefined ? names : []));
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
-    why: describeReason(guest),
+    why: describeReason(guest, strategyAdvice),
+    ...(concernsGuest(strategyAdvice, guest) && { strategyAdvice }),
     rules: [...rules.map((name) => `rule '${name}'`), ...haRules.map((name) => `HA rule '${name}'`)],
     possible: isUncertain ? [] : open,
     ...(isUncertain && {
@@ -72,7 +77,17 @@ export function explainGuest(
   };
 }
 
-function describeReason(explained: ExplainedGuest): string {
+/** Whether the advice is about this guest. No strategy would move a guest that is blocked. */
+export function concernsGuest(
+  advice: StrategyAdviceView | undefined,
+  { reason }: ExplainedGuest,
+): advice is StrategyAdviceView {
+  if (advice?.kind === 'MovesBack')
+    return ['NotNeeded', 'Planned', 'CoolingDown', 'Settling'].includes(reason);
+  return advice !== undefined && reason === 'NotNeeded';
+}
+
+function describeReason(explained: ExplainedGuest, advice: StrategyAdviceView | undefined): string {
   const { vmid, name, node, reason, detail, target, kubernetesNode } = explained;
   const role = kubernetesNode === undefined ? '' : `, the Kubernetes node ${kubernetesNode}`;
   const guest = name === undefined ? `Guest ${vmid}` : `${name} (${vmid}${role})`;
@@ -80,6 +95,8 @@ function describeReason(explained: ExplainedGuest): string {
     case 'Planned':
       return `${guest} does not stay: the plan migrates it from ${node} to ${target}.`;
     case 'NotNeeded':
+      if (advice && advice.kind !== 'MovesBack')
+        return `${guest} stays on ${node}: the strategy Cslb does not move it.`;
       if (explained.unexamined) return `${guest} stays on ${node}: the plan does not need it to migrate.`;
       return `${guest} stays on ${node}: it may migrate, but the plan does not need it to.`;
     case 'Stopped':

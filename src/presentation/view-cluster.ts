@@ -16,6 +16,7 @@ import {
 import { summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
 import { currentNodes } from './current-nodes.ts';
+import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
@@ -53,6 +54,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   const { status = {} } = policy;
   return {
     ...view,
+    strategyAdvice: viewStrategyAdvice(policy),
     next: dueEvaluation(policy),
     failover: viewFailover({ ...facts, policy }, now),
     policy: viewSettings(policy, name),

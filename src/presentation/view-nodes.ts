@@ -28,11 +28,16 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   const maintained = nodesInMaintenance(sources.maintenances ?? []);
   const current = currentNodes(sources);
   const offline = current.filter(({ role }) => role === 'Offline').map(({ name }) => name);
-  const nodes = current.map((node) => ({
-    ...node,
-    ...planProgress(node.name, status, offline),
-    state: stateOf(node, spec.placement.drainNodes, maintained),
-  }));
+  const statuses = (sources.maintenances ?? []).flatMap((each) => each.status ?? []);
+  const rebooting = statuses.flatMap(({ nodes = [] }) => nodes.filter(({ state }) => state === 'Rebooting'));
+  // The policy's plan cannot run during a maintenance, and the maintenance's migrations are shown instead.
+  const showsForecast = statuses.every(({ node }) => node === undefined);
+  const nodes = current.map((node) => {
+    const isRebooting = rebooting.some(({ name }) => name === node.name);
+    const isReadable = node.role !== 'Offline' && node.role !== 'Unknown';
+    const state = isRebooting ? 'Maintenance' : stateOf(node, spec.placement.drainNodes, maintained);
+    return { ...node, ...planProgress(node.name, status, offline), state, isReadable };
+  });
   // Node weights (load scores) indicate the Cslb strategy. Unlike Optimize, Cslb includes draining nodes when
   // it compares loads.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
@@ -44,14 +49,13 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   return {
     scales,
     nodes: nodes.map((node) => {
-      const { name, guests, state, done } = node;
-      const isReadable = state !== 'Offline' && state !== 'Unknown';
+      const { name, guests, state, done, isReadable } = node;
       const loads = scales.flatMap((scale) => {
         const { now, after } = loadOf(node, scale.name);
         if (now === undefined || !isReadable) return [];
         const load: NodeLoadView = {
           now,
-          after,
+          after: showsForecast ? after : undefined,
           isOut: compared.includes(node) && isOutlier(now, scale, compared),
         };
         return [[scale.name, load] as const];

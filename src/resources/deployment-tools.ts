@@ -42,3 +42,20 @@ export function isSuspendedByTool({
 }: ToolOwnership & { readonly spec: { readonly suspend: boolean } }): boolean {
   return spec.suspend && fieldsOfTools.includes('suspend');
 }
+
+const POLICIES_CHART = /^pve-cslb-policies-/;
+
+/**
+ * Returns what to write into an object's manifest, or into the values of our chart if that renders it.
+ *
+ * @param setting A field of the spec with its value, such as `suspend: true`.
+ */
+export function manifestEdit({ name, labels = {}, annotations = {} }: ObjectMeta, setting: string): string {
+  const field = `spec: {${setting}}`;
+  if (!POLICIES_CHART.test(labels['helm.sh/chart'] ?? '')) return field;
+  const release = annotations['meta.helm.sh/release-name'];
+  // Argo CD renders the chart without a release. Its tracking ID starts with the Application's name.
+  const application = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
+  const owner = (release && `the release ${release}`) || (application && `the Application ${application}`);
+  return `policies: {${name}: {${field}}} in the values of ${owner || 'the chart'}`;
+}

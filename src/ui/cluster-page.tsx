@@ -1,7 +1,9 @@
 import type { ClusterView } from '../presentation/cluster-view.ts';
 import { LoadHistory } from './charts/load-history.tsx';
 import { Nodes } from './charts/nodes.tsx';
+import { QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
+import { StrategyAdvice } from './components/strategy-advice.tsx';
 import { Countdown } from './components/times.tsx';
 import type { Source } from './data/source.ts';
 import type { Actions } from './sections/actions.tsx';
@@ -33,10 +35,15 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
-      {cluster.movability && <p class="why">{cluster.movability}</p>}
+      {cluster.movability && (
+        <p class="why">
+          <QuotedCode text={cluster.movability} />
+        </p>
+      )}
       <p class="why">
         {why} {next && !isStale && <Countdown to={next} />}
       </p>
+      {cluster.strategyAdvice && <StrategyAdvice {...cluster.strategyAdvice} />}
       {failover && showsFailover && (
         <p class="why">
           <strong>Survives a node loss: {failover.answer.toLowerCase()}.</strong> {failover.message}

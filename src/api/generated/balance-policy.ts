@@ -471,6 +471,19 @@ export interface BalancePolicyStatus {
      */
     readonly violations?: string;
     /**
+     * Set if Cslb lets the cluster down where Optimize would not.
+     */
+    readonly strategyFault?: {
+      /**
+       * Whether Cslb finds no migration, overlooks uneven memory, or moves guests back and forth.
+       */
+      readonly kind: 'Stuck' | 'Lopsided' | 'MovesBack';
+      /**
+       * The finding, and what Optimize would do.
+       */
+      readonly message: string;
+    };
+    /**
      * The message of `Ready` without its command and without what the other fields here report. Absent if nothing had to be left out.
      */
     readonly summary?: string;

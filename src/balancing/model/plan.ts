@@ -5,6 +5,7 @@ import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { SettingTerms } from './setting-terms.ts';
+import type { StrategyAdvice } from './strategy-advice.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
 
@@ -324,8 +325,8 @@ export interface Plan {
   readonly undrained?: number;
   /** The required rules that are broken now and the drained nodes that have guests. Only Cslb lists them. */
   readonly violations?: readonly Violation[];
-  /** A message that describes what Optimize would do. Set if Cslb is stuck (see `optimize-advice.ts`). */
-  readonly advice?: string | undefined;
+  /** What Optimize would do. It is set only under Cslb (see `optimize-advice.ts`). */
+  readonly advice?: StrategyAdvice | undefined;
   /** The result of the failover check before any migration. It is set only with `Placement.failures`. */
   readonly nodeLoss?: NodeLoss;
 }

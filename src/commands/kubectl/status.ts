@@ -13,6 +13,7 @@ import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard } from '../terminal/dashboard.ts';
@@ -175,6 +176,7 @@ function onePolicy(
   const now = io.clock.now();
   const { headline, why, movability, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
+  const advice = viewStrategyAdvice(facts.policy);
   const nextEvaluationTime = policy.status?.nextEvaluationTime;
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
   // An overdue evaluation is still shown.
@@ -185,6 +187,7 @@ function onePolicy(
     ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
     ...(movability === undefined ? [] : wrap(movability)),
     ...(activity === '' ? [] : wrap(activity)),
+    ...(advice ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`] : []),
     ...(policy.status?.activity === 'AwaitingApproval'
       ? [`Approve it with: ${commandFor('approve', policy)}`]
       : []),

@@ -11,8 +11,16 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { movesGuest } from '../../presentation/guest-migrations.ts';
-import { type ExplainedGuest, type ExplainedGuests, explainGuest } from '../../presentation/guest-reasons.ts';
+import {
+  concernsGuest,
+  type ExplainedGuest,
+  type ExplainedGuests,
+  explainGuest,
+} from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
+import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
+import type { StoredPolicy } from '../../resources/kinds.ts';
+import { printable } from '../terminal/table.ts';
 import { findVmid, hasGuestReports } from './shared/find-guest.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 
@@ -35,14 +43,20 @@ export const why = policyCommand({
     );
     const now = io.clock.now();
     const facts = new Map(
-      [...explained].map(([policy, found]) => [policy, factsAbout(vmid, policy.status ?? {}, now, found)]),
+      [...explained].map(([policy, found]) => [policy, factsAbout(vmid, policy, now, found)]),
     );
     if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
     return outputPerPolicy(selected, style, (policy) => {
       const found = facts.get(policy) ?? [];
-      return { lines: found.flatMap(({ message }) => wrap(message)), report: { vmid, facts: found } };
+      return {
+        lines: found.flatMap(({ message, change }) => [
+          ...wrap(message),
+          ...(change ? [`  ${printable(change)}`] : []),
+        ]),
+        report: { vmid, facts: found },
+      };
     });
   },
 });
@@ -51,6 +65,8 @@ export const why = policyCommand({
 interface GuestFact {
   readonly kind: string;
   readonly message: string;
+  /** A command or a part of a manifest, which is printed on one line so that it can be copied. */
+  readonly change?: string;
 }
 
 /**
@@ -59,11 +75,13 @@ interface GuestFact {
  */
 function factsAbout(
   vmid: number,
-  status: BalancePolicyStatus,
+  policy: StoredPolicy,
   now: number,
   explained: ExplainedGuests,
 ): readonly GuestFact[] {
   const { guests, nodes } = explained;
+  const { status = {} } = policy;
+  const advice = viewStrategyAdvice(policy);
   const { migrations = [], plan, cooldowns = [], history = [] } = status;
   const last = history.find((entry) => movesGuest(vmid, entry));
   const isDone = last !== undefined && plan !== undefined && belongsToPlan(last, plan.id);
@@ -91,14 +109,17 @@ function factsAbout(
   const guest = moving.length === 0 && !isDone && guests.find((each) => each.vmid === vmid);
   const staying = guest
     ? // During a cooldown, drop the report's reason, because `cooldownFacts` has more detail.
-      reportedFacts(guest, nodes).slice(cooldownFacts.length === 0 ? 0 : 1)
+      reportedFacts(guest, nodes, advice).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
   const found = [...moving, ...cooldownFacts, ...staying];
+  const reported = guests.find((each) => each.vmid === vmid);
+  const isAdvised = reported !== undefined && concernsGuest(advice, reported);
   const isNamed = found.length > 0 || isDone;
   const subject = found.length === 0 && isDone ? `The last migration of guest ${vmid}` : 'Its last migration';
   return [
     ...(isNamed ? found : [{ kind: 'NotNamed', message: describeUnnamed(vmid, status, explained) }]),
     ...(last ? [{ kind: 'Migrated', message: `${subject} by this policy, ${describePast(last, now)}` }] : []),
+    ...(isAdvised ? [strategyFact(advice)] : []),
   ];
 }
 
@@ -109,8 +130,12 @@ function factsAbout(
 const MAX_NODES = 5;
 
 /** Returns two facts from the guest's report: why it stays, and where it could go. */
-function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): readonly GuestFact[] {
-  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, MAX_NODES);
+function reportedFacts(
+  guest: ExplainedGuest,
+  nodes: ExplainedGuests['nodes'],
+  advice: StrategyAdviceView | undefined,
+): readonly GuestFact[] {
+  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, MAX_NODES, advice);
   const rulesNote = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0
@@ -126,6 +151,10 @@ function reportedFacts(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): 
     },
     { kind: 'Target', message: `${uncertainty ?? where}${others}` },
   ];
+}
+
+function strategyFact({ message, instruction, change }: StrategyAdviceView): GuestFact {
+  return { kind: 'Strategy', message: `${message} ${instruction}`, change };
 }
 
 function blockedFacts(vmid: number, plan: PlanStatus | undefined): readonly GuestFact[] {

@@ -174,7 +174,7 @@ function notesOnResult(plan: Plan): readonly string[] {
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
     plan.exhausted !== undefined && `${plan.exhausted}.`,
-    plan.advice,
+    plan.advice?.message,
   ]);
 }
 

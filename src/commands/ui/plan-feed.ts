@@ -13,7 +13,7 @@ import { planStatusFields } from '../../policy/status/plan-status.ts';
 import {
   dataProblem,
   evaluatedConditions,
-  REPORTED_AS_PROBLEMS,
+  SHOWN_SEPARATELY,
   summarize,
 } from '../../policy/status/policy-conditions.ts';
 import type { NodeView } from '../../presentation/charts/node-view.ts';
@@ -199,7 +199,7 @@ function viewOfflinePlan(
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why: made.undecided === undefined ? summarize(made, REPORTED_AS_PROBLEMS) : '',
+    why: made.undecided === undefined ? summarize(made, SHOWN_SEPARATELY) : '',
     notes: plan.notesBesideStatus,
     failover,
   };

@@ -1,13 +1,23 @@
-import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { describeOptimizePlan, isCslbStuck } from '../../balancing/optimize-advice.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
+import {
+  describeLopsided,
+  describeOptimizePlan,
+  describeReturns,
+  isCslbStuck,
+  OPTIMIZE_STAYS,
+} from '../../balancing/optimize-advice.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
+import { countReturns } from '../../migrations/record/returns.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { digestOf, specDigest } from '../spec-digest.ts';
 
-/** How long the result of `withStrategyAdvice` is cached if no guest moves. */
+/** How long a comparison is cached if no guest moves. */
 const MAX_AGE_MS = 3_600_000;
 /** How long the advice is cached even if guests move. This limits CPU use in a busy cluster. */
 const MIN_AGE_MS = 900_000;
@@ -16,10 +26,17 @@ const MIN_AGE_MS = 900_000;
  */
 const UNDECIDED_RETRY_MS = 240_000;
 
+/** What Optimize would do in the place of Cslb. */
+interface Comparison {
+  /** Sentences, the last without its period. */
+  readonly message: string;
+  readonly verdict: 'Migrates' | 'Accepts' | 'Other';
+}
+
 /** Keeps the advice between evaluations. */
 export interface AdviceCache {
   strategyAdvice?: {
-    readonly message: string;
+    readonly comparison: Comparison;
     readonly specDigest: string;
     readonly placementDigest: string;
     /** When the advice was computed, formatted for use in messages. */
@@ -31,50 +48,91 @@ export interface AdviceCache {
 
 interface AdviceSources {
   readonly planning: Planning;
-  readonly request: { readonly spec: BalancePolicySpec; readonly isRequested: boolean };
+  readonly request: {
+    readonly spec: BalancePolicySpec;
+    readonly status: BalancePolicyStatus;
+    readonly inventory: Inventory;
+    readonly isRequested: boolean;
+  };
   readonly cache: AdviceCache;
   /** Makes a plan for another spec, in the same way as the advised plan was made. */
   planFor(spec: BalancePolicySpec, planning: Planning): Promise<LivePlan>;
 }
 
+/** Adds advice about Optimize if the strategy Cslb has one of the faults of `StrategyFault`. */
+export async function withStrategyAdvice(live: LivePlan, sources: AdviceSources): Promise<LivePlan> {
+  const advice = await adviceFor(live, sources);
+  return advice ? { ...live, plan: { ...live.plan, advice } } : live;
+}
+
+async function adviceFor(live: LivePlan, sources: AdviceSources): Promise<StrategyAdvice | undefined> {
+  const { plan, settings } = live;
+  const { status, inventory } = sources.request;
+  const { chooseOptimize } = settings.terms ?? SPEC_TERMS;
+  const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
+    message: `${finding}: ${chooseOptimize}.`,
+    fault: { kind, message: `${introduction}${finding}.` },
+  });
+  // The returns come first, because they outlast the other faults, which come and go with each burst.
+  const returns = describeReturns(plan, countReturns(status.history ?? [], inventory.proxmoxTime));
+  if (returns !== undefined) return blame('MovesBack', `${returns} ${OPTIMIZE_STAYS}`);
+  if (isCslbStuck(plan) && live.coolingUntil === undefined) {
+    const { message, verdict } = await compareWithOptimize(live, sources);
+    return verdict === 'Migrates'
+      ? blame('Stuck', message, 'Cslb finds no migration. ')
+      : { message: `${message}.` };
+  }
+  const lopsided = describeLopsided(plan, settings);
+  if (lopsided === undefined) return undefined;
+  const { message, verdict } = await compareWithOptimize(live, sources);
+  if (verdict === 'Accepts') return undefined;
+  return verdict === 'Migrates'
+    ? blame('Lopsided', `${lopsided} ${message}`)
+    : { message: `${lopsided} ${message}.` };
+}
+
 /**
- * If the Cslb strategy finds no useful migration, adds advice that describes what the Optimize strategy would
- * do. Optimize needs far more CPU time than Cslb, so the advice is cached and shown with a timestamp
+ * Makes Optimize's plan. That needs far more CPU time than Cslb, so the result is cached and shown with a timestamp
  * (docs/development/decisions/policy-defaults.md).
  */
-export async function withStrategyAdvice(
+async function compareWithOptimize(
   live: LivePlan,
   { planning, request: { spec, isRequested }, cache, planFor }: AdviceSources,
-): Promise<LivePlan> {
-  if (!isCslbStuck(live.plan) || live.coolingUntil !== undefined) return live;
+): Promise<Comparison> {
   const { budget, clock, signal } = planning;
   const now = clock.monotonic();
   const subject = { specDigest: specDigest(spec), placementDigest: placementDigest(live.cluster) };
-  const advised = (advice: string): LivePlan => ({ ...live, plan: { ...live.plan, advice } });
   const cached = cache.strategyAdvice;
   if (cached?.specDigest === subject.specDigest && !isRequested) {
     const ageMs = now - cached.monotonicTime;
     const isOutdated = cached.placementDigest !== subject.placementDigest && ageMs >= MIN_AGE_MS;
-    if (ageMs < cached.maxAgeMs && !isOutdated) return advised(`As of ${cached.time}, ${cached.message}`);
+    if (ageMs < cached.maxAgeMs && !isOutdated)
+      return { ...cached.comparison, message: `As of ${cached.time}, ${cached.comparison.message}` };
   }
-  const remember = (message: string, maxAgeMs: number) => {
+  const remember = (comparison: Comparison, maxAgeMs: number) => {
     const time = formatTime(clock.now());
-    cache.strategyAdvice = { ...subject, message, time, monotonicTime: now, maxAgeMs };
-    return advised(message);
+    cache.strategyAdvice = { ...subject, comparison, time, monotonicTime: now, maxAgeMs };
+    return comparison;
   };
   try {
     // Give Optimize its own copy of the examinations that are carried over. Planning overwrites that map, and
     // the next Cslb plan needs the original contents.
     const copied = budget === 'Unlimited' ? budget : { ...budget, carriedOver: new Map(budget.carriedOver) };
     const { plan } = await planFor({ ...spec, strategy: 'Optimize' }, { ...planning, budget: copied });
-    return remember(describeOptimizePlan(plan, live.settings.terms), maxAgeMsOf(plan));
+    return remember({ message: describeOptimizePlan(plan), verdict: verdictOf(plan) }, maxAgeMsOf(plan));
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if planning with Optimize times out, the next reconcile
     // would try it again and time out too.
-    const unknown = remember(`Optimize could not be compared: ${messageOf(error)}`, MIN_AGE_MS);
+    const message = `Optimize could not be compared: ${messageOf(error).replace(/\.$/, '')}`;
+    const unknown = remember({ message, verdict: 'Other' }, MIN_AGE_MS);
     if (signal.aborted) throw error;
     return unknown;
   }
+}
+
+function verdictOf({ migrations, balanced }: Plan): Comparison['verdict'] {
+  if (migrations.length > 0) return 'Migrates';
+  return balanced === true ? 'Accepts' : 'Other';
 }
 
 function maxAgeMsOf({ undecided, cpuSpread }: Plan): number {

@@ -44,6 +44,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
   const violations = describeViolations(found);
   const findings = {
     ...(ruleConflict && { ruleConflict }),
+    ...(found.advice?.fault && { strategyFault: found.advice.fault }),
     ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
   };
   if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...findings };

@@ -89,15 +89,18 @@ export function evaluationSummary(
   activity: Activity,
   parts: ReadyMessageParts,
 ): string | undefined {
-  if ((ruleConflictIn(plan) ?? describeViolations(plan) ?? nextStepAdvice(activity)) === undefined)
+  if (
+    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? nextStepAdvice(activity)) ===
+    undefined
+  )
     return undefined;
-  const { message } = readyCondition(plan, activity, parts, REPORTED_AS_PROBLEMS);
+  const { message } = readyCondition(plan, activity, parts, SHOWN_SEPARATELY);
   return shorten([...(parts.warnings ?? []), message].join(' '), MAX_CONDITION_MESSAGE_LENGTH);
 }
 
-/** The findings that have their own field in `status.evaluation`, and that views list as problems. */
-export const REPORTED_AS_PROBLEMS = ['ruleConflict', 'violations'] as const;
-type Finding = (typeof REPORTED_AS_PROBLEMS)[number];
+/** The findings that have their own field in `status.evaluation`, and that views show by themselves. */
+export const SHOWN_SEPARATELY = ['ruleConflict', 'violations', 'strategyFault'] as const;
+type Finding = (typeof SHOWN_SEPARATELY)[number];
 
 /**
  * Appends the command that the user should run next, if any. If the result would be too long, the message is
@@ -253,7 +256,7 @@ export function summarize(plan: Plan, omitted: readonly Finding[] = []): string 
   const others = present([
     !omitsExhausted && plan.exhausted && `${plan.exhausted}.`,
     !omitsUnmet && describeUnmet(plan),
-    plan.advice,
+    !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);

@@ -39,7 +39,7 @@ export function NodeDetails({ node: { name, state, failover }, cluster, source, 
         </p>
       )}
       {error && <p class="finding tone-bad">The guests could not be refreshed: {error}</p>}
-      {found && <Guests node={name} reports={found} />}
+      {found && <Guests node={name} reports={found} strategyAdvice={cluster.strategyAdvice} />}
       {!found && !error && <p class="finding">Reading the guests …</p>}
     </section>
   );
@@ -58,7 +58,11 @@ const LABELS: Readonly<Record<Mobility, string>> = {
 /** The treemap is laid out at this width and then stretched, which makes the tiles wide enough for names. */
 const LAYOUT_WIDTH_PX = 360;
 
-function Guests({ node, reports }: { readonly node: string; readonly reports: ReportedGuests }) {
+function Guests({
+  node,
+  reports,
+  strategyAdvice,
+}: Pick<ClusterView, 'strategyAdvice'> & { readonly node: string; readonly reports: ReportedGuests }) {
   const [selected, setSelected] = useState<number>();
   const guests = useMemo(() => guestsOfNode(node, reports), [node, reports]);
   if (!reports.nodes.some(({ name }) => name === node)) {
@@ -116,7 +120,11 @@ function Guests({ node, reports }: { readonly node: string; readonly reports: Re
           );
         })}
       </ul>
-      {guest && <GuestExplanationPanel {...explainGuest(guest, reports.nodes)} />}
+      {guest && (
+        <GuestExplanationPanel
+          {...explainGuest(guest, reports.nodes, reports.nodes.length, strategyAdvice)}
+        />
+      )}
     </>
   );
 }

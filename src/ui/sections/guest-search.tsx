@@ -77,7 +77,9 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
           {migration}
         </p>
       )}
-      {guest && !migration && <GuestExplanationPanel {...explainGuest(guest, nodes)} />}
+      {guest && !migration && (
+        <GuestExplanationPanel {...explainGuest(guest, nodes, nodes.length, cluster.strategyAdvice)} />
+      )}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
           Back to {matching.length.toLocaleString('en')} guests
@@ -93,10 +95,12 @@ function searchTextOf({ vmid, name = '', tags, kubernetesNode = '' }: ExplainedG
 }
 
 /** Shows why a guest stays and where it could go. */
-export function GuestExplanationPanel({ why, rules, possible, uncertainty, obstacles }: GuestExplanation) {
+export function GuestExplanationPanel(explanation: GuestExplanation) {
+  const { why, strategyAdvice, rules, possible, uncertainty, obstacles } = explanation;
   return (
     <div class="answer" role="status">
       <p class="said">{why}</p>
+      {strategyAdvice && <p>{strategyAdvice.message}</p>}
       {rules.length > 0 && (
         <p>
           Held by <b>{rules.join(', ')}</b>.

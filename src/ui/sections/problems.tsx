@@ -1,5 +1,6 @@
 import { type ClusterView, type Problem, SEVERITY_INDICATORS } from '../../presentation/cluster-view.ts';
 import type { ConnectionProblem } from '../../presentation/ui-data.ts';
+import { QuotedCode } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
 import { shortTime } from '../components/times.tsx';
 
@@ -35,9 +36,7 @@ export function ProblemMessage({ kind, message, since }: Problem) {
   return (
     <>
       {since && `${kind === 'Stale' ? 'No update since' : 'Since'} ${shortTime(since)}. `}
-      {message
-        .split(/`([^`]+)`/)
-        .map((part, index) => (index % 2 === 0 ? part : <code key={`${index}`}>{part}</code>))}
+      <QuotedCode text={message} />
     </>
   );
 }

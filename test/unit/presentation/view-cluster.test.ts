@@ -56,6 +56,12 @@ describe('what the web UI reports about a cluster', () => {
       'Paused',
       'lab is not balanced, and no migration would help.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
+      { strategy: 'Optimize' },
+    ],
+    [
+      'Paused',
+      'lab is not balanced, and Cslb finds no migration that helps.',
+      { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
     ],
     [
       'Working',

@@ -199,6 +199,17 @@ describe('a node that has changed since the policy read it', () => {
     expect(nodes[1]?.state).to.equal('Unknown');
   });
 
+  it('is in maintenance rather than offline during its reboot, and the others show no forecast', () => {
+    const nodes = threeNodes('pve1').map((node) => ({ ...node, plannedMemory: '40.0%' }));
+    const rebooting = demoMaintenance({
+      node: 'pve1',
+      nodes: [{ name: 'pve1', state: 'Rebooting', since: minutesAgo(5) }],
+    });
+    const [first, second] = view({ policy: policyWith({ nodes }), maintenances: [rebooting] }).nodes;
+    expect(first).to.deep.include({ state: 'Maintenance', loads: {}, guests: undefined });
+    expect(second?.loads.memory).to.include({ now: 0.54, after: undefined });
+  });
+
   it('has no numbers after a step of a maintenance, until the policy has read it again', () => {
     const rowAfter = (minutes: number) => {
       const nodes = [{ name: 'pve1', state: 'Rebooting', since: minutesAgo(minutes) }] as const;

@@ -928,6 +928,20 @@ spec:
                       description: The required rules and drains that are not met. Only Cslb lists them.
                       type: string
                       maxLength: 1024
+                    strategyFault:
+                      description: Set if Cslb lets the cluster down where Optimize would not.
+                      type: object
+                      required: [kind, message]
+                      properties:
+                        kind:
+                          description: Whether Cslb finds no migration, overlooks uneven memory, or moves guests back and forth.
+                          type: string
+                          enum: [Stuck, Lopsided, MovesBack]
+                          maxLength: 16
+                        message:
+                          description: The finding, and what Optimize would do.
+                          type: string
+                          maxLength: 512
                     summary:
                       description: >-
                         The message of `Ready` without its command and without what the other fields here

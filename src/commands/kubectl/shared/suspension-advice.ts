@@ -1,7 +1,7 @@
 import { isStopped } from '../../../api/suspension.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
-import { isSuspendedByTool } from '../../../resources/deployment-tools.ts';
+import { isSuspendedByTool, manifestEdit } from '../../../resources/deployment-tools.ts';
 import { printable } from '../../terminal/table.ts';
 import { type Confirmation, confirmationOf } from './confirmation.ts';
 import { type OutputLine, withLevel } from './output-lines.ts';
@@ -10,8 +10,6 @@ import type { Pausable } from './suspension-patch.ts';
 /** Tells the user whether a suspension or resumption will last, and what to do if it may not. */
 
 type Wrap = (text: string) => readonly string[];
-
-const POLICIES_CHART = /^pve-cslb-policies-/;
 
 /** Says whether the operator has obeyed, and whether a sync can undo that. */
 export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): readonly OutputLine[] {
@@ -61,16 +59,8 @@ function gitEntries(objects: readonly Pausable[], suspend: boolean, title: strin
   if (objects.length === 0) return [];
   return [
     title,
-    ...objects.map((object) => printable(`  ${objectKey(object)}: ${gitEdit(object, suspend)}`)),
+    ...objects.map((object) =>
+      printable(`  ${objectKey(object)}: ${manifestEdit(object.metadata, `suspend: ${suspend}`)}`),
+    ),
   ];
-}
-
-function gitEdit({ metadata: { name, labels = {}, annotations = {} } }: Pausable, suspend: boolean): string {
-  const field = `spec: {suspend: ${suspend}}`;
-  if (!POLICIES_CHART.test(labels['helm.sh/chart'] ?? '')) return field;
-  const release = annotations['meta.helm.sh/release-name'];
-  // Argo CD renders the chart without a release. Its tracking ID starts with the Application's name.
-  const application = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
-  const owner = (release && `the release ${release}`) || (application && `the Application ${application}`);
-  return `policies: {${name}: {${field}}} in the values of ${owner || 'the chart'}`;
 }

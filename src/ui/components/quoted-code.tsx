@@ -1,0 +1,10 @@
+/** Renders a message, with text in backquotes as code. */
+export function QuotedCode({ text }: { readonly text: string }) {
+  return (
+    <>
+      {text
+        .split(/`([^`]+)`/)
+        .map((part, index) => (index % 2 === 0 ? part : <code key={`${index}`}>{part}</code>))}
+    </>
+  );
+}

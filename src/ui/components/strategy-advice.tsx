@@ -1,0 +1,12 @@
+import type { StrategyAdviceView } from '../../presentation/strategy-advice.ts';
+
+/** Says what the strategy Optimize would do better, and how to switch to it. */
+export function StrategyAdvice({ message, instruction, change }: StrategyAdviceView) {
+  return (
+    <p class="why">
+      {message} {instruction}
+      <br />
+      <code>{change}</code>
+    </p>
+  );
+}

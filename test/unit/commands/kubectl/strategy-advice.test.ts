@@ -1,0 +1,187 @@
+import { expect } from 'chai';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createRandom } from '../../../../src/lib/random.ts';
+import { countReturns } from '../../../../src/migrations/record/returns.ts';
+import { viewCluster } from '../../../../src/presentation/view-cluster.ts';
+import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import { reportWith } from '../../../support/policies/cluster-states.ts';
+import { demoPolicy } from '../../../support/policies/demo-policy.ts';
+import { conditionOf, history, messageOf } from '../../../support/policies/policy-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const GIB = 2 ** 30;
+const PATCH = `bpol lab --type merge --patch '{"spec":{"strategy":"Optimize"}}'`;
+
+/** Returns a world with a node for each list of guest sizes, in GiB. Every guest uses the same CPU time. */
+function worldWith(...nodes: readonly (readonly number[])[]): PolicyWorld {
+  const world = createPolicyWorld(nodes.length, 0);
+  for (const [node, sizes] of nodes.entries()) {
+    for (const [index, size] of sizes.entries())
+      world.proxmox.addGuest(100 * (node + 1) + index, `pve${node + 1}`, { memoryBytes: size * GIB });
+  }
+  return world;
+}
+
+const times = (count: number, size: number) => Array<number>(count).fill(size);
+
+async function evaluated(world: PolicyWorld, spec: object = {}): Promise<PolicyWorld> {
+  world.apply('lab', { spec });
+  await world.run(11 * MINUTE);
+  return world;
+}
+
+const twoNodes = () => worldWith(times(4, 18), [8]);
+/** Memory is at 77, 70 and 35 %, and CPU at 41, 66 and 78 %. */
+const lopsided = () => worldWith(times(3, 24), times(5, 13), times(6, 5));
+const LOPSIDED_SPEC = { tolerance: '15%', weights: { cpu: 1, memory: 1 } };
+
+/** Lets the memory of one guest on each of three equal nodes swing for half a day. */
+async function noisy(spec: object = {}): Promise<PolicyWorld> {
+  const world = worldWith([30, 6, 6], [30, 6, 6], [30, 6, 6]);
+  const random = createRandom(1);
+  const swinging = [...world.proxmox.guests.values()].filter(({ vmid }) => vmid % 100 === 0);
+  world.apply('lab', { spec: { tolerance: '15%', ...spec } });
+  for (let step = 0; step < 144; step += 1) {
+    for (const guest of swinging) guest.memoryBytes = Math.round(15 + 35 * random()) * GIB;
+    await world.run(5 * MINUTE);
+  }
+  return world;
+}
+
+describe('a policy whose strategy Cslb lets the cluster down', () => {
+  let server: PolicyServer;
+  beforeEach(async () => {
+    server = await startPolicyServer();
+  });
+  afterEach(() => server.close());
+
+  /** Returns what `status`, `why` for a guest that may move, `why` for a locked one, and the web UI say. */
+  async function shown(world: PolicyWorld, marks: Partial<StoredPolicy['metadata']> = {}) {
+    const policy = {
+      ...world.policy(),
+      metadata: { ...demoPolicy({}).metadata, generation: world.policy().metadata.generation ?? 1, ...marks },
+    };
+    const guest = { type: 'qemu', node: 'pve1', name: 'web' } as const;
+    server.put(
+      policy,
+      reportWith([
+        { ...guest, vmid: 101, reason: 'NotNeeded' },
+        { ...guest, vmid: 102, reason: 'Locked' },
+      ]),
+    );
+    const clock = { ...systemClock, now: world.clock.now };
+    const run = async (...args: string[]) =>
+      (await runKubectlCslb(server, args, { clock })).stdout.replaceAll('\n', ' ');
+    const view = viewCluster({ name: 'lab', policy, maintenances: [] }, clock.now());
+    return {
+      status: await run('status'),
+      why: await run('why', '101'),
+      whyLocked: await run('why', '102'),
+      view,
+    };
+  }
+
+  async function expectBlamed(world: PolicyWorld, headline: string, advice: RegExp) {
+    const { status, why, whyLocked, view } = await shown(world);
+    expect(view.headline).to.equal(headline);
+    expect(view.indicator).not.to.equal('Good');
+    expect(view.strategyAdvice?.message).to.match(advice);
+    expect(view.why).not.to.include('Optimize');
+    expect(status).to.include(headline).and.include(PATCH).and.match(advice);
+    expect(why).to.include(PATCH).and.match(advice);
+    expect(whyLocked).not.to.include('Optimize');
+    expect(messageOf(world, 'Ready')).to.include('set spec.strategy: Optimize');
+    expect(world.violations).to.deep.equal([]);
+    return why;
+  }
+
+  it('names the strategy if it cannot balance two nodes', async () => {
+    const world = await evaluated(twoNodes());
+    const why = await expectBlamed(
+      world,
+      'lab is not balanced, because its strategy Cslb is stuck.',
+      /Optimize would take the spread from 64 to \d+ points with 2 migrations/,
+    );
+    expect(why).to.include('stays on pve1: the strategy Cslb does not move it.');
+  });
+
+  it('names the strategy and the loads if CPU and memory cancel out, and still decides as before', async () => {
+    const world = await evaluated(lopsided(), LOPSIDED_SPEC);
+    await expectBlamed(
+      world,
+      'lab has uneven memory, but its strategy Cslb counts it as balanced.',
+      /memory ranges from 35% to 77% and CPU from 41% to 78%\..* Optimize would take the spread from/,
+    );
+    expect(conditionOf(world, 'Balanced')).to.equal('True Balanced');
+    expect(world.proxmox.requests).to.deep.equal([]);
+  });
+
+  it('names the strategy if it moves guests back and forth, which Optimize does not for balance', async () => {
+    const world = await noisy();
+    world.apply('lab', { spec: { tolerance: '15%', mode: 'DryRun' } });
+    await world.run(5 * MINUTE);
+    await expectBlamed(
+      world,
+      'lab has guests moving back and forth, because of its strategy Cslb.',
+      /\d+ of its last \d+ migrations took a guest back.* Optimize waits until a load lasts/,
+    );
+    const returnsIn = (each: PolicyWorld) => countReturns(history(each), each.proxmox.now()).returns;
+    // Optimize does move a guest back to relieve a full node.
+    const optimized = await noisy({ strategy: 'Optimize', relieveAbove: { memory: '100%', cpu: '100%' } });
+    expect(history(optimized)).not.to.have.lengthOf(0);
+    expect(returnsIn(optimized)).to.equal(0);
+
+    await world.run(24 * 60 * MINUTE);
+    expect(world.policy().status?.evaluation?.strategyFault?.kind).not.to.equal('MovesBack');
+  });
+
+  it('does not blame the strategy if no guest can move', async () => {
+    for (const [world, spec] of [
+      [twoNodes(), {}],
+      [lopsided(), LOPSIDED_SPEC],
+    ] as const) {
+      for (const vmid of world.proxmox.guests.keys()) world.proxmox.withLocalDisks.add(vmid);
+      await evaluated(world, spec);
+      expect(world.policy().status?.evaluation).not.to.have.property('strategyFault');
+      expect(messageOf(world, 'Ready')).to.include('Optimize is stuck too');
+    }
+  });
+
+  it('does not plan with Optimize, and says nothing of it, if memory is even', async () => {
+    const world = worldWith(times(5, 10), times(5, 9), times(5, 8));
+    const { planner } = world;
+    const strategies = new Set<string>();
+    world.planner = {
+      makePlan(cluster, settings, request) {
+        strategies.add(settings.strategy);
+        return planner.makePlan(cluster, settings, request);
+      },
+    };
+    const { status } = await shown(await evaluated(world));
+    expect(status).to.include('lab is balanced.').and.not.include('Optimize');
+    expect([...strategies]).to.deep.equal(['Cslb']);
+  });
+
+  for (const [tool, labels, change] of [
+    ['Flux', { 'kustomize.toolkit.fluxcd.io/name': 'apps' }, 'spec: {strategy: Optimize}'],
+    [
+      'the policies chart',
+      { 'app.kubernetes.io/managed-by': 'Helm', 'helm.sh/chart': 'pve-cslb-policies-0.1.0' },
+      'policies: {lab: {spec: {strategy: Optimize}}} in the values of the chart',
+    ],
+  ] as const) {
+    it(`says what to write into Git instead of a patch, if ${tool} deploys the policy`, async () => {
+      const { status, why } = await shown(await evaluated(twoNodes()), { labels });
+      for (const text of [status, why])
+        expect(text).to.include('into Git').and.include(change).and.not.include('kubectl patch');
+    });
+  }
+
+  it('withdraws the advice as soon as the policy changes', async () => {
+    const { status } = await shown(await evaluated(twoNodes()), { generation: 2 });
+    expect(status).not.to.include('kubectl patch');
+  });
+});
