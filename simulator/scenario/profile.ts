@@ -38,7 +38,7 @@ const MACHINE_VERSIONS = [
 ] as const;
 export type MachineVersion = (typeof MACHINE_VERSIONS)[number];
 
-export type Release = '8.4' | '9.1' | '9.2';
+export type Release = '8.4' | '9.1' | '9.2' | '9.3';
 
 /** Something that newer releases have and older ones lack. */
 export type Feature =
@@ -66,6 +66,8 @@ export type Feature =
    * §10.2).
    */
   | 'haAutoRebalance'
+  /** The datacenter option `token-policy` limits new tokens (§2.9). */
+  | 'tokenPolicy'
   /** A node's `cpuinfo` includes `vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
@@ -78,6 +80,16 @@ const PVE_9_FEATURES: readonly Feature[] = [
   'availableMemory',
   'networkResources',
 ];
+
+const PVE_9_2: Profile = {
+  version: '9.2.11',
+  release: '9.2',
+  repositoryId: 'feedface01234567',
+  kernel: '7.0.2-6-pve',
+  qemu: '10.2.1',
+  machine: '10.2',
+  features: new Set([...PVE_9_FEATURES, 'plainUnauthorized', 'haAutoRebalance', 'cpuVendor']),
+};
 
 export const PROFILES: readonly Profile[] = [
   {
@@ -98,15 +110,9 @@ export const PROFILES: readonly Profile[] = [
     machine: '10.1',
     features: new Set(PVE_9_FEATURES),
   },
-  {
-    version: '9.2.11',
-    release: '9.2',
-    repositoryId: 'feedface01234567',
-    kernel: '7.0.2-6-pve',
-    qemu: '10.2.1',
-    machine: '10.2',
-    features: new Set([...PVE_9_FEATURES, 'plainUnauthorized', 'haAutoRebalance', 'cpuVendor']),
-  },
+  PVE_9_2,
+  // Only the token policy of 9.3 is confirmed. Everything else, also its kernel and QEMU, is that of 9.2.
+  { ...PVE_9_2, version: '9.3.0', release: '9.3', features: new Set([...PVE_9_2.features, 'tokenPolicy']) },
 ];
 
 export function profileOf(release: string): Profile {

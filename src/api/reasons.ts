@@ -48,6 +48,7 @@ export const REASONS = {
   CertificateUnverified: 'An endpoint responds, but `insecureSkipVerify` is set.',
   Authorized: 'The credentials are valid and have all needed privileges.',
   SecretUnbound: 'The credentials work, but their Secret has `endpoints` without `ca.crt` or `fingerprints`.',
+  TokenExpiring: 'The token works, but expires within two weeks.',
   Quorate: 'The cluster has a quorum.',
   NotQuorate: 'The cluster has no quorum, so it accepts no changes.',
   IdentityProven: "The cluster's own CA signed the endpoint's certificate.",

@@ -5,10 +5,11 @@ import type { Command, CommandIo } from './command.ts';
 import { CONFIG_FILE_NAME } from './files/config-directory.ts';
 import { openConfigFile } from './init/config-destination.ts';
 import type { ClusterAccess } from './init/destination.ts';
+import { printDryRun } from './init/dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from './init/init-options.ts';
 import { defaultFile } from './init/private-file.ts';
 import { printSection } from './init/progress.ts';
-import { printDryRun, runInit } from './init/run-init.ts';
+import { runInit } from './init/run-init.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
 import { plan } from './plan.ts';
 

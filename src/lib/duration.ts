@@ -1,3 +1,5 @@
+export const DAY_MS = 86_400_000;
+
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
 // The sticky flag keeps the search from restarting at each digit, which is slow for a long number.

@@ -9,12 +9,17 @@ const CLUSTER_CONDITIONS = [Ready, Reconciling, Stalled, Reachable, Authorized, 
 const MAINTENANCE_CONDITIONS = [Ready, Reconciling, Stalled, Complete, CONDITION.GuestsDisplaced];
 const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
-/** Returns the gauges for the conditions of each PveCluster. */
+/** Returns the gauges for the conditions and the token of each PveCluster. */
 export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
   pve_cslb_cluster_condition: {
     help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
     labels: detail ? ['condition', 'status'] : ['condition'],
     read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, detail),
+  },
+  pve_cslb_cluster_token_remaining_seconds: {
+    help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',
+    read: ({ tokenExpirationTime: time }, clock) =>
+      time === undefined ? undefined : (Date.parse(time) - clock.now()) / 1_000,
   },
 });
 

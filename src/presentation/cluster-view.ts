@@ -85,6 +85,7 @@ export const PROBLEM_KINDS = [
   'RuleBroken',
   'NoFailover',
   'DataIncomplete',
+  'TokenExpiring',
 ] as const;
 
 export interface Problem {

@@ -5,6 +5,7 @@ import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import { whenAborted } from '../lib/abort.ts';
 import { missingPowerPrivileges, permissions, seesAllGuests } from './access/missing-privileges.ts';
 import { type ClusterProbe, probe } from './access/probe.ts';
+import { cacheTokenExpiry } from './access/token-expiry.ts';
 import type { Post, ProxmoxClient } from './client/client.ts';
 import { type DownCause, readDownCause } from './guests/down-cause.ts';
 import { type CachedExamination, createExaminationCache } from './guests/examination-cache.ts';
@@ -114,6 +115,8 @@ export interface ProxmoxCluster extends NodePower {
   loadHistory(): readonly LoadSample[];
   /** Returns the last day's CPU use. After an operator restart, the first calls restore it from Proxmox. */
   readCpuHistory(inventory: Inventory, signal: AbortSignal): Promise<CpuHistory>;
+  /** Returns when the token expires, if it does and that can be read. The result may be six hours old. */
+  readTokenExpiry(proxmoxTime: number, signal: AbortSignal): Promise<number | undefined>;
   /** The present Proxmox time. */
   readTime(signal: AbortSignal): Promise<number>;
   /** The user or token ID: `user@realm` or `user@realm!token`, as in UPIDs. */
@@ -141,6 +144,7 @@ export function createProxmoxCluster(
   const targetChecks = createTargetChecks(client, cacheAccounts?.open);
   const loads = createLoadStore(client, cacheAccounts?.open);
   const hostMemory = createHostMemory();
+  const tokenExpiry = cacheTokenExpiry();
   const closed = new AbortController();
   const background = serialReader(client);
   const cache = createExaminationCache(
@@ -215,6 +219,7 @@ export function createProxmoxCluster(
         return undefined;
       }
     },
+    readTokenExpiry: (proxmoxTime, signal) => tokenExpiry(readerOf(signal), client.user, proxmoxTime),
     readTime: async (signal) => (await client.get('/version', {}, signal)).proxmoxTime,
     readKernels: (node, signal) => readKernels(readerOf(signal), node),
     readShutdownImpact: (node, signal, options) =>

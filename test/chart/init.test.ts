@@ -3,8 +3,10 @@
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { V1Deployment } from '@kubernetes/client-node';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
+import { findCondition } from '../../src/api/condition-updates.ts';
 import { runCommandLine } from '../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
@@ -20,6 +22,7 @@ import {
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
+import { createPod } from '../support/pods/pod-objects.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
@@ -160,6 +163,43 @@ describe('kubectl cslb init', () => {
       const { stdout, stderr } = await init(cluster, namespace, '--endpoint', cluster.host);
       expect(stdout, stderr).to.match(PLANNED_MIGRATION);
       expect(cluster.writes()).to.have.length(5);
+    });
+
+    it('replaces a token that the operator reports as expiring, which stays Ready throughout', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      const conditions = async () => (await lab.objects(namespace).cluster('lab')).status?.conditions;
+      await init(cluster, namespace, '--token-days', '10');
+      const ready = findCondition(await conditions(), 'Ready');
+      expect(await paste(`kubectl cslb status --namespace ${namespace}`)).to.include(
+        'The token expires soon',
+      );
+      const { code, stderr } = await init(cluster, namespace, '--replace-token');
+      expect(code, stderr).to.equal(0);
+      expect(findCondition(await conditions(), 'Authorized')?.reason).to.equal('Authorized');
+      expect(findCondition(await conditions(), 'Ready')).to.deep.equal(ready);
+    });
+
+    it('accepts the objects that it created for a single node, and adds the new endpoints', async () => {
+      const cluster = await start();
+      const namespace = await createNamespace();
+      await init(cluster, namespace, '--name', 'pve1', '--endpoint', cluster.host);
+      const stored = () => lab.objects(namespace).cluster('pve1');
+      const former = `pve-cslb.io/init-cluster=${(await stored()).status?.identity?.replace('lab/', 'pve1/')}`;
+      await lab.kubectl([
+        'annotate',
+        '--overwrite',
+        'secret/pve1-pve',
+        'pve/pve1',
+        'bpol/pve1',
+        former,
+        '-n',
+        namespace,
+      ]);
+      expect((await init(cluster, namespace)).stderr).to.include('add --name pve1');
+      const { code, stderr } = await init(cluster, namespace, '--name', 'pve1');
+      expect(code, stderr).to.equal(0);
+      expect((await stored()).spec.endpoints).to.deep.equal(cluster.endpoints);
     });
 
     it('exports working manifests, with the Secret in a private file', async () => {

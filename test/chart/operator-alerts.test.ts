@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { DAY_INTERVALS } from '../../src/balancing/model/cpu-history.ts';
+import { formatTime } from '../../src/lib/timestamp.ts';
+import type { StoredCluster } from '../../src/resources/kinds.ts';
 import { steadyCpuHistory } from '../support/balancing/cpu-histories.ts';
 import { objectOf, renderChart } from '../support/chart/render-chart.ts';
 import { expectCleanEnd, MINUTE, outdatedWorld } from '../support/maintenance/recovery-world.ts';
@@ -48,6 +50,18 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     );
     return rules.flatMap(({ alert, expr }) => Object.keys(query(expr)).map((labels) => `${alert} ${labels}`));
   }
+
+  it('report a token in its last two weeks, until it is replaced', async () => {
+    const world = worldWithBusyNode();
+    const alertsAfter = async (tokenDays: number) => {
+      const tokenExpirationTime = formatTime(world.clock.now() + tokenDays * 24 * 60 * MINUTE);
+      for (const cluster of world.api.all<StoredCluster>('PveCluster'))
+        world.api.put({ ...cluster, status: { tokenExpirationTime } });
+      return (await activeAlerts(world)).filter((alert) => alert.startsWith('PveCslbTokenExpiring'));
+    };
+    expect(await alertsAfter(13)).to.deep.equal(['PveCslbTokenExpiring cluster=lab,namespace=lab']);
+    expect(await alertsAfter(15)).to.deep.equal([]);
+  });
 
   it('report a stalled maintenance until it continues', async () => {
     const world = outdatedWorld();

@@ -44,6 +44,14 @@ last value holds until the next pod reports one. With `status=""`, they give the
   annotations:
     summary: A Proxmox VE cluster refuses the operator's credentials.
     description: The operator cannot use the credentials of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }}, or they lack privileges. Its status says which.
+- alert: PveCslbTokenExpiring
+  expr: max by (namespace, cluster) (pve_cslb_cluster_token_remaining_seconds) < 1209600
+  for: 5m
+  labels:
+    severity: warning
+  annotations:
+    summary: A Proxmox VE token expires within two weeks.
+    description: The token of the PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} must be replaced. Once it has expired, nothing is balanced.
 - alert: PveCslbClusterNotQuorate
   expr: max by (namespace, cluster) (pve_cslb_cluster_condition{status="",condition="Quorate"} == 0)
   for: 5m

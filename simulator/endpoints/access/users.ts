@@ -30,18 +30,14 @@ function createRole(call: Call) {
 }
 
 /** GET /access/users. With `full`, a user without tokens has `tokens: null`. */
-function listUsers({ userConfig, caller, parameters, hasPrivilege }: Call) {
+function listUsers(call: Call) {
+  const { userConfig, caller, parameters, hasPrivilege } = call;
   const seesAll = hasPrivilege('/access/groups', 'User.Modify', 'Sys.Audit');
   return userConfig
     .users()
     .filter(({ name }) => seesAll || name === caller.id)
     .map((user) => {
-      const tokens = user.tokens.map(({ id, privsep, comment }) => ({
-        tokenid: id,
-        privsep: Number(privsep),
-        expire: 0,
-        comment,
-      }));
+      const tokens = user.tokens.map((token) => ({ tokenid: token.id, ...tokenInfo(token, call) }));
       return {
         userid: user.name,
         enable: Number(user.enabled),
@@ -51,6 +47,46 @@ function listUsers({ userConfig, caller, parameters, hasPrivilege }: Call) {
         ...(parameters.flag('full') && { groups: '', tokens: tokens.length > 0 ? tokens : null }),
       };
     });
+}
+
+/** GET /access/users/{userid}. Unlike in the list, the tokens are keyed by their names. */
+function readUser(call: Call) {
+  const name = call.parameters.text('userid') ?? '';
+  if (!call.hasPrivilege('/access/groups', 'User.Modify', 'Sys.Audit'))
+    throw new ApiError(403, 'Permission check failed\n');
+  const user = call.userConfig.user(name);
+  if (!user) throw serverError(`no such user ('${name}')`);
+  const tokens = user.tokens.map((token) => [token.id, tokenInfo(token, call)]);
+  return {
+    enable: Number(user.enabled),
+    expire: 0,
+    comment: user.comment,
+    groups: [],
+    tokens: tokens.length > 0 ? Object.fromEntries(tokens) : null,
+  };
+}
+
+function tokenInfo({ privsep, expiresMs, comment }: User['tokens'][number], call: Call) {
+  const expire = expiresMs === undefined ? 0 : Math.floor((scenarioStart(call) + expiresMs) / 1_000);
+  return { privsep: Number(privsep), expire, comment };
+}
+
+function scenarioStart({ cluster }: Call): number {
+  return cluster.now() - cluster.elapsedMs();
+}
+
+/** Returns why the datacenter's `token-policy` forbids a new token. `expire` is in seconds, and 0 is never. */
+function policyViolation({ cluster, profile }: Call, expire: number, privsep: number): string | undefined {
+  if (!profile.features.has('tokenPolicy')) return undefined;
+  const setting = (name: string) => Number(cluster.options.part('token-policy', name) ?? 0);
+  const lifetime = setting('max-lifetime');
+  if (expire === 0 && (setting('require-expiry') || lifetime))
+    return 'the datacenter token policy requires an expiration date';
+  if (lifetime && expire > cluster.now() / 1_000 + lifetime)
+    return `the expiration date exceeds the maximum token lifetime of ${lifetime} seconds set by the datacenter token policy`;
+  return setting('require-privilege-separation') && privsep === 0
+    ? 'the datacenter token policy requires privilege separation'
+    : undefined;
 }
 
 function createUser(call: Call) {
@@ -77,12 +113,20 @@ function createToken(call: Call) {
   const user = tokenOwner(call);
   const id = parameters.text('tokenid') ?? '';
   if (userConfig.token(user.name, id)) throw parameterError({ tokenid: 'Token already exists.' });
-  lockUserConfig(call, 'generating token failed');
+  const failure = lockUserConfig(call, 'generating token failed');
   const comment = parameters.text('comment');
   const privsep = parameters.number('privsep') ?? 1;
-  const token = { id, secret: randomUUID(), privsep: privsep === 1, expiresMs: undefined, comment, acl: [] };
+  const expire = parameters.number('expire') ?? 0;
+  const violation = policyViolation(call, expire, privsep);
+  if (violation !== undefined) throw failure(violation);
+  const expiresMs = expire === 0 ? undefined : expire * 1_000 - scenarioStart(call);
+  const token = { id, secret: randomUUID(), privsep: privsep === 1, expiresMs, comment, acl: [] };
   userConfig.setUser({ ...user, tokens: [...user.tokens, token] });
-  return { 'full-tokenid': `${user.name}!${id}`, value: token.secret, info: { privsep, comment } };
+  return {
+    'full-tokenid': `${user.name}!${id}`,
+    value: token.secret,
+    info: { privsep, comment, expire: expire || undefined },
+  };
 }
 
 function removeToken(call: Call) {
@@ -181,8 +225,15 @@ export const userRoutes: readonly Route[] = [
     permission: { path: '/access', anyOf: ['Sys.Modify'] },
   }),
   get('/access/users', listUsers, { parameters: { full: FLAG } }),
+  get('/access/users/{userid}', readUser),
   post('/access/users', createUser, { parameters: { userid: REQUIRED, comment: TEXT } }),
-  post(TOKEN_PATH, createToken, { parameters: { privsep: DEFAULT_ON, comment: TEXT } }),
+  post(TOKEN_PATH, createToken, {
+    parameters: {
+      privsep: DEFAULT_ON,
+      comment: TEXT,
+      expire: { type: 'integer', minimum: 0, optional: true },
+    },
+  }),
   remove(TOKEN_PATH, removeToken),
   get('/access/acl', listAcl),
   put('/access/acl', updateAcl, {

@@ -122,6 +122,10 @@ export interface PveClusterStatus {
    */
   readonly version?: string;
   /**
+   * When the token or its user expires. Absent if that is never, or unreadable.
+   */
+  readonly tokenExpirationTime?: string;
+  /**
    * The endpoint in use. Absent if none responds.
    */
   readonly activeEndpoint?: string;

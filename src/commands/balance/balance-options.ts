@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { expiresSoon } from '../../proxmox/access/token-expiry.ts';
 import type { CommandIo } from '../command.ts';
 import {
   CONNECTION_OPTIONS,
@@ -153,12 +155,34 @@ export const DEFAULT_CONNECTION: ConnectionSettings = {
 
 const SETTINGS = { ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS };
 
+/** What `cslb init` records in a file beside the settings. */
+const RECORDED = {
+  'token-expires': {
+    value: 'TIME',
+    form: {
+      name: 'a time such as 2030-01-31T12:00:00Z',
+      matches: (text: string) => !Number.isNaN(Date.parse(text)),
+    },
+    help: 'when the token expires',
+  },
+} as const;
+
 /**
- * Reads a configuration file.
+ * Reads a configuration file, and warns if its token expires soon.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
-export function readConfigFile(file: string, io: CommandIo): Promise<OptionValues<typeof SETTINGS>> {
-  return optionsInFile(SETTINGS, file, io);
+export async function readConfigFile(file: string, io: CommandIo): Promise<OptionValues<typeof SETTINGS>> {
+  const { 'token-expires': expiry, ...settings } = await optionsInFile(
+    { ...SETTINGS, ...RECORDED },
+    file,
+    io,
+  );
+  if (expiry !== undefined && expiresSoon(Date.parse(expiry), io.clock.now())) {
+    io.stderr.write(
+      `cslb: warning: the token is valid only until ${formatTime(Date.parse(expiry))}: run \`cslb init HOST --replace-token --config-file ${shellQuote(file)}\`.\n`,
+    );
+  }
+  return settings;
 }
 
 /**

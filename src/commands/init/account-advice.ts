@@ -2,15 +2,18 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { type Accounts, pveumCommand, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
-import { type AccountPlan, USER_COMMENT } from './account-plan.ts';
+import { type AccountPlan, hasExpired, USER_COMMENT } from './account-plan.ts';
 
 /** Returns what the admin should know before a token is created. */
-export function accountWarnings({ users, acl }: Accounts, plan: AccountPlan): readonly string[] {
+export function accountWarnings(accounts: Accounts, plan: AccountPlan): readonly string[] {
+  const { users, acl } = accounts;
   if (!plan.changes.some(({ kind }) => kind === 'CreateToken')) return [];
   const user = userOfToken(plan.tokenId);
   const otherTokens = users
     .flatMap(({ comment, tokens }) => (comment === USER_COMMENT ? tokens : []))
-    .filter(({ id }) => id !== plan.tokenId)
+    .filter(
+      (token) => token.id !== plan.tokenId && token.id !== plan.replaced && !hasExpired(token, accounts),
+    )
     .map(({ id, comment }) => (comment ? `${id} (${comment})` : id));
   const ungranted = acl
     .filter(({ ugid, roleid }) => ugid === user && !grantedRoles(plan).includes(roleid))
@@ -51,5 +54,8 @@ export function undoCommands({ users, acl }: Accounts, plan: AccountPlan) {
 }
 
 function grantedRoles({ changes }: AccountPlan): readonly string[] {
-  return changes.flatMap((change) => (change.kind === 'Grant' ? change.roles : []));
+  return changes.flatMap((change) => {
+    if (change.kind === 'CopyGrant') return [change.entry.roleid];
+    return change.kind === 'Grant' ? change.roles : [];
+  });
 }

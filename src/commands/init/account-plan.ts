@@ -1,7 +1,9 @@
 import { invalidInput } from '../../lib/errors.ts';
 import { type AccountChange, type Accounts, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
+import type { TokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { type ClusterAccess, PENDING_SECRET } from './destination.ts';
+import { tokenLifetimeMs } from './token-lifetime.ts';
 
 /**
  * The value of a Proxmox user's `comment` field that marks the user as created by the init command. Later
@@ -20,10 +22,17 @@ interface AccountRequest {
   /** The name for a new token. It must be unique, so that each installation has its own token. */
   readonly tokenName: string;
   readonly tokenComment: string;
+  /** The value of `--token-days`. */
+  readonly tokenDays: number | undefined;
+  readonly tokenPolicy: TokenPolicy;
+  /** Whether `--replace-token` was given. An expired token is replaced in any case. */
+  readonly replacesToken: boolean;
 }
 
 export interface AccountPlan extends StoredToken {
   readonly changes: readonly AccountChange[];
+  /** The ID of the stored token, if the new one replaces it. */
+  readonly replaced?: string;
 }
 
 /**
@@ -34,7 +43,7 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   const { stored } = request;
   const owner = accounts.users.find(({ name }) => stored && name === userOfToken(stored.tokenId));
   const isOwnerManaged = owner?.comment === USER_COMMENT;
-  const isWorking = stored && stored.tokenSecret !== PENDING_SECRET && hasToken(accounts, stored.tokenId);
+  const isWorking = stored && stored.tokenSecret !== PENDING_SECRET && findToken(accounts, stored.tokenId);
   if (isWorking && request.account !== undefined && owner?.name !== `${request.account}@pve`) {
     throw invalidInput(
       `The set-up already uses token ${stored.tokenId}: omit --account, or delete that token in Proxmox VE first.`,
@@ -42,6 +51,10 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
   }
   // A token that was supplied with --token-id is kept, and its permissions are left alone.
   if (isWorking && !isOwnerManaged) {
+    if (request.replacesToken)
+      throw invalidInput(
+        `The token ${stored.tokenId} was not created by init: create its successor yourself, and pass it with --token-id.`,
+      );
     return { tokenId: stored.tokenId, tokenSecret: stored.tokenSecret, changes: [] };
   }
   const account = request.account ?? (isOwnerManaged ? owner.name.replace(/@pve$/, '') : 'cslb');
@@ -54,6 +67,11 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
     .map((feature) => ({ feature, role: `${account}-${feature}` }))
     .filter(({ role }) => !isGranted(role));
   const grant = { kind: 'Grant', tokenId: token.tokenId, roles: ungranted.map(({ role }) => role) } as const;
+  const copies = accounts.acl
+    .filter(
+      ({ ugid, path, roleid }) => ugid === token.replaced && !(path === '/' && grant.roles.includes(roleid)),
+    )
+    .map((entry) => ({ kind: 'CopyGrant', tokenId: token.tokenId, entry }) as const);
   return {
     ...token,
     changes: [
@@ -61,12 +79,20 @@ export function planAccount(accounts: Accounts, request: AccountRequest): Accoun
       ...userChanges,
       ...token.changes,
       ...(ungranted.length > 0 ? [grant] : []),
+      ...copies,
     ],
   };
 }
 
-function hasToken({ users }: Accounts, tokenId: string): boolean {
-  return users.some(({ tokens }) => tokens.some(({ id }) => id === tokenId));
+function findToken({ users }: Accounts, tokenId: string) {
+  return users.flatMap(({ tokens }) => tokens).find(({ id }) => id === tokenId);
+}
+
+export function hasExpired(
+  { expiresAt }: { readonly expiresAt: number | undefined },
+  { proxmoxTime }: Accounts,
+): boolean {
+  return expiresAt !== undefined && expiresAt <= proxmoxTime;
 }
 
 function hasRole({ acl }: Accounts, userOrToken: string, role: string): boolean {
@@ -109,16 +135,24 @@ function planUser({ users }: Accounts, user: string): readonly AccountChange[] {
 function planToken(accounts: Accounts, user: string, request: AccountRequest): AccountPlan {
   const { stored, tokenName, tokenComment: comment } = request;
   const own = stored && userOfToken(stored.tokenId) === user ? stored : undefined;
-  const tokenId = own?.tokenId ?? `${user}!${tokenName}`;
-  const exists = own !== undefined && hasToken(accounts, tokenId);
-  if (exists && own.tokenSecret !== PENDING_SECRET)
-    return { tokenId, tokenSecret: own.tokenSecret, changes: [] };
-  const create = { kind: 'CreateToken', tokenId, comment } as const;
+  const existing = own && findToken(accounts, own.tokenId);
+  const isUsed = existing !== undefined && own?.tokenSecret !== PENDING_SECRET;
+  if (own && isUsed && !request.replacesToken && !hasExpired(existing, accounts))
+    return { tokenId: own.tokenId, tokenSecret: own.tokenSecret, changes: [] };
+  const tokenId = own && !isUsed ? own.tokenId : `${user}!${tokenName}`;
+  const lifetimeMs = tokenLifetimeMs({
+    days: request.tokenDays,
+    policy: request.tokenPolicy,
+    succeedsExpiring: existing?.expiresAt !== undefined,
+  });
+  const expiresAt = lifetimeMs && accounts.proxmoxTime + lifetimeMs;
+  const create = { kind: 'CreateToken', tokenId, comment, expiresAt } as const;
+  if (isUsed) return { tokenId, tokenSecret: PENDING_SECRET, changes: [create], replaced: existing.id };
   // If the token exists, an interrupted run failed to store its secret. Recreate the token, because Proxmox
   // reveals a secret only once. Deleting the token is safe, because no client knows its secret.
   return {
     tokenId,
     tokenSecret: PENDING_SECRET,
-    changes: exists ? [{ kind: 'DeleteToken', tokenId }, create] : [create],
+    changes: existing ? [{ kind: 'DeleteToken', tokenId }, create] : [create],
   };
 }

@@ -3,6 +3,7 @@ import { type Document, parseDocument } from 'yaml';
 import { invalidInput } from '../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import {
@@ -21,23 +22,31 @@ dry_run: true # Remove this line to migrate guests.
 /** Opens a configuration file for `cslb balance`. Saving preserves the user's other settings and comments. */
 export async function openConfigFile(
   file: string,
-  { identity }: ClusterName,
+  cluster: ClusterName,
 ): Promise<Omit<Destination, 'finish'>> {
   await rejectPackageConfig(file);
-  const existing = await readOwnFile(file, identity, '--config-file');
-  const document = existing ?? parseDocument(fileHeader(identity) + INITIAL_SETTINGS);
-  const stored = existing && (await accessIn(existing, file));
+  const existing = await readOwnFile(file, cluster, '--config-file');
+  const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + INITIAL_SETTINGS);
+  const stored = existing && (await accessIn(existing.document, file));
   const set = (key: string, value: unknown) =>
     value === undefined ? document.delete(key) : document.set(key, value);
+  const write = () => writePrivateFile(file, document.toString({ lineWidth: 0 }));
   return {
     name: file,
     stored,
+    wasSingleNode: existing?.wasSingleNode ?? false,
     async save({ endpoints, tokenId, tokenSecret, ca }) {
       set('proxmox_node', endpoints);
       set('token_id', tokenId);
       set('token_secret', tokenSecret);
       if (ca !== stored?.ca) set('ca_file', ca && (await saveCa(file, ca)));
-      await writePrivateFile(file, document.toString({ lineWidth: 0 }));
+      await write();
+    },
+    async saveExpiry(expiresAt) {
+      const time = expiresAt === undefined ? undefined : formatTime(expiresAt);
+      if (document.get('token_expires') === time) return;
+      set('token_expires', time);
+      await write();
     },
     undo: `${commandLine('rm', '-f', file)} ${shellQuote(file)}.ca-*.pem`,
   };

@@ -18,6 +18,13 @@ export interface ClusterName {
   readonly name: string;
   /** The same value as a PveCluster's `status.identity`. */
   readonly identity: string;
+  /** The identities that the cluster may have had as a single node: `pvecm create` keeps the CA. */
+  readonly formerIdentities: readonly string[];
+}
+
+/** Whether init recorded this identity for the cluster, now or when it was a single node. */
+export function isSameCluster(recorded: string | undefined, cluster: ClusterName): boolean {
+  return [cluster.identity, ...cluster.formerIdentities].some((identity) => identity === recorded);
 }
 
 /** The place where init stores its result: Kubernetes, exported manifests or a configuration file. */
@@ -26,6 +33,8 @@ export interface Destination {
   readonly name: string;
   /** The connection settings that an earlier run of init stored, if any. */
   readonly stored: ClusterAccess | undefined;
+  /** Whether they were stored for a single node, which has since become this cluster. */
+  readonly wasSingleNode: boolean;
   /**
    * The endpoints of the PveCluster, if it already exists. A new Secret must list them in its `endpoints`
    * key.
@@ -35,6 +44,8 @@ export interface Destination {
   otherChanges?(access: ClusterAccess): readonly string[];
   /** Stores the token atomically. */
   save(access: ClusterAccess): Promise<void>;
+  /** Stores when the token expires, if its reader cannot cheaply ask Proxmox. Undefined means never. */
+  saveExpiry?(expiresAt: number | undefined): Promise<void>;
   /** Completes the set-up, and prints the result and the next step. */
   finish(access: ClusterAccess): Promise<void>;
   /** The shell command that removes what was stored. */

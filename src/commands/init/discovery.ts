@@ -43,7 +43,9 @@ export function discoverEndpoints(input: DiscoveryInput) {
   if (given) return { endpoints: given, ca, warnings: [] };
 
   const addresses = nodes.map((node) =>
-    node.certificate && isFromCluster(node.certificate) === usesClusterCa ? addressOf(node) : undefined,
+    node.certificate && isFromCluster(node.certificate) === usesClusterCa
+      ? addressOf(node, input)
+      : undefined,
   );
   const found = present([
     login && covers(presented, hostOf(login.endpoint)) && login.endpoint,
@@ -58,20 +60,31 @@ export function discoverEndpoints(input: DiscoveryInput) {
     ca,
     warnings: present([
       skipped.length > 0 &&
-        `found no endpoint for ${abbreviateList(skipped)} (offline, or another kind of certificate); all nodes are still balanced`,
+        `found no endpoint for ${abbreviateList(skipped)} (offline, or no name of its own in a usable certificate); all nodes are still balanced`,
     ]),
   };
 }
 
 /**
- * Returns an address for which the node's certificate is valid. The IP address is preferred, because it needs
- * no DNS.
+ * Returns an address that belongs to the node, and for which its certificate is valid. The IP address is
+ * preferred, because it needs no DNS. A certificate may also list a bare domain or other hosts.
  */
-function addressOf({ name, ip, certificate }: NodeCertificate): string | undefined {
+function addressOf(node: NodeCertificate, { nodes, login }: DiscoveryInput): string | undefined {
+  const { name, ip, certificate } = node;
   if (!certificate) return undefined;
   if (ip !== undefined && covers(certificate, ip)) return ip;
-  const names = dnsNamesOf(certificate).filter((each) => !each.startsWith('*'));
-  return names.find((each) => each.startsWith(`${name}.`)) ?? names[0];
+  const names = dnsNamesOf(certificate);
+  const [label, ...domain] = login ? hostOf(login.endpoint).split('.') : [];
+  const followsHost = domain.length > 0 && nodes.some((each) => each.name.toLowerCase() === label);
+  const candidates = followsHost ? [...names, [name, ...domain].join('.')] : names;
+  const own = candidates.find(
+    (each) => each.toLowerCase().startsWith(`${name.toLowerCase()}.`) && covers(certificate, each),
+  );
+  if (own !== undefined || names.some((each) => each.startsWith('*'))) return own;
+  const exclusive = names.filter((each) =>
+    nodes.every((other) => other === node || !other.certificate || !covers(other.certificate, each)),
+  );
+  return exclusive.length === 1 ? exclusive[0] : undefined;
 }
 
 /** Returns the fully qualified names in a certificate. */

@@ -29,6 +29,12 @@ export const INIT_OPTIONS = {
     },
     help: 'the Proxmox user to create, and the prefix of its roles; default cslb',
   },
+  'token-days': {
+    value: 'DAYS',
+    form: { name: 'a number of days from 1 to 9999', matches: (text: string) => /^[1-9]\d{0,3}$/.test(text) },
+    help: 'let a new token expire; default: never, or within a year if the datacenter requires it or the old token expires',
+  },
+  'replace-token': { help: 'store a new token with the same roles; the old one stays valid' },
   totp: { value: 'CODE', help: "the admin's current TOTP code; default: prompt if needed" },
 } as const;
 
@@ -87,6 +93,8 @@ export function readInitOptions(
     login,
     endpoints,
     account: values.account,
+    tokenDays: values['token-days'] === undefined ? undefined : Number(values['token-days']),
+    replacesToken: values['replace-token'] === true,
     totp: values.totp,
     maintenance: values.maintenance === true,
     isConfirmed: values.yes === true,

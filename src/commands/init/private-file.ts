@@ -8,6 +8,7 @@ import { editableYaml } from '../../lib/limited-yaml.ts';
 import { userFile } from '../files/config-directory.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
 import type { Environment } from '../option-table.ts';
+import type { ClusterName } from './destination.ts';
 
 /**
  * Returns the path of a file in the user's configuration directory.
@@ -42,23 +43,30 @@ export function fileHeader(identity: string): string {
 }
 
 /**
- * Reads a YAML file that an earlier run of init wrote. Returns undefined if the file does not exist.
+ * Reads a YAML file that an earlier run of init wrote. Returns undefined if the file does not exist. The
+ * document's header has the cluster's present identity.
+ * @param suffix What follows the identity in the header.
  * @throws OperatorError `InvalidInput` if init did not create the file for this cluster
  */
 export async function readOwnFile(
   file: string,
-  identity: string,
+  { identity, formerIdentities }: ClusterName,
   flag: string,
-): Promise<Document | undefined> {
+  suffix = '',
+): Promise<{ readonly document: Document; readonly wasSingleNode: boolean } | undefined> {
   const text = await readOptionalFile(file);
   if (text === undefined) return undefined;
-  if (!text.includes(fileHeader(identity))) {
+  const current = fileHeader(identity + suffix);
+  const header = [current, ...formerIdentities.map((each) => fileHeader(each + suffix))].find((each) =>
+    text.includes(each),
+  );
+  if (header === undefined) {
     throw invalidInput(`${file} was not created by init for this cluster: choose another file with ${flag}.`);
   }
-  const document = await parseSettings(file, text);
+  const document = await parseSettings(file, text.replace(header, current));
   // Do not print the parser's errors, because they quote the file, which contains a secret.
   if (!document) throw invalidInput(`${file} is not valid YAML: fix or delete it.`);
-  return document;
+  return { document, wasSingleNode: header !== current };
 }
 
 /** Writes a file atomically with mode 0600. If the path is a symbolic link, the link's target is replaced. */

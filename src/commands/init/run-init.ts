@@ -1,8 +1,8 @@
-import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { invalidInput, isOperatorError, OperatorError, usageError } from '../../lib/errors.ts';
 import { SMALL_FILE } from '../../lib/limited-file.ts';
 import { present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import {
   type AccountChange,
   applyChange,
@@ -19,18 +19,18 @@ import {
   permissions,
 } from '../../proxmox/access/missing-privileges.ts';
 import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
+import { readTokenExpiry, readTokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
-import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/responses/cluster.ts';
-import { type BoundReader, bind } from '../../proxmox/responses/reader.ts';
+import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
-import { backendOf } from '../connection/connection-options.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
 import { readText } from '../files/manifest-file.ts';
 import { accountWarnings, undoCommands } from './account-advice.ts';
-import { type Feature, planAccount } from './account-plan.ts';
+import { planAccount } from './account-plan.ts';
+import { accountRequest, featuresOf } from './account-request.ts';
 import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SECRET } from './destination.ts';
-import { discoverEndpoints } from './discovery.ts';
+import { discoverEndpoints, MAX_ENDPOINTS } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
 import { logIn, type Session } from './login.ts';
 import { confirm, printSection, report } from './progress.ts';
@@ -49,80 +49,24 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
     const { status, ...cluster } = await readCluster(session.reader);
     const destination = await open(cluster);
     const context = { ...session, options, io, destination };
-    const { changes, undo, ...token } = await planCredentials(context);
+    const { changes, undo, replaced, ...token } = await planCredentials(context);
     const planned = { ...token, ...(await chooseEndpoints(context, status)) };
     if (options.endpoints) await verifyNewEndpoints(planned, destination, io);
     report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
     const hasChanges = await confirmChanges(context, changes, planned);
-    const access = await applyChanges(context, changes, planned);
-    await verifyToken(context, access);
+    const access = await (replaced === undefined ? setUpToken : replaceToken)(context, changes, planned);
+    await reportExpiry(context, access);
     await destination.finish(access);
-    if (!hasChanges) return;
-    printSection(io, 'To undo the set-up:', present([destination.undo, undo?.token]));
-    if (undo) printSection(io, `Then, only if \`${undo.listTokens}\` shows no other token:`, undo.account);
+    if (replaced !== undefined) {
+      const command = pveumCommand({ kind: 'DeleteToken', tokenId: replaced });
+      printSection(io, 'Once nothing uses the old token, remove it on a node:', [command]);
+    } else if (hasChanges) {
+      printSection(io, 'To undo the set-up:', present([destination.undo, undo?.token]));
+      if (undo) printSection(io, `Then, only if \`${undo.listTokens}\` shows no other token:`, undo.account);
+    }
   } finally {
     await session.client.close();
   }
-}
-
-/**
- * Prints the set-up commands as a shell script. The script assumes that the Proxmox user and roles do not
- * exist yet.
- * @param program `cslb` or `kubectl cslb`
- * @param flags The options that select where the token is stored. The script's final `init` command repeats
- *   them.
- */
-export function printDryRun(
-  options: InitOptions,
-  io: CommandIo,
-  program: string,
-  flags: readonly string[],
-): void {
-  if (options.login['token-id'] !== undefined) {
-    report(
-      io,
-      'warning',
-      "these commands apply only if --token-id is an admin's token; any other token is stored as it is",
-    );
-  }
-  const { changes, tokenId } = planAccount(
-    { roles: [], users: [], acl: [] },
-    {
-      account: options.account,
-      features: grantedFeatures(options),
-      stored: undefined,
-      tokenName: newTokenName(),
-      tokenComment: `For ${program}`,
-    },
-  );
-  const { login, endpoints } = options;
-  const isHttps = backendOf(login) === 'https';
-  const repeated = Object.entries({
-    '--proxmox-port': isHttps && login['proxmox-port'],
-    '--ca-file': login['ca-file'],
-    '--fingerprint': login.fingerprint?.join(','),
-    '--endpoint': endpoints?.join(','),
-  }).flatMap(([flag, value]) => (value ? [flag, value] : []));
-  const lines = [
-    '# Run these commands as root on any node. `token add` prints the secret once.',
-    ...changes.map(pveumCommand),
-    '# Then store the token:',
-    `# ${program} ${commandLine('init', options.host, '--token-id', tokenId, ...repeated, ...flags)}`,
-  ];
-  io.stdout.write(`${lines.join('\n')}\n`);
-}
-
-function featuresOf({ maintenance }: InitOptions): readonly Feature[] {
-  return maintenance ? ['balance', 'maintenance'] : ['balance'];
-}
-
-/** A token of `init` can also see VNets and start guests, which only some clusters need. A supplied one need not. */
-function grantedFeatures(options: InitOptions): readonly Feature[] {
-  return [...featuresOf(options), 'sdn', ...(options.maintenance ? (['shutdown'] as const) : [])];
-}
-
-function newTokenName(): string {
-  return `init-${randomBytes(4).toString('hex')}`;
 }
 
 async function readCluster(reader: BoundReader) {
@@ -135,20 +79,30 @@ async function readCluster(reader: BoundReader) {
     );
   }
   const { identity } = await readIdentity(reader, name, []);
-  return { name, identity, status };
+  const formerIdentities = status
+    .filter(({ type }) => type === 'node')
+    .map((node) => `${node.name}${identity.slice(name.length)}`);
+  return { name, identity, formerIdentities, status };
 }
 
 async function planCredentials({ client, reader, existingToken, options, destination, io }: InitContext) {
   if (existingToken) {
+    if (options.replacesToken)
+      throw usageError("--replace-token needs an admin's login: omit it to store the token of --token-id.");
     await requirePrivileges(reader, options);
-    return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [], undo: undefined };
+    return {
+      tokenId: existingToken.id,
+      tokenSecret: existingToken.secret,
+      changes: [],
+      undo: undefined,
+      replaced: undefined,
+    };
   }
-  const accounts = await readAccounts(reader);
+  const [accounts, tokenPolicy] = await Promise.all([readAccounts(reader), readTokenPolicy(reader)]);
   const plan = planAccount(accounts, {
-    account: options.account,
-    features: grantedFeatures(options),
+    ...accountRequest(options),
+    tokenPolicy,
     stored: destination.stored,
-    tokenName: newTokenName(),
     tokenComment: `Stored in ${destination.name}`,
   });
   const missing = await missingAdminPrivileges(reader, plan.changes);
@@ -162,10 +116,10 @@ async function planCredentials({ client, reader, existingToken, options, destina
 
 /**
  * Returns the endpoints and the CA to store. Values from an earlier run are kept, because the user may have
- * edited them. `--endpoint` replaces those values.
+ * edited them. `--endpoint` replaces those values, and a single node that became a cluster adds to them.
  */
 async function chooseEndpoints(
-  { reader, https, options, io, destination: { stored, endpointsInUse } }: InitContext,
+  { reader, https, options, io, destination: { stored, endpointsInUse, wasSingleNode } }: InitContext,
   status: readonly ClusterStatusEntry[],
 ) {
   const caFile = options.login['ca-file'];
@@ -175,7 +129,15 @@ async function chooseEndpoints(
     if (givenCa !== undefined && givenCa.trim() !== stored.ca) {
       report(io, 'warning', '--ca-file differs from the stored CA, which is replaced only with --endpoint');
     }
-    return { endpoints: stored.endpoints, ca: stored.ca };
+    if (!wasSingleNode) return { endpoints: stored.endpoints, ca: stored.ca };
+    const found = discoverEndpoints({
+      ...(await readClusterCertificates(reader, status)),
+      login: https,
+      ca: stored.ca,
+    });
+    const added = found.ca?.trim() === stored.ca ? found.endpoints : [];
+    const endpoints = new Set([...(endpointsInUse ?? stored.endpoints), ...added]);
+    return { endpoints: [...endpoints].slice(0, MAX_ENDPOINTS), ca: stored.ca };
   }
   const certificates = await readClusterCertificates(reader, status);
   const { endpoints, ca, warnings } = discoverEndpoints({
@@ -228,24 +190,71 @@ async function confirmChanges(
   return true;
 }
 
-async function applyChanges(
-  { client, io, destination }: InitContext,
+async function setUpToken(
+  context: InitContext,
   changes: readonly AccountChange[],
   planned: ClusterAccess,
 ): Promise<ClusterAccess> {
-  let access = planned;
+  const { destination, io } = context;
   // Store the token's ID before creating the token. This proves that the destination is writable, and lets a
   // rerun find the token after an interruption.
-  if (!isStored(destination, access)) await destination.save(access);
+  if (!isStored(destination, planned)) await destination.save(planned);
+  const access = await applyChanges(context, changes, planned, destination.save);
+  report(io, 'done', `${destination.name} holds the token`);
+  await verifyToken(context, access);
+  return access;
+}
+
+/** Stores the new token only once it works, so that the set-up is usable at every moment. */
+async function replaceToken(
+  context: InitContext,
+  changes: readonly AccountChange[],
+  planned: ClusterAccess,
+): Promise<ClusterAccess> {
+  const { destination, io } = context;
+  // Storing the old token again proves that the destination is writable.
+  if (destination.stored) await destination.save(destination.stored);
+  const access = await applyChanges(context, changes, planned);
+  await verifyToken(context, access);
+  await destination.save(access);
+  report(io, 'done', `${destination.name} holds the new token`);
+  return access;
+}
+
+async function applyChanges(
+  { client, io }: InitContext,
+  changes: readonly AccountChange[],
+  planned: ClusterAccess,
+  onSecret?: (access: ClusterAccess) => Promise<void>,
+): Promise<ClusterAccess> {
+  let access = planned;
   for (const change of changes) {
     const tokenSecret = await applyChange(client, change);
     report(io, 'done', describeChange(change));
     if (tokenSecret === undefined) continue;
     access = { ...access, tokenSecret };
-    await destination.save(access);
+    await onSecret?.(access);
   }
-  report(io, 'done', `${destination.name} holds the token`);
   return access;
+}
+
+async function reportExpiry({ reader, options, destination, io }: InitContext, { tokenId }: ClusterAccess) {
+  const known = await unlessError(readTokenExpiry(reader, tokenId).then((expiresAt) => ({ expiresAt })));
+  const { expiresAt } = known ?? {};
+  await destination.saveExpiry?.(expiresAt);
+  if (expiresAt !== undefined) {
+    report(
+      io,
+      'warning',
+      `the token expires at ${formatTime(expiresAt)}; before then, run init with --replace-token`,
+    );
+  } else if (known && options.tokenDays !== undefined) {
+    report(
+      io,
+      'warning',
+      'the token never expires: --token-days applies only to a new one (--replace-token)',
+    );
+  }
 }
 
 /** Verifies the stored token. Skipped after an SSH or local login, because the API may be unreachable. */

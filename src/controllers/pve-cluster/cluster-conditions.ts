@@ -1,8 +1,10 @@
 import { type ConditionUpdate, failedConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { describeMissing } from '../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../proxmox/access/probe.ts';
+import { expiresSoon } from '../../proxmox/access/token-expiry.ts';
 
 /**
  * Builds the conditions of a PveCluster after a successful or failed probe. A failed probe changes neither
@@ -41,18 +43,20 @@ export function clusterProblemOf(probe: ClusterProbe, older: string | undefined)
   return undefined;
 }
 
-/** Insecure settings that do not prevent the cluster from being used. */
+/** Risks that do not prevent the cluster from being used. */
 export interface Warnings {
   /** Whether the endpoints' certificates are accepted without verification. */
   readonly unverified: boolean;
   /** A warning if the Secret does not specify which certificates to trust. */
   readonly unbound: string | undefined;
+  /** When the token expires, on Proxmox's clock. */
+  readonly tokenExpiresAt?: number | undefined;
 }
 
 export function probedConditions(
   probe: ClusterProbe,
   problem: ClusterProblem | undefined,
-  { unverified, unbound }: Warnings,
+  warnings: Warnings,
 ): readonly ConditionUpdate[] {
   const { total, online } = probe.nodes;
   const summary = `Proxmox VE ${probe.version}, ${online} of ${total} nodes online.`;
@@ -64,8 +68,8 @@ export function probedConditions(
       : { type: 'Ready', status: 'True', reason: 'Succeeded', message: summary },
     isStalled ? { type: 'Stalled', status: 'True', ...problem } : { type: 'Stalled', status: 'Absent' },
     { type: 'Reconciling', status: 'Absent' },
-    reachable(summary, unverified),
-    authorized(probe, unbound),
+    reachable(summary, warnings.unverified),
+    authorized(probe, warnings),
     probe.quorate
       ? { type: 'Quorate', status: 'True', reason: 'Quorate', message: 'The cluster has a quorum.' }
       : { type: 'Quorate', status: 'False', reason: 'NotQuorate', message: 'The cluster has no quorum.' },
@@ -74,8 +78,8 @@ export function probedConditions(
 }
 
 function authorized(
-  { missingPrivileges, rebootsWithoutLock }: ClusterProbe,
-  unbound: string | undefined,
+  { missingPrivileges, rebootsWithoutLock, proxmoxTime }: ClusterProbe,
+  { unbound, tokenExpiresAt }: Warnings,
 ): ConditionUpdate {
   const type = 'Authorized';
   if (missingPrivileges.length > 0)
@@ -83,6 +87,11 @@ function authorized(
   const message = rebootsWithoutLock
     ? 'The credentials may balance and reboot nodes, but lack Pool.Allocate on /pool, so two maintenances can drain at the same time: see docs/guides/maintenance.md.'
     : 'The credentials have all needed privileges.';
+  if (tokenExpiresAt !== undefined && expiresSoon(tokenExpiresAt, proxmoxTime)) {
+    const expiry = `The token expires at ${formatTime(tokenExpiresAt)}: put a new one into the Secret, as \`kubectl cslb init HOST --replace-token\` does.`;
+    const withUnbound = unbound === undefined ? expiry : `${expiry} WARNING: ${unbound}`;
+    return { type, status: 'True', reason: 'TokenExpiring', message: withUnbound };
+  }
   return unbound === undefined
     ? { type, status: 'True', reason: 'Authorized', message }
     : { type, status: 'True', reason: 'SecretUnbound', message: `${message} WARNING: ${unbound}` };

@@ -73,6 +73,8 @@ interface ProbeResult {
 
 /** The CRD's limit for `status.nodes.offline`. */
 const MAX_OFFLINE_NODES = 128;
+/** The reasons with which a true condition carries a warning. */
+const RISKS: readonly string[] = ['CertificateUnverified', 'SecretUnbound', 'TokenExpiring'];
 const DELETION_POLL_MS = 10_000;
 const PROBE_JITTER = 0.1;
 /**
@@ -137,9 +139,17 @@ async function publishResult(
   const kubernetes = kubernetesOf(key);
   await record.store((stored) => {
     const { lastProbeTime: _, ...previous } = stored;
-    const { activeEndpoint: __, lastHandledReconcileAt: ___, kubernetes: ____, ...known } = previous;
+    const {
+      activeEndpoint: __,
+      lastHandledReconcileAt: ___,
+      kubernetes: ____,
+      tokenExpirationTime,
+      ...known
+    } = previous;
     const updated: PveClusterStatus = {
       ...known,
+      // After a failed probe, the last known expiry may be its explanation.
+      ...(result.failure && tokenExpirationTime !== undefined && { tokenExpirationTime }),
       observedGeneration: generation,
       ...(request !== undefined && { lastHandledReconcileAt: request }),
       ...(kubernetes && { kubernetes }),
@@ -177,6 +187,7 @@ async function probe(
   const { identity, identityProven, version, guests, missingPrivileges, offlineNodes } = probe;
   const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
+  const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);
   const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, options.clusters()));
   const { uid, generation = 0 } = cluster.metadata;
   const reachable = { identity, identityProven, proxmox };
@@ -185,10 +196,15 @@ async function probe(
     state: problem
       ? { kind: 'NotReady', uid, generation, ...problem, reachable }
       : { kind: 'Ready', uid, generation, offlineNodes, ...reachable },
-    conditions: probedConditions(probe, problem, { unverified: skipsVerification(cluster), unbound }),
+    conditions: probedConditions(probe, problem, {
+      unverified: skipsVerification(cluster),
+      unbound,
+      tokenExpiresAt,
+    }),
     statusFields: {
       ...{ identity, version, nodes, guests, missingPrivileges },
       ...(activeEndpoint !== undefined && { activeEndpoint }),
+      ...(tokenExpiresAt !== undefined && { tokenExpirationTime: formatTime(tokenExpiresAt) }),
     },
     needsCorrection: problem?.reason === 'Forbidden',
   };
@@ -225,8 +241,7 @@ function skipsVerification({ spec }: StoredCluster): boolean {
 }
 
 /**
- * Records an Event and logs a line when `Ready` changes its status or reason, or when an insecure setting
- * appears.
+ * Records an Event and logs a line when `Ready` changes its status or reason, or when a risk appears.
  */
 function announce(
   before: StoredCluster,
@@ -241,12 +256,13 @@ function announce(
     return previous?.status === current?.status && previous?.reason === current?.reason ? undefined : current;
   };
   for (const risk of [changeOf('Reachable'), changeOf('Authorized')]) {
-    if (risk?.reason !== 'CertificateUnverified' && risk?.reason !== 'SecretUnbound') continue;
+    if (!risk || !RISKS.includes(risk.reason)) continue;
     const { reason, message } = risk;
     events.record(after, { type: 'Warning', reason, action: 'Probe', message });
     // The Proxmox client logs CertificateUnverified itself.
     if (reason === 'SecretUnbound')
       logger.warn({ reason, detail: message }, 'Credentials are not bound to certificates');
+    if (reason === 'TokenExpiring') logger.warn({ reason, detail: message }, 'Token expires soon');
   }
   const ready = changeOf('Ready');
   if (!ready) return;

@@ -30,8 +30,12 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
   const isConsequence = ({ status }: PolicyFacts | StoredMaintenance) =>
     clusterProblems.length > 0 &&
     ['ClusterNotReady', cause].includes(findCondition(status?.conditions, 'Ready')?.reason);
+  const authorized = findCondition(cluster?.status?.conditions, 'Authorized');
   return [
     ...clusterProblems,
+    ...(authorized?.reason === 'TokenExpiring'
+      ? fromCondition(authorized, 'TokenExpiring', 'The token expires soon')
+      : []),
     ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
     ...maintenances.flatMap(({ status }) =>
       fromCondition(

@@ -38,6 +38,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   NodeUnavailable: 'Warning',
   CephUnhealthy: 'Warning',
   TieBroken: 'Warning',
+  TokenExpiring: 'Warning',
 
   // These reasons describe how the user set up the connection, not the cluster's health.
   CertificateUnverified: 'None',

@@ -1,4 +1,5 @@
-import { messageOf, OperatorError } from '../../lib/errors.ts';
+import { invalidInput, messageOf, OperatorError } from '../../lib/errors.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import type { ProxmoxClient } from '../client/client.ts';
 import { envelopeOf } from '../client/http-response.ts';
 import { commandLine } from '../pvesh/node-shell.ts';
@@ -21,15 +22,23 @@ export type AccountChange =
   | { readonly kind: 'CreateRole'; readonly role: string; readonly privileges: readonly string[] }
   | { readonly kind: 'CreateUser'; readonly user: string; readonly comment: string }
   | { readonly kind: 'DeleteToken'; readonly tokenId: string }
-  | { readonly kind: 'CreateToken'; readonly tokenId: string; readonly comment: string }
+  | {
+      readonly kind: 'CreateToken';
+      readonly tokenId: string;
+      readonly comment: string;
+      /** In milliseconds since the epoch. Undefined if the token never expires. */
+      readonly expiresAt: number | undefined;
+    }
+  /** Gives a token an ACL entry that the token which it replaces has. */
+  | { readonly kind: 'CopyGrant'; readonly tokenId: string; readonly entry: Accounts['acl'][number] }
   | { readonly kind: 'Grant'; readonly tokenId: string; readonly roles: readonly string[] };
 
 const roleList = list(object({ roleid: text() }, { privs: text() }));
-const tokenList = anyOf(list(object({ tokenid: text() }, { comment: text() })), NULL);
+const tokenList = anyOf(list(object({ tokenid: text() }, { comment: text(), expire: DECIMAL })), NULL);
 const userList = list(
   object({ userid: text() }, { comment: text(), enable: FLAG, expire: DECIMAL, tokens: tokenList }),
 );
-const aclList = list(object({ path: text(), ugid: text(), roleid: text() }));
+const aclList = list(object({ path: text(), ugid: text(), roleid: text() }, { propagate: FLAG }));
 const newToken = object({ value: text({ minLength: 1 }) });
 
 export type Accounts = Awaited<ReturnType<typeof readAccounts>>;
@@ -43,14 +52,25 @@ export async function readAccounts(reader: BoundReader) {
   ]);
   return {
     roles: roles.data.map(({ roleid, privs }) => ({ name: roleid, privileges: privs?.split(',') ?? [] })),
-    users: users.data.map(({ userid, comment, enable = 1, expire = 0, tokens }) => ({
+    users: users.data.map(({ userid, comment, enable = 1, expire, tokens }) => ({
       name: userid,
       comment,
-      isActive: Boolean(enable) && (Number(expire) === 0 || Number(expire) * 1_000 > users.proxmoxTime),
-      tokens: tokens?.map((token) => ({ id: `${userid}!${token.tokenid}`, comment: token.comment })) ?? [],
+      isActive: Boolean(enable) && (expiryOf(expire) ?? Number.POSITIVE_INFINITY) > users.proxmoxTime,
+      tokens:
+        tokens?.map((token) => ({
+          id: `${userid}!${token.tokenid}`,
+          comment: token.comment,
+          expiresAt: expiryOf(token.expire),
+        })) ?? [],
     })),
     acl: acl.data,
+    proxmoxTime: users.proxmoxTime,
   };
+}
+
+/** Converts the `expire` of a user or token to milliseconds since the epoch. Undefined means never. */
+export function expiryOf(seconds: string | number | undefined): number | undefined {
+  return Number(seconds ?? 0) * 1_000 || undefined;
 }
 
 /** Returns `user@realm` for `user@realm!token`. */
@@ -102,10 +122,28 @@ function requestFor(change: AccountChange): ChangeRequest {
       };
     case 'CreateToken':
       return {
-        summary: `create token ${change.tokenId}`,
+        summary: `create token ${change.tokenId}${change.expiresAt === undefined ? '' : `, valid until ${formatTime(change.expiresAt)}`}`,
         method: 'post',
-        options: { privsep: 1, comment: change.comment },
+        options: {
+          privsep: 1,
+          comment: change.comment,
+          ...(change.expiresAt && { expire: Math.floor(change.expiresAt / 1_000) }),
+        },
         ...tokenRequest('add', change.tokenId),
+      };
+    case 'CopyGrant':
+      return {
+        summary: `grant ${change.entry.roleid} on ${change.entry.path} to the new token too`,
+        method: 'put',
+        path: '/access/acl',
+        operands: { path: change.entry.path },
+        options: {
+          roles: change.entry.roleid,
+          tokens: change.tokenId,
+          propagate: Number(change.entry.propagate ?? 1),
+        },
+        pveum: ['acl', 'modify'],
+        needs: { [change.entry.path]: 'Permissions.Modify' },
       };
     case 'Grant':
       return {
@@ -173,7 +211,15 @@ export async function applyChange(client: ProxmoxClient, change: AccountChange):
       `The request to ${summary} failed, and the same command can safely be run again: ${reason}`,
     );
   const outcome = await client[method](path, { ...operands, ...options });
-  if (outcome.kind !== 'Done') throw failure(messageOf(outcome.error));
+  if (outcome.kind !== 'Done') {
+    const reason = messageOf(outcome.error);
+    // An admin without Sys.Audit cannot read the token policy in advance.
+    if (change.kind === 'CreateToken' && reason.includes('token policy'))
+      throw invalidInput(
+        `The request to ${summary} failed, so run the command again with a --token-days that the datacenter allows: ${reason}`,
+      );
+    throw failure(reason);
+  }
   if (change.kind !== 'CreateToken') return undefined;
   const data = envelopeOf(outcome.response)?.data;
   if (matches(newToken, data)) return data.value;

@@ -1,4 +1,4 @@
-import { lstatSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
+import { lstatSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ADMIN_PASSWORD, type InitCluster, initClusters } from '../../support/commands/init-cluster.ts';
@@ -40,6 +40,21 @@ describe('cslb init after an earlier run', () => {
       '  pveum role delete cslb-balance',
       '  pveum role delete cslb-sdn',
     ]);
+  });
+
+  it('accepts its file from before `pvecm create`, and offers the endpoints of the new nodes once', async () => {
+    await init('--yes', '--endpoint', cluster.host);
+    const asCluster = readFileSync(configFile(), 'utf8');
+    writeFileSync(configFile(), asCluster.replace('init for lab/', 'init for other/'));
+    expect(await init('--yes')).to.include('was not created by init for this cluster');
+
+    // A node outside a cluster has its own name in the identity, and the CA that the cluster inherits.
+    writeFileSync(configFile(), asCluster.replace('init for lab/', 'init for pve1/'));
+    expect(await init()).to.include(`replace the endpoints with ${cluster.endpoints.join(', ')}`);
+    await init('--yes');
+    expect(readFileSync(configFile(), 'utf8')).to.include('init for lab/').and.include(cluster.endpoints[3]);
+    expect(await init()).to.include('everything is already set up');
+    expect(cluster.tokens()).to.have.length(1);
   });
 
   it('does not overwrite a working token for another --account', async () => {

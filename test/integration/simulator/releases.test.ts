@@ -40,11 +40,14 @@ const DIFFERENCES: readonly {
 
 /** Endpoints that some releases lack. */
 const PRESENT: readonly { readonly path: string; readonly status: Readonly<Record<Release, number>> }[] = [
-  { path: '/cluster/ha/rules', status: { '8.4': 501, '9.1': 200, '9.2': 200 } },
-  { path: '/cluster/ha/groups', status: { '8.4': 200, '9.1': 500, '9.2': 500 } },
-  { path: '/nodes/pve1/lxc/201/migrate', status: { '8.4': 501, '9.1': 200, '9.2': 200 } },
-  { path: '/nodes/pve1/capabilities/qemu/migration', status: { '8.4': 501, '9.1': 200, '9.2': 200 } },
-  { path: '/cluster/metrics/export', status: { '8.4': 200, '9.1': 200, '9.2': 200 } },
+  { path: '/cluster/ha/rules', status: { '8.4': 501, '9.1': 200, '9.2': 200, '9.3': 200 } },
+  { path: '/cluster/ha/groups', status: { '8.4': 200, '9.1': 500, '9.2': 500, '9.3': 500 } },
+  { path: '/nodes/pve1/lxc/201/migrate', status: { '8.4': 501, '9.1': 200, '9.2': 200, '9.3': 200 } },
+  {
+    path: '/nodes/pve1/capabilities/qemu/migration',
+    status: { '8.4': 501, '9.1': 200, '9.2': 200, '9.3': 200 },
+  },
+  { path: '/cluster/metrics/export', status: { '8.4': 200, '9.1': 200, '9.2': 200, '9.3': 200 } },
 ];
 
 describe('the releases that are simulated', () => {

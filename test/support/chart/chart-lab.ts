@@ -72,6 +72,17 @@ export async function openChartLab(): Promise<ChartLab> {
       const operator = await runDeployment({ controlPlane, namespace, name, directory, reaper });
       operators.push(operator);
       await untilReady(operator);
+      // The Deployment controller, which does not run here, would count the pod.
+      const patch = '--patch={"status":{"replicas":1,"readyReplicas":1}}';
+      await controlPlane.kubectl([
+        'patch',
+        'deployment',
+        name,
+        '-n',
+        namespace,
+        '--subresource=status',
+        patch,
+      ]);
       return operator;
     },
     async close() {

@@ -38,11 +38,14 @@ export function initClusters(): (options?: InitClusterOptions) => Promise<InitCl
   };
 }
 
-/** Starts four nodes, each on port 8006 of its own loopback address, so that discovered endpoints work. */
+/** Starts the nodes, four by default, each on port 8006 of its own loopback address, so that discovered endpoints work. */
 async function startInitCluster({ scenario, totp, acme, speed = 1 }: InitClusterOptions) {
   const network = `127.${randomInt(1, 255)}.${randomInt(256)}`;
   const base = skewedCluster('lab');
-  const nodes = base.nodes.map((node, index) => ({ ...node, ip: `${network}.${index + 1}` }));
+  const nodes = (scenario?.nodes ?? base.nodes).map((node, index) => ({
+    ...node,
+    ip: `${network}.${index + 1}`,
+  }));
   const named = nodes.map(({ name, ip }) => ({ name, addresses: [ip] }));
   const own = await createIdentity('lab', named, Date.now());
   const served = acme ? await createIdentity('acme', named, Date.now()) : own;

@@ -63,6 +63,7 @@ export function skewedCluster(name: string, options: SkewedClusterOptions = {}):
         tokens: [
           { id: 'operator', secret: OPERATOR_TOKEN.secret, acl },
           { id: 'maintainer', secret: MAINTAINER_TOKEN.secret, acl: maintainer },
+          { id: 'expiring', secret: OPERATOR_TOKEN.secret, acl, expires: '240h' },
           { id: 'auditor', secret: AUDITOR_TOKEN.secret, acl: auditor },
         ],
       },

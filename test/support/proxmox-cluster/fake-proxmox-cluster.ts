@@ -218,6 +218,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       const { quorum = quorumOf(nodes, [...fake.offline]), ceph = NO_CEPH } = power.stake;
       return { quorum, ceph, seesAllGuests: !fake.hidesGuests };
     },
+    readTokenExpiry: async () => undefined,
     async seesAllGuests(signal) {
       await called('seesAllGuests', signal);
       return !fake.hidesGuests;

@@ -74,7 +74,7 @@ export interface CredentialsPart {
   /** Whether the Secret names the endpoint as well, but not which certificate to trust there. */
   readonly endpoints?: boolean;
   /** The token in the Secret. Defaults to `operator`. */
-  readonly token?: 'operator' | 'auditor' | 'maintainer';
+  readonly token?: 'operator' | 'auditor' | 'maintainer' | 'expiring';
 }
 
 /** A step sets exactly one of these fields. */

@@ -258,7 +258,12 @@ function withNodes(client: ApiClient, nodes: ScenarioScript['kubernetesNodes'] =
   };
 }
 
-const TOKENS = { operator: OPERATOR_TOKEN, auditor: AUDITOR_TOKEN, maintainer: MAINTAINER_TOKEN };
+const TOKENS = {
+  operator: OPERATOR_TOKEN,
+  auditor: AUDITOR_TOKEN,
+  maintainer: MAINTAINER_TOKEN,
+  expiring: { ...OPERATOR_TOKEN, id: OPERATOR_TOKEN.id.replace('!operator', '!expiring') },
+};
 
 type Named = (name: string) => { readonly name: string; readonly namespace: string };
 

@@ -98,7 +98,7 @@ export const SCENARIO_FILE = record(
       secret: { type: 'boolean' },
       type: TEXT,
       endpoints: { type: 'boolean' },
-      token: { enum: ['operator', 'auditor', 'maintainer'] },
+      token: { enum: ['operator', 'auditor', 'maintainer', 'expiring'] },
     }),
     foreignCertificates: { type: 'boolean' },
     leaderElection: { type: 'boolean' },

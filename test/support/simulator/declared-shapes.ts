@@ -221,6 +221,18 @@ export const declaredShapes: Readonly<Record<string, object>> = {
   'GET /nodes/{node}/certificates/info': data({ type: 'array', items: CERTIFICATE }),
   'GET /access/roles': data({ type: 'array', items: ROLE }),
   'GET /access/users': data({ type: 'array', items: USER }),
+  'GET /access/users/{userid}': data(
+    record(
+      {
+        enable: { enum: [0, 1] },
+        expire: { type: 'integer' },
+        comment: TEXT,
+        groups: { type: 'array', items: TEXT },
+        tokens: { type: ['object', 'null'], additionalProperties: { required: ['privsep', 'expire'] } },
+      },
+      ['groups'],
+    ),
+  ),
   'GET /access/acl': data({ type: 'array', items: ACL_ENTRY }),
   'GET /cluster/metrics/export': data(record({ data: { type: 'array', items: METRIC } }, ['data'])),
   'GET /cluster/ha/rules/{rule}': data(itemsOf('GET /cluster/ha/rules')),

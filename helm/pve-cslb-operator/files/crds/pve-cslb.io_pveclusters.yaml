@@ -303,6 +303,11 @@ spec:
                   description: The endpoint's Proxmox VE version.
                   type: string
                   maxLength: 64
+                tokenExpirationTime:
+                  description: When the token or its user expires. Absent if that is never, or unreadable.
+                  type: string
+                  format: date-time
+                  maxLength: 40
                 activeEndpoint:
                   description: The endpoint in use. Absent if none responds.
                   type: string

@@ -24,17 +24,21 @@ export async function openExport(
   const file =
     options.secretFile ??
     defaultFile(io.env, `${namespace}.${encodeURIComponent(manifests.secretName)}.yaml`, '--secret-file');
-  const owner = `${cluster.identity} as ${namespace}/${manifests.secretName}`;
-  const existing = await readOwnFile(file, owner, '--secret-file');
+  const suffix = ` as ${namespace}/${manifests.secretName}`;
+  const existing = await readOwnFile(file, cluster, '--secret-file', suffix);
   return {
     name: file,
-    stored: existing && accessInSecret(existing.toJS()),
+    stored: existing && accessInSecret(existing.document.toJS()),
+    wasSingleNode: existing?.wasSingleNode ?? false,
     otherChanges(access) {
       requireValid(manifests.pveCluster(access));
       return [];
     },
     save: (access) =>
-      writePrivateFile(file, fileHeader(owner) + stringify(manifests.secret(access), YAML_OPTIONS)),
+      writePrivateFile(
+        file,
+        fileHeader(cluster.identity + suffix) + stringify(manifests.secret(access), YAML_OPTIONS),
+      ),
     async finish(access) {
       for (const object of [manifests.pveCluster(access), manifests.policy]) {
         io.stdout.write(`---\n${stringify(object, YAML_OPTIONS)}`);

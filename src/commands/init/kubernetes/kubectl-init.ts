@@ -4,8 +4,9 @@ import type { Command } from '../../command.ts';
 import { explainAuthError } from '../../kubectl/shared/auth-errors.ts';
 import { KUBERNETES_OPTIONS, withKubernetes } from '../../kubectl/shared/kubernetes-options.ts';
 import { describeOptions, parseOptions } from '../../option-table.ts';
+import { printDryRun } from '../dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from '../init-options.ts';
-import { printDryRun, runInit } from '../run-init.ts';
+import { runInit } from '../run-init.ts';
 import { openExport } from './export-destination.ts';
 import { openKubernetes } from './kubernetes-destination.ts';
 import { checkKubernetes, OPERATOR_NAMESPACE } from './preflight.ts';
@@ -31,7 +32,7 @@ const OPTIONS = {
   timeout: {
     value: 'DURATION',
     form: { name: 'a duration such as 90s or 5m', matches: (text: string) => (parseDuration(text) ?? 0) > 0 },
-    help: 'how long to wait for each object to be Ready; default 5m',
+    help: 'how long to wait for the operator and for each object; default 5m',
   },
   'skip-operator-check': { help: "do not look for the Deployment of the operator's chart" },
   namespace: {
@@ -94,10 +95,17 @@ Examples:
     const replacesEndpoints = options.endpoints !== undefined;
     try {
       await withKubernetes(values, io, async (client, namespace) => {
-        const target = { client, namespace, contextFlags, io, signal: new AbortController().signal };
+        const target = {
+          client,
+          namespace,
+          contextFlags,
+          timeoutMs,
+          io,
+          signal: new AbortController().signal,
+        };
         await checkKubernetes(target, values['skip-operator-check'] === true);
         await runInit(options, io, (cluster) =>
-          openKubernetes(cluster, { ...target, name, timeoutMs, replacesEndpoints }),
+          openKubernetes(cluster, { ...target, name, replacesEndpoints }),
         );
       });
       return 0;

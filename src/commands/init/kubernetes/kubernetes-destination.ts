@@ -7,7 +7,7 @@ import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import { isInUse } from '../../../resources/cluster-in-use.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS, type StoredCluster } from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
-import type { ClusterAccess, ClusterName, Destination } from '../destination.ts';
+import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
 import { printSection, report } from '../progress.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
@@ -15,7 +15,6 @@ import { waitForCluster, waitForPlan } from './readiness.ts';
 
 interface KubernetesOptions extends KubernetesTarget {
   readonly name: string | undefined;
-  readonly timeoutMs: number;
   /** Whether `--endpoint` was given. Otherwise an existing PveCluster keeps its endpoints. */
   readonly replacesEndpoints: boolean;
 }
@@ -37,7 +36,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         `${kind.kind} ${namespace}/${objectName} is being deleted: run the command again once it is gone.`,
       );
     }
-    if (!object || object.metadata.annotations?.[CREATED_FOR] === cluster.identity) return object;
+    if (!object || isCreatedFor(object, cluster)) return object;
     throw invalidInput(
       `${kind.kind} ${namespace}/${objectName} was not created by init for this cluster: choose another --name or --namespace.`,
     );
@@ -47,14 +46,17 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   let secret = await readOwn(SECRETS, secretName);
   const pveCluster = await readOwn<StoredCluster>(PVE_CLUSTERS, name);
   const policy = await readOwn(BALANCE_POLICIES, name);
+  const wasSingleNode =
+    secret !== undefined && secret.metadata.annotations?.[CREATED_FOR] !== cluster.identity;
   const hasOtherEndpoints = ({ endpoints }: ClusterAccess) =>
     pveCluster !== undefined &&
-    options.replacesEndpoints &&
+    (options.replacesEndpoints || wasSingleNode) &&
     !isDeepStrictEqual(pveCluster.spec.endpoints, endpoints);
 
   return {
     name: `Secret ${namespace}/${secretName}`,
     stored: secret && accessInSecret(secret),
+    wasSingleNode,
     endpointsInUse: pveCluster?.spec.endpoints,
     otherChanges(access) {
       requireValid(manifests.pveCluster(access));
@@ -75,8 +77,9 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       const data = Object.fromEntries(
         Object.entries(manifest.data).map(([key, value]) => [key, value ?? null]),
       );
-      const { resourceVersion } = secret.metadata;
-      secret = await client.patch(SECRETS, secret.metadata, { metadata: { resourceVersion }, data }, signal);
+      const { annotations } = manifest.metadata;
+      const metadata = { resourceVersion: secret.metadata.resourceVersion, annotations };
+      secret = await client.patch(SECRETS, secret.metadata, { metadata, data }, signal);
     },
     async finish(access) {
       if (!pveCluster) await client.create(PVE_CLUSTERS, manifests.pveCluster(access), signal);
@@ -122,19 +125,24 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
   };
 }
 
+function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boolean {
+  return isSameCluster(metadata.annotations?.[CREATED_FOR], cluster);
+}
+
 /**
  * Throws if another PveCluster already connects to this Proxmox cluster. A duplicate PveCluster would never
  * become Ready.
  */
 async function rejectDuplicate(
-  { identity }: ClusterName,
+  cluster: ClusterName,
   name: string,
   { client, namespace, signal }: KubernetesTarget,
 ): Promise<void> {
   const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, signal));
   const { items } =
     all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal) : all;
-  const isOwn = ({ metadata }: StoredCluster) => metadata.annotations?.[CREATED_FOR] === identity;
+  const { identity } = cluster;
+  const isOwn = (item: StoredCluster) => isCreatedFor(item, cluster);
   if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return;
   const existing = items.find((item) =>
     item.metadata.namespace === namespace

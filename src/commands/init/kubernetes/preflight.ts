@@ -1,7 +1,5 @@
-import type { V1Deployment } from '@kubernetes/client-node';
 import { API_VERSION } from '../../../api/resource.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
-import type { Json, KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
@@ -9,20 +7,23 @@ import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../../resources/kind
 import type { CommandIo } from '../../command.ts';
 import type { CommandClient } from '../../kubectl/shared/kubernetes-options.ts';
 import { printSection, report } from '../progress.ts';
+import { type Deployment, operatorState, type Pod } from './operator-pods.ts';
 
 export const OPERATOR_NAMESPACE = 'pve-cslb-system';
 export const OPERATOR_SELECTOR =
   'app.kubernetes.io/part-of=pve-cslb-operator,app.kubernetes.io/component=operator';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
+const PODS = { apiVersion: 'v1', plural: 'pods', kind: 'Pod' };
+export const POLL_INTERVAL_MS = 500;
 const WATCH_FLAG = '--watch-namespaces=';
-
-type Deployment = KubernetesObject & Json<Pick<V1Deployment, 'spec'>>;
 
 export interface KubernetesTarget {
   readonly client: CommandClient;
   readonly namespace: string;
   /** The `--context` and `--kubeconfig` arguments to repeat in printed commands. */
   readonly contextFlags: readonly string[];
+  /** How long to wait for the operator, and for each object. */
+  readonly timeoutMs: number;
   readonly io: CommandIo;
   readonly signal: AbortSignal;
 }
@@ -87,21 +88,63 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
       'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
     );
   }
-  const watched = deployments.items.flatMap(({ spec }) => {
-    const args = spec?.template.spec?.containers.flatMap((container) => container.args ?? []);
-    return (
-      args
-        ?.find((arg) => arg.startsWith(WATCH_FLAG))
-        ?.slice(WATCH_FLAG.length)
-        .split(',') ?? [namespace]
-    );
-  });
-  if (!watched.includes(namespace)) {
+  const responsible = deployments.items.find((each) => watchedBy(each)?.includes(namespace) ?? true);
+  if (!responsible) {
+    const watched = deployments.items.flatMap((each) => watchedBy(each) ?? []);
     throw invalidInput(
       `The operator does not watch namespace '${namespace}': set --namespace to ${watched.join(' or ')}.`,
     );
   }
-  report(io, 'done', `the operator is installed and watches namespace ${namespace}`);
+  await waitForPod(responsible, target);
+  report(io, 'done', `the operator runs and watches namespace ${namespace}`);
+}
+
+/** Returns the namespaces that the operator watches, or undefined for all. */
+function watchedBy({ spec }: Deployment): readonly string[] | undefined {
+  return spec?.template.spec?.containers
+    .flatMap(({ args = [] }) => args)
+    .find((arg) => arg.startsWith(WATCH_FLAG))
+    ?.slice(WATCH_FLAG.length)
+    .split(',');
+}
+
+/**
+ * Waits while the operator starts, as it does right after `helm install`.
+ * @throws OperatorError at once if Kubernetes reports why no pod becomes ready, or else at the timeout
+ */
+async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<void> {
+  const { client, contextFlags, timeoutMs, io, signal } = target;
+  const { namespace, name } = first.metadata;
+  const scope = { namespace, labelSelector: OPERATOR_SELECTOR };
+  const deadline = io.clock.monotonic() + timeoutMs;
+  for (let deployment = first; ; ) {
+    const pods = await orForbidden(client.list<Pod>(PODS, scope, signal));
+    const state = operatorState(deployment, pods === 'Forbidden' ? [] : pods.items);
+    if (state.kind === 'Ready') return;
+    if (state.kind === 'Failing' || io.clock.monotonic() >= deadline) {
+      const command = commandLine(
+        'kubectl',
+        'describe',
+        'deployments,pods',
+        '--namespace',
+        namespace,
+        '--selector',
+        OPERATOR_SELECTOR,
+        ...contextFlags,
+      );
+      printSection(io, 'For details, run:', [command]);
+      throw invalidInput(
+        `The operator does not run (${state.description}): fix that, and run the command again.`,
+      );
+    }
+    if (deployment === first) report(io, 'waiting', `waiting for the operator: ${state.description}`);
+    await io.clock.sleep(POLL_INTERVAL_MS, signal);
+    const { items } = await client.list<Deployment>(DEPLOYMENTS, scope, signal);
+    const latest = items.find(({ metadata }) => metadata.name === name);
+    if (!latest)
+      throw invalidInput(`Deployment ${namespace}/${name} was deleted: install the operator again.`);
+    deployment = latest;
+  }
 }
 
 function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {

@@ -11,13 +11,10 @@ import {
   type StoredCluster,
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
-import { type KubernetesTarget, OPERATOR_SELECTOR } from './preflight.ts';
-
-const POLL_INTERVAL_MS = 500;
+import { type KubernetesTarget, OPERATOR_SELECTOR, POLL_INTERVAL_MS } from './preflight.ts';
 
 interface WaitOptions extends KubernetesTarget {
   readonly name: string;
-  readonly timeoutMs: number;
 }
 
 /**

@@ -138,6 +138,46 @@ describe('the connection that a PveCluster asks for', () => {
     ]);
   });
 
+  it("reads the token's expiry every six hours, warns in its last two weeks, and keeps the date afterwards", async () => {
+    const expiry = '2030-01-15T00:00:00Z';
+    const [user = '', name = ''] = TOKEN.id.split('!');
+    const tokens = { [name]: { expire: Date.parse(expiry) / 1_000 } };
+    let now = '';
+    let reads = 0;
+    handler = (request, response) => {
+      response.setHeader('Date', new Date(now).toUTCString());
+      if (now > expiry) return void response.writeHead(401, HEADERS).end();
+      if (!decodeURIComponent(request.url ?? '').endsWith(`/access/users/${user}`))
+        return answer(request, response);
+      reads += 1;
+      response.writeHead(200, HEADERS).end(JSON.stringify({ data: { expire: 0, tokens } }));
+    };
+    const { condition, events, stored, reconcile, close } = world({
+      fingerprints: [server.fingerprint],
+      insecureSkipVerify: false,
+    });
+    const seen: string[] = [];
+    for (now of [
+      '2029-12-31T22:00:00Z',
+      '2030-01-01T01:00:00Z',
+      '2030-01-01T05:00:00Z',
+      '2030-01-16T00:00:00Z',
+    ]) {
+      await reconcile();
+      seen.push(`${condition('Authorized')?.reason} after ${reads}`);
+      expect(stored()?.status?.tokenExpirationTime).to.equal(expiry);
+    }
+    await close();
+
+    expect(seen).to.deep.equal([
+      'Authorized after 1',
+      'TokenExpiring after 1',
+      'TokenExpiring after 2',
+      'Unauthorized after 2',
+    ]);
+    expect(events.filter(({ reason }) => reason === 'TokenExpiring')).to.have.length(1);
+  });
+
   it('by a pin is Ready, without a warning', async () => {
     const { condition, events, reconcile, close } = world({
       fingerprints: [OTHER, server.fingerprint],
