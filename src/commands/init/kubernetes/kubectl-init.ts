@@ -93,6 +93,7 @@ Examples:
     }
     const timeoutMs = parseDuration(values.timeout ?? '') ?? DEFAULT_TIMEOUT_MS;
     const replacesEndpoints = options.endpoints !== undefined;
+    const findsEarlier = name === undefined && values.namespace === undefined;
     try {
       await withKubernetes(values, io, async (client, namespace) => {
         const target = {
@@ -105,7 +106,7 @@ Examples:
         };
         await checkKubernetes(target, values['skip-operator-check'] === true);
         await runInit(options, io, (cluster) =>
-          openKubernetes(cluster, { ...target, name, replacesEndpoints }),
+          openKubernetes(cluster, { ...target, name, replacesEndpoints, findsEarlier }),
         );
       });
       return 0;

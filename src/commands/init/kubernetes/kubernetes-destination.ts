@@ -17,6 +17,8 @@ interface KubernetesOptions extends KubernetesTarget {
   readonly name: string | undefined;
   /** Whether `--endpoint` was given. Otherwise an existing PveCluster keeps its endpoints. */
   readonly replacesEndpoints: boolean;
+  /** Whether neither `--name` nor `--namespace` was given, so that an earlier set-up is used wherever it is. */
+  readonly findsEarlier: boolean;
 }
 
 /**
@@ -42,7 +44,21 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
     );
   }
 
-  await rejectDuplicate(cluster, name, options);
+  const duplicate = await findDuplicate(cluster, name, options);
+  if (duplicate) {
+    const { metadata } = duplicate;
+    const isOwn = isCreatedFor(duplicate, cluster);
+    if (isOwn && options.findsEarlier)
+      return openKubernetes(cluster, {
+        ...options,
+        name: metadata.name,
+        namespace: metadata.namespace,
+        findsEarlier: false,
+      });
+    const place = `--name ${metadata.name}${metadata.namespace === namespace ? '' : ` --namespace ${metadata.namespace}`}`;
+    const advice = isOwn ? `add ${place}` : 'use it, or delete it first';
+    throw invalidInput(`PveCluster ${objectKey(duplicate)} already connects this cluster: ${advice}.`);
+  }
   let secret = await readOwn(SECRETS, secretName);
   const pveCluster = await readOwn<StoredCluster>(PVE_CLUSTERS, name);
   const policy = await readOwn(BALANCE_POLICIES, name);
@@ -130,30 +146,23 @@ function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boo
 }
 
 /**
- * Throws if another PveCluster already connects to this Proxmox cluster. A duplicate PveCluster would never
+ * Returns another PveCluster that already connects to this Proxmox cluster. A duplicate PveCluster would never
  * become Ready.
  */
-async function rejectDuplicate(
+async function findDuplicate(
   cluster: ClusterName,
   name: string,
   { client, namespace, signal }: KubernetesTarget,
-): Promise<void> {
+): Promise<StoredCluster | undefined> {
   const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, signal));
   const { items } =
     all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal) : all;
   const { identity } = cluster;
   const isOwn = (item: StoredCluster) => isCreatedFor(item, cluster);
-  if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return;
-  const existing = items.find((item) =>
+  if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return undefined;
+  return items.find((item) =>
     item.metadata.namespace === namespace
       ? item.status?.identity === identity || isOwn(item)
       : item.status?.identity === identity && isInUse(item),
-  );
-  if (!existing) return;
-  const { metadata } = existing;
-  const flags = `--name ${metadata.name}${metadata.namespace === namespace ? '' : ` --namespace ${metadata.namespace}`}`;
-  const advice = isOwn(existing) ? `add ${flags}` : 'use it, or delete it first';
-  throw invalidInput(
-    `PveCluster ${metadata.namespace}/${metadata.name} already connects this cluster: ${advice}.`,
   );
 }
