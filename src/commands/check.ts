@@ -9,7 +9,6 @@ import { describeClusterOptions, inspectionOptions, withClusterAndSettings } fro
 import { writeReport } from './plan/plan-report.ts';
 import { FAILOVER_RESULTS } from './terminal/failover-result.ts';
 import { createCheckProgress } from './terminal/progress.ts';
-import { styleFor } from './terminal/style.ts';
 
 const OUTPUT_FORMATS = ['table', 'json', 'yaml'] as const;
 
@@ -69,7 +68,7 @@ Examples:
     const found = await withClusterAndSettings('check', values, io, (cluster, settings) =>
       explainCheck(cluster, settings, question, undefined, createCheckProgress(io)),
     );
-    if (output === 'table') io.stdout.write(formatCheck(found, styleFor(io)));
+    if (output === 'table') io.stdout.write(formatCheck(found, io));
     else writeReport(checkReport(found), output, found.notes, io);
     return FAILOVER_RESULTS[found.answer].exitCode;
   },

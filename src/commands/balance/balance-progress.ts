@@ -23,7 +23,7 @@ import { printable } from '../terminal/table.ts';
  */
 export const BALANCE_TERMS: SettingTerms = {
   chooseOptimize: 'try --strategy Optimize',
-  enableMigrations: 'leave out --dry-run and, with --policy, set its mode to Automatic',
+  enableMigrations: "remove --dry-run and the file's dry_run, and set a policy's mode to Automatic",
   ignoreTie: '--ignore-tie KIND',
   honourProxlbTags: 'use --proxlb-tags',
   containersNever: '--containers never',

@@ -8,8 +8,10 @@ import { BOUND_REASONS } from '../../balancing/capacity/recovery/start-obstacle.
 import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { failoverHeadline } from '../../presentation/view-failover.ts';
+import type { CommandIo } from '../command.ts';
 import { FAILOVER_RESULTS } from '../terminal/failover-result.ts';
-import type { Style } from '../terminal/style.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
+import { styleFor } from '../terminal/style.ts';
 import {
   type ItemColumn,
   noteLines,
@@ -37,11 +39,12 @@ const MAX_DETAILS = 10;
  * Formats the result of `cslb check` for the terminal. The first line states the overall result and is never
  * wrapped.
  */
-export function formatCheck(check: ExplainedCheck, style: Style): string {
+export function formatCheck(check: ExplainedCheck, io: CommandIo): string {
+  const style = styleFor(io);
   const { answer, verdicts, worst, notes } = check;
   const details = verdicts.flatMap((verdict) => detailsOf(verdict).slice(verdict === worst ? 1 : 0));
   return paragraphs([
-    [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(check)))],
+    [style(FAILOVER_RESULTS[answer].colour, fitTerminal(io, 'stdout', failoverHeadline(check)))],
     [...tableOf(verdicts.slice(0, MAX_ROWS), COLUMNS, style), ...overflowLines(verdicts.length - MAX_ROWS)],
     [
       ...details.slice(0, MAX_DETAILS).flatMap((text) => wrapWithPrefix('- ', printable(text))),

@@ -11,7 +11,7 @@ import {
 } from '../connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from '../connection/live-cluster.ts';
 import { mergeOptions, type OptionValues, optionsInEnvironment } from '../option-table.ts';
-import { printable } from '../terminal/table.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { defaultConfigFiles } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
 import { readPolicyFile } from './policy-file.ts';
@@ -76,7 +76,7 @@ export async function withSetUpCluster<T>(
 ): Promise<T> {
   if (configFile === undefined) return withLiveCluster(connection, io, use);
   const announce = (cluster: string) =>
-    io.stderr.write(`${printable(`Using ${cluster} from ${nameOf(configFile)}.`)}\n`);
+    io.stderr.write(`${fitTerminal(io, 'stderr', `Using ${cluster} from ${nameOf(configFile)}.`)}\n`);
   let isConnected = false;
   try {
     return await withLiveCluster(connection, io, (cluster, signal) => {

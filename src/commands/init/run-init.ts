@@ -33,7 +33,7 @@ import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SEC
 import { discoverEndpoints, MAX_ENDPOINTS } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
 import { logIn, type Session } from './login.ts';
-import { confirm, printSection, report } from './progress.ts';
+import { confirm, printList, printSection, report } from './progress.ts';
 import { verifyNewEndpoints } from './verify-endpoints.ts';
 
 interface InitContext extends Session {
@@ -183,7 +183,7 @@ async function confirmChanges(
     report(io, 'done', 'everything is already set up');
     return false;
   }
-  printSection(io, 'Planned changes:', lines);
+  printList(io, 'Planned changes:', lines);
   if (!options.isConfirmed)
     await confirm(io, 'Continue?', 'Nothing was changed: add --yes to confirm without a terminal.');
   io.stderr.write('\n');

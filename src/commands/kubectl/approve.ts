@@ -4,6 +4,7 @@ import { invalidInput } from '../../lib/errors.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
 export const approve = policyCommand({
@@ -21,7 +22,11 @@ export const approve = policyCommand({
     await policies.change(policy, { metadata: { annotations: { [APPROVE]: id } } });
     return {
       lines: [
-        `Approved plan ${id} of ${titleOf(policy)}. Migrations: ${migrationCount}.`,
+        fitTerminal(
+          io,
+          'stdout',
+          `Approved plan ${id} of ${titleOf(policy)}. Migrations: ${migrationCount}.`,
+        ),
         `Watch it with: ${commandFor('status', policy)} --watch`,
       ],
       reports: [reportOf(policy, { approved: id })],

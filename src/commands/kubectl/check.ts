@@ -3,7 +3,7 @@ import { factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import { failoverHeadline, viewFailover } from '../../presentation/view-failover.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { FAILOVER_RESULTS } from '../terminal/failover-result.ts';
-import { printable } from '../terminal/table.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 
 const NOT_CONFIGURED = {
@@ -26,7 +26,7 @@ Exit code: 0 yes, 3 no, 1 unknown.`,
       const verdict = verdictOn(policy);
       const { answer, message } = verdict;
       return {
-        lines: [style(FAILOVER_RESULTS[answer].colour, printable(failoverHeadline(verdict)))],
+        lines: [style(FAILOVER_RESULTS[answer].colour, fitTerminal(io, 'stdout', failoverHeadline(verdict)))],
         report: {
           answer: answer.toLowerCase(),
           message,

@@ -2,6 +2,7 @@ import { REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 
 export const run = policyCommand({
@@ -22,7 +23,7 @@ export const run = policyCommand({
     const failing = retry ? [] : (policy.status?.failingTargets ?? []).map(({ node }) => node);
     return {
       lines: present([
-        `Asked the operator to evaluate the cluster of ${titleOf(policy)}.`,
+        fitTerminal(io, 'stdout', `Asked the operator to evaluate the cluster of ${titleOf(policy)}.`),
         obstacle(policy),
         failing.length > 0 &&
           `Migrations to ${failing.join(', ')} failed. Once that is fixed: ${commandFor('run', policy)} --retry-nodes`,

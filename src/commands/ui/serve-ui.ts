@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { OperatorError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
 import type { OptionValues } from '../option-table.ts';
+import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { pageAssets } from './assets.ts';
 import type { UiFeed } from './feed.ts';
 import { hasDisplay, openBrowser } from './open-browser.ts';
@@ -37,7 +38,9 @@ export async function serveUi(feed: UiFeed, values: UiOptionValues, io: CommandI
     const intro = browser?.isOpen
       ? 'The web UI opens in your browser. If it does not, open'
       : 'Open this in a browser:';
-    io.stdout.write(`${intro} ${server.address}\nKeep the address private. Press Ctrl-C to stop.\n`);
+    io.stdout.write(
+      `${fitTerminal(io, 'stdout', `${intro} ${server.address}`)}\nKeep the address private. Press Ctrl-C to stop.\n`,
+    );
     void server.opened.then(() => browser?.cleanUp());
     if (!signal.aborted) await once(signal, 'abort');
   } finally {
