@@ -3,7 +3,6 @@
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { V1Deployment } from '@kubernetes/client-node';
 import { expect } from 'chai';
 import { parse, stringify } from 'yaml';
 import { findCondition } from '../../src/api/condition-updates.ts';
@@ -22,7 +21,6 @@ import {
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
-import { createPod } from '../support/pods/pod-objects.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
