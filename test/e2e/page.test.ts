@@ -20,6 +20,7 @@ import { runCslb } from '../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN, skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
 import { addUsers, type TestUser } from '../support/lab/users.ts';
+import { createPolicyWorld } from '../support/policies/policy-world.ts';
 
 describe('the web UI, in a real browser,', () => {
   let browser: Browser;
@@ -102,6 +103,25 @@ describe('the web UI, in a real browser,', () => {
 
     await headline(page, 'Nothing balances lab.');
     expect(await page.getByText('This policy').count()).to.equal(0);
+    expect(faults).to.deep.equal([]);
+  });
+
+  it("shows a maintenance's preview, open if a person has to act", async () => {
+    const world = createPolicyWorld(3, 2);
+    world.proxmox.addGuest(900, 'pve3', { type: 'lxc', name: 'pihole' });
+    world.maintain({ onlyIf: 'Always', suspend: true });
+    await world.run(60_000);
+    const clusters = viewClusters(
+      { policies: [], clusters: [], maintenances: [world.maintenance()] },
+      world.clock.now(),
+    );
+    const state = { source: 'A test', clusters, outage: null, denials: {} };
+    writeFileSync(join(folder, 'preview.html'), savedDocument(await pageAssets(), { state, guests: {} }));
+    const { page, faults } = await open(pathToFileURL(join(folder, 'preview.html')).href);
+
+    await page.getByText('cannot leave: 900 pihole').waitFor();
+    await page.getByText('migration.containers: Restart').waitFor();
+    expect(await accessibilityViolations(page)).to.deep.equal([]);
     expect(faults).to.deep.equal([]);
   });
 
