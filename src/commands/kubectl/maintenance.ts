@@ -9,7 +9,12 @@ import { printable } from '../terminal/table.ts';
 import { ALL_SETTINGS, SETTINGS } from './maintain/proposal.ts';
 import { type MaintenanceOrder, runMaintenance } from './maintain/run-maintenance.ts';
 import { findNamespace } from './shared/find-namespace.ts';
-import { type CommandClient, clusterOptionsOf, KUBERNETES_OPTIONS, withKubernetes } from './shared/kubernetes-options.ts';
+import {
+  type CommandClient,
+  clusterOptionsOf,
+  KUBERNETES_OPTIONS,
+  withKubernetes,
+} from './shared/kubernetes-options.ts';
 import { createObjectClient } from './shared/objects.ts';
 
 const { 'all-namespaces': _, ...ACCESS_OPTIONS } = KUBERNETES_OPTIONS;
@@ -89,7 +94,12 @@ Examples:
 
 type Values = OptionValues<typeof REBOOT_OPTIONS>;
 
-async function maintain(action: MaintenanceAction, nodes: readonly string[], values: Values, io: CommandIo): Promise<ExitCode> {
+async function maintain(
+  action: MaintenanceAction,
+  nodes: readonly string[],
+  values: Values,
+  io: CommandIo,
+): Promise<ExitCode> {
   const goal = goalOf(values);
   return await withKubernetes(values, io, async (client, preferred) => {
     const namespace = values.namespace ?? (await findNamespace(client, preferred, undefined));
@@ -108,7 +118,8 @@ async function maintain(action: MaintenanceAction, nodes: readonly string[], val
 }
 
 function goalOf(values: Values): MaintenanceOrder['goal'] {
-  if (values['dry-run'] && values.export) throw usageError('--dry-run and --export exclude each other: give only one of them.');
+  if (values['dry-run'] && values.export)
+    throw usageError('--dry-run and --export exclude each other: give only one of them.');
   if (values['dry-run']) return 'Preview';
   if (values.export) return 'Export';
   return values['no-wait'] ? 'Start' : 'Watch';
@@ -121,11 +132,19 @@ function acceptedBy(values: Values): readonly SettingRemedy[] {
   });
 }
 
-async function findCluster(client: CommandClient, namespace: string, wanted: string | undefined): Promise<string> {
-  const names = (await createObjectClient<StoredCluster>(client, PVE_CLUSTERS, namespace).list()).map(({ metadata }) => metadata.name);
+async function findCluster(
+  client: CommandClient,
+  namespace: string,
+  wanted: string | undefined,
+): Promise<string> {
+  const names = (await createObjectClient<StoredCluster>(client, PVE_CLUSTERS, namespace).list()).map(
+    ({ metadata }) => metadata.name,
+  );
   const [found, ...more] = names.filter((name) => wanted === undefined || name === wanted);
   if (found !== undefined && more.length === 0) return found;
   if (names.length === 0)
-    throw invalidInput(`there is no PveCluster in namespace '${namespace}': choose another with --namespace, or run \`kubectl cslb init HOST --maintenance\`.`);
+    throw invalidInput(
+      `there is no PveCluster in namespace '${namespace}': choose another with --namespace, or run \`kubectl cslb init HOST --maintenance\`.`,
+    );
   throw invalidInput(`choose a PveCluster of namespace '${namespace}' with --cluster: ${names.join(', ')}.`);
 }

@@ -73,13 +73,17 @@ function eventsOf(maintenance: StoredMaintenance): readonly (readonly [string, s
     ...view.nodes
       .filter(({ name }) => isStarted(name))
       .toSorted((one, other) => Number(one.name === node) - Number(other.name === node))
-      .map(({ name, state, message, isFailed }) => [`node ${name}`, present([`${name} ${state}.`, !isFailed && message]).join(' ')] as const),
+      .map(
+        ({ name, state, message, isFailed }) =>
+          [`node ${name}`, present([`${name} ${state}.`, !isFailed && message]).join(' ')] as const,
+      ),
     ['wait', waits ? `Waiting: ${view.message}` : ''],
   ];
 }
 
 function describeMigration({ vmid, name, target, outcome, downtime, message }: HistoryEntry): string {
-  if (outcome !== 'Succeeded') return present([`${vmid} ${name} did not move to ${target} (${outcome}).`, message]).join(' ');
+  if (outcome !== 'Succeeded')
+    return present([`${vmid} ${name} did not move to ${target} (${outcome}).`, message]).join(' ');
   return `${vmid} ${name} has moved to ${target}${downtime === undefined ? '' : `, downtime ${downtime}`}.`;
 }
 
@@ -97,5 +101,8 @@ function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Sta
 function endOf(maintenance: StoredMaintenance): WatchEnd | undefined {
   if (isTrue(maintenance, 'Complete')) return { kind: 'Complete' };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
-  return { kind: 'Stalled', message: findCondition(maintenance.status?.conditions, 'Stalled')?.message ?? '' };
+  return {
+    kind: 'Stalled',
+    message: findCondition(maintenance.status?.conditions, 'Stalled')?.message ?? '',
+  };
 }

@@ -1,7 +1,6 @@
 import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
 import { API_VERSION } from '../../../api/resource.ts';
-import { invalidInput } from '../../../lib/errors.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import { NODE_MAINTENANCES } from '../../../resources/kinds.ts';
 import type { CommandIo } from '../../command.ts';
 import { explainAuthError } from '../shared/auth-errors.ts';
 import type { CommandClient } from '../shared/kubernetes-options.ts';
@@ -18,7 +17,8 @@ export interface MaintenanceSession {
 }
 
 /** A spec without the fields that have defaults. */
-export type NewSpec = Partial<NodeMaintenanceSpec> & Pick<NodeMaintenanceSpec, 'clusterRef' | 'nodes' | 'action'>;
+export type NewSpec = Partial<NodeMaintenanceSpec> &
+  Pick<NodeMaintenanceSpec, 'clusterRef' | 'nodes' | 'action'>;
 
 interface NewMetadata {
   readonly name: string;
@@ -26,13 +26,26 @@ interface NewMetadata {
 }
 
 export function manifestOf({ namespace }: MaintenanceSession, metadata: NewMetadata, spec: NewSpec) {
-  return { apiVersion: API_VERSION, kind: NODE_MAINTENANCES.kind, metadata: { ...metadata, namespace }, spec };
+  return {
+    apiVersion: API_VERSION,
+    kind: NODE_MAINTENANCES.kind,
+    metadata: { ...metadata, namespace },
+    spec,
+  };
 }
 
 /** Ctrl-C does not abort the request, so that the command knows whether the object exists. */
-export async function createMaintenance(session: MaintenanceSession, metadata: NewMetadata, spec: NewSpec): Promise<void> {
+export async function createMaintenance(
+  session: MaintenanceSession,
+  metadata: NewMetadata,
+  spec: NewSpec,
+): Promise<void> {
   try {
-    await session.client.create(NODE_MAINTENANCES, manifestOf(session, metadata, spec), new AbortController().signal);
+    await session.client.create(
+      NODE_MAINTENANCES,
+      manifestOf(session, metadata, spec),
+      new AbortController().signal,
+    );
   } catch (error) {
     throw explainAuthError(error);
   }

@@ -2,7 +2,6 @@ import type { ExplainedGuests } from '../../../balancing/diagnostics/explained-g
 import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { usageError } from '../../../lib/errors.ts';
-import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { ActionResult } from '../../../presentation/ui-data.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { readReports } from '../../../resources/report-contents.ts';
