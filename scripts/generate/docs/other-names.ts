@@ -1,4 +1,4 @@
-import { APPROVE, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
+import { APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
 import { SECRET_TYPE } from '../../../src/resources/secret-data.ts';
 
 export const ANNOTATIONS: Readonly<Record<string, string>> = {
@@ -7,6 +7,7 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [APPROVE]: 'Executes the plan with this `status.plan.id` once, in Approve mode.',
   [RETRY_NODES]:
     "Any new value clears a BalancePolicy's `status.failingTargets` and evaluates it, or retries a NodeMaintenance's failed node.",
+  [DRAFT]: 'A NodeMaintenance with it is only previewed. `kubectl cslb` creates such drafts briefly.',
   [STOPPED]:
     '[Stops](../guides/gitops.md#emergency-stop) a BalancePolicy or NodeMaintenance, whatever `suspend` says, until it is removed. The value should be the time, such as `2026-01-08T03:00:00Z`.',
 };
