@@ -69,7 +69,9 @@ function stabilizing(
   { proposal, imbalancedSince }: ActivityInput,
   now: number,
 ): Activity | undefined {
-  if (isUrgentPlan(proposal.latestPlan) || isBalancing(policy)) return undefined;
+  // In a balanced cluster, a plan only repairs preferred rules. There is no imbalance that could pass.
+  if (isUrgentPlan(proposal.latestPlan) || proposal.latestPlan.balanced || isBalancing(policy))
+    return undefined;
   const windowMs = specDuration(policy.spec.stabilization.window, 'spec.stabilization.window');
   const until = Math.max(
     windowMs > 0 ? imbalancedSince + windowMs : now,

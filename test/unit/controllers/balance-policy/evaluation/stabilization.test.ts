@@ -36,6 +36,23 @@ describe('a policy with stabilization', () => {
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });
 
+  it('repairs a preferred rule in a balanced cluster, where no imbalance starts the window', async () => {
+    const world = createPolicyWorld();
+    const [[vmid = 0] = []] = [...world.proxmox.guests].filter(([, { node }]) => node === 'pve1');
+    const rule = {
+      name: 'home',
+      type: 'Pin',
+      enforcement: 'Preferred',
+      guests: { vmids: [vmid] },
+      nodes: ['pve2'],
+    };
+    const spec = { strategy: 'Optimize', tolerance: '100%', placement: { rules: [rule] } };
+    world.apply('lab', { spec: { ...spec, interval: '1m', stabilization: { window: '15m' } } });
+    await world.run(20 * MINUTE);
+
+    expect(world.proxmox.guests.get(vmid)?.node).to.equal('pve2');
+  });
+
   it('gives a manually migrated guest the same cooldown as one that it migrated itself', async () => {
     const world = begin({ mode: 'DryRun', stabilization: { guestCooldown: '2h' } });
     const [vmid = 0] = world.proxmox.guests.keys();
