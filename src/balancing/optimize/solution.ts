@@ -160,11 +160,15 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   );
 }
 
-/** Whether a plan that serves no rule and no drain leaves a node nearly out of memory. */
+/**
+ * Whether a plan that serves no rule and no drain leaves a node nearly out of memory, in the end or where
+ * `maxMigrations` cuts it off.
+ */
 function fillsMemory({ problem, found }: Solution): boolean {
   if (found === undefined || found.whole.unmet < currentAssignment(problem).unmet) return false;
-  return found.migrations.some(
-    (step) => !step.detour && !leavesHeadroom(problem, step, at(found.whole.free, step.target)),
+  const steps = found.migrations.filter(({ detour }) => !detour);
+  return [found.reached, found.whole].some(({ free }) =>
+    steps.some((step) => !leavesHeadroom(problem, step, at(free, step.target))),
   );
 }
 
