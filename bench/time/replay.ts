@@ -4,7 +4,7 @@ import type { PlannedMigration } from '../../src/balancing/model/plan.ts';
 import { HOUR_STEPS, type LoadProfile, STEP_MINUTES } from './load-profile.ts';
 import { createReplayedCluster, type ReplayedCluster } from './replayed-cluster.ts';
 
-type Move = Pick<PlannedMigration, 'vmid' | 'source' | 'target'>;
+type Move = Pick<PlannedMigration, 'vmid' | 'source' | 'target'> & { readonly reason?: string };
 
 interface Decision {
   readonly moves: readonly Move[];

@@ -8,6 +8,7 @@ import {
   during,
   hourly,
   run,
+  runWithContainers,
   steady,
   stepsOf,
   times,
@@ -142,6 +143,72 @@ describe('Optimize on nodes whose memory is nearly full', () => {
       });
     }
   });
+});
+
+describe('Optimize with a node that it can hardly relieve', () => {
+  const idle = steady(0);
+  const EXCLUDED = { exclusions: { vmids: [100, 101] } };
+  const others = (gib: number): readonly Vm[] => [
+    [1, steady(1), gib],
+    [2, steady(1), gib],
+  ];
+
+  it('restarts no small container for a fraction of a point of memory', async () => {
+    const trace = traceOf(2, [[0, idle, 92], ...times(3, [0, idle, 0.3]), ...others(78)]);
+    expect((await runWithContainers(trace, [101, 102, 103])).moves).to.deep.equal([]);
+  });
+
+  it('moves no small VM for a fraction of a point of memory below relieveAbove', async () => {
+    const trace = traceOf(2, [[0, idle, 88], ...times(3, [0, idle, 0.5]), ...others(78)]);
+    expect((await run(trace)).moves).to.deep.equal([]);
+  });
+
+  it('moves no nearly idle guest for a fraction of a point of CPU', async () => {
+    const trace = traceOf(2, [
+      ...times(2, [0, steady(9.8), 30]),
+      ...times(4, [0, steady(0.06), 1]),
+      ...others(60),
+    ]);
+    expect((await runWithContainers(trace, [102, 103], EXCLUDED)).moves).to.deep.equal([]);
+  });
+
+  it('moves small guests if together they bring the CPU load below relieveAbove', async () => {
+    const busy: readonly Vm[] = [
+      [0, steady(9.3), 30],
+      [0, (step) => 9.3 - hourly(5)(step), 30],
+    ];
+    const trace = traceOf(1, [...busy, ...times(5, [0, steady(0.16), 1]), ...others(60)]);
+    expect((await run(trace, EXCLUDED)).moves).to.have.lengthOf(3);
+  });
+
+  for (const [gib, reasons] of [
+    [81, []],
+    [83.5, ['frees memory on pve1']],
+  ] as const) {
+    it(`does not claim that an idle guest relieves CPU contention, beside ${gib} GiB of busy ones`, async () => {
+      const trace = traceOf(2, [...times(2, [0, during(0, 99, 9), gib / 2]), [0, idle, 5.5], ...others(75)]);
+      const { moves } = await run(trace, EXCLUDED);
+      expect(moves.map(({ reason }) => reason?.slice(0, 20))).to.deep.equal(reasons);
+    });
+  }
+
+  for (const [gib, moved] of [
+    [78.8, [100]],
+    [81, [103, 100]],
+  ] as const) {
+    it(`restarts a container to make room only if that is needed, beside a VM of ${gib} GiB`, async () => {
+      const job = (step: number) => during(-12, 99, 9.8)(step) + during(-100, -99, 9.8)(step);
+      const trace = traceOf(1, [
+        ...times(2, [0, job, 5]),
+        [0, idle, 70],
+        [1, idle, 3],
+        [1, idle, gib],
+        [2, idle, 86],
+      ]);
+      const { moves } = await runWithContainers(trace, [103]);
+      expect(moves.map(({ vmid }) => vmid)).to.have.members([...moved]);
+    });
+  }
 });
 
 describe('Optimize with a CPU gap that lasts', () => {

@@ -29,6 +29,15 @@ export const hourly = (cpus: number) => (step: number) => ((step + DAY) % 12 ===
 export const times = (count: number, vm: Vm) => Array.from({ length: count }, () => vm);
 export const run = (trace: Trace, spec: object = {}, restartSteps?: number) =>
   replay(loadProfileOf(trace), policyBalancer(spec, restartSteps));
+/** Replays the trace with `containers: Restart`, and with these guests as containers. */
+export function runWithContainers(trace: Trace, vmids: readonly number[], spec: object = {}) {
+  const { start, ...profile } = loadProfileOf(trace);
+  const guests = start.guests.map((guest) =>
+    vmids.includes(guest.vmid) ? { ...guest, type: 'lxc' as const } : guest,
+  );
+  const balancer = policyBalancer({ migration: { containers: 'Restart' }, ...spec });
+  return replay({ ...profile, start: { ...start, guests } }, balancer);
+}
 export const stepsOf = ({ moves }: Replay) => moves.map(({ step }) => step - DAY);
 export const conditionAt = ({ steps }: Replay, step: number, type: string) =>
   steps[step]?.conditions?.find((each) => each.type === type);

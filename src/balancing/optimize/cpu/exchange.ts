@@ -1,8 +1,10 @@
 import { at } from '../problem/typed-arrays.ts';
+import { isRestarted } from '../search/needless-restarts.ts';
 import { isFromFullNode } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
 import { BASE_PRICE, contentionChange, HARMLESS_LOAD, migrationPrice, shortageChange } from './contention.ts';
 import { type Candidate, type CpuState, type Move, sequenceOf, withMove } from './cpu-moves.ts';
+import { isSlightMove } from './slight-relief.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -38,11 +40,16 @@ interface Option {
   readonly shortage: number;
 }
 
-/** Returns the moves that relieve the node best, in order, or undefined if none pay off. */
+/**
+ * Returns the moves that relieve the node best, in order, or undefined if none pay off.
+ *
+ * @param relievesEnough Whether the moves take enough load off the node to be considered.
+ */
 export function bestExchange(
   state: CpuState,
   source: NodeTimeline,
   maxMoves: number,
+  relievesEnough: (moves: readonly Move[]) => boolean,
 ): readonly Move[] | undefined {
   const { assignment } = state;
   const { problem, free } = assignment;
@@ -57,12 +64,22 @@ export function bestExchange(
     .map(({ node }) => node);
   let best: readonly Move[] | undefined;
   let bestCost = 0;
+  const possibleSequence = (moves: readonly Move[]) =>
+    relievesEnough(moves) && shiftsNoOverload(nodes, source, moves)
+      ? sequenceOf(assignment, moves)
+      : undefined;
+  // A low price must not let another node's container restart, or its idle guest move, for a little comfort.
+  const isNeedless = (move: Move, position: number, moves: readonly Move[]) =>
+    move.source !== source.node &&
+    (isRestarted(problem, move.unit) || isSlightMove(state, move)) &&
+    possibleSequence(moves.toSpliced(position, 1)) !== undefined;
   const consider = (options: readonly Option[]) => {
     for (const { draft, move, cost } of options) {
       if (cost >= bestCost) continue;
       const moves = [...draft.moves, move];
-      const sequence = shiftsNoOverload(nodes, source, moves) ? sequenceOf(assignment, moves) : undefined;
+      const sequence = possibleSequence(moves);
       if (sequence === undefined || cost + priceFraction * sequence.surcharge >= bestCost) continue;
+      if (moves.some(isNeedless)) continue;
       [best, bestCost] = [sequence.moves, cost + priceFraction * sequence.surcharge];
     }
     return options;

@@ -8,6 +8,7 @@ import type { Assignment } from '../state/assignment.ts';
 import { memoryShare, TIGHT_MEMORY } from '../state/memory-headroom.ts';
 import { type CpuSearch, type CpuState, chooseRemedies, type Remedy } from './cpu-moves.ts';
 import { bestExchange } from './exchange.ts';
+import { createReliefCheck } from './slight-relief.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /** A node that is short of a resource, but that is relieved only if this pays off. */
@@ -16,8 +17,8 @@ export interface StrainedNode extends FullNode {
 }
 
 /**
- * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval,
- * busiest first. After them come the nodes that have been nearly out of memory for the whole load window.
+ * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
+ * those that have been nearly out of memory for the whole load window, busiest first. A node can be both.
  */
 export function strainedNodes(
   { problem, free }: Assignment,
@@ -31,13 +32,17 @@ export function strainedNodes(
     if (online === undefined) return [];
     const node = { name: online.name, timeline, isContended: true };
     const cpu = latestLoad(timeline);
-    if (cpu > contentionThreshold) {
-      return [{ ...node, resource: 'cpu', usedShare: Math.min(1, cpu), relieveAbove: contentionThreshold }];
-    }
     const usedShare = memoryShare(problem, timeline.node, at(free, timeline.node));
     const average = comparedNodeLoad(online).memoryBytes / online.stats.memoryTotalBytes;
     const isTight = relievesTightMemory && Math.min(usedShare, average) > TIGHT_MEMORY;
-    return isTight ? [{ ...node, resource: 'memory', usedShare, relieveAbove: TIGHT_MEMORY }] : [];
+    const contended: StrainedNode = {
+      ...node,
+      resource: 'cpu',
+      usedShare: Math.min(1, cpu),
+      relieveAbove: contentionThreshold,
+    };
+    const tight: StrainedNode = { ...node, resource: 'memory', usedShare, relieveAbove: TIGHT_MEMORY };
+    return [...(cpu > contentionThreshold ? [contended] : []), ...(isTight ? [tight] : [])];
   });
   return strained.sort((left, right) => latestLoad(right.timeline) - latestLoad(left.timeline));
 }
@@ -55,11 +60,13 @@ function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): 
     resource === 'cpu'
       ? `relieves CPU contention on ${name} (${formatPercent(usedShare)} in the last 5m)`
       : `frees memory on ${name} (${formatPercent(usedShare)} used)`;
-  return bestExchange(state, timeline, maxMoves)?.map((move) => ({
-    ...move,
-    purpose:
-      move.source === timeline.node
-        ? relief
-        : `makes room on ${state.assignment.problem.nodes[move.source]?.name} for another guest`,
-  }));
+  return bestExchange(state, timeline, maxMoves, createReliefCheck(state, timeline, strained))?.map(
+    (move) => ({
+      ...move,
+      purpose:
+        move.source === timeline.node
+          ? relief
+          : `makes room on ${state.assignment.problem.nodes[move.source]?.name} for another guest`,
+    }),
+  );
 }

@@ -60,7 +60,7 @@ export function withoutCpuRelief(problem: Problem): Problem {
  * If a node stays too full after the plan, each migration off it must free at least this fraction of the
  * node's capacity.
  */
-const MIN_RELIEF = 0.01;
+export const MIN_RELIEF = 0.01;
 
 /**
  * Marks small guests as immovable if their node would still be too full after the plan. Small guests stay
