@@ -41,17 +41,18 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         </p>
       )}
       <p class="why">
-        {why} {next && !isStale && <Countdown to={next} />}
+        <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
       </p>
       {cluster.strategyAdvice && <StrategyAdvice {...cluster.strategyAdvice} />}
       {failover && showsFailover && (
         <p class="why">
-          <strong>Survives a node loss: {failover.answer.toLowerCase()}.</strong> {failover.message}
+          <strong>Survives a node loss: {failover.answer.toLowerCase()}.</strong>{' '}
+          <QuotedCode text={failover.message} />
         </p>
       )}
       {notes?.map((note) => (
         <p class="note" key={note}>
-          {note}
+          <QuotedCode text={note} />
         </p>
       ))}
       {actions && (

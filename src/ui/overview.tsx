@@ -1,4 +1,5 @@
 import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
+import { QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
 import { ProblemMessage } from './sections/problems.tsx';
 
@@ -21,7 +22,7 @@ export function overviewHeadline(clusters: readonly ClusterView[]): string {
 function Details({ problems: [worst, ...others], why }: ClusterView) {
   return (
     <>
-      <small>{worst ? <ProblemMessage {...worst} /> : why}</small>
+      <small>{worst ? <ProblemMessage {...worst} /> : <QuotedCode text={why} />}</small>
       {others.length > 0 && (
         <small class="also">Also: {others.map(({ title }) => `${title}.`).join(' ')}</small>
       )}

@@ -42,6 +42,39 @@ describe("the web UI's charts, in a real browser,", () => {
     expect(gzipSync(script).length + gzipSync(style).length).to.be.below(60_000);
   });
 
+  it('show what any message has in backquotes as code', async () => {
+    const { state, guests } = chartPage(3);
+    const text = 'Set `a: b`.';
+    const node = {
+      name: 'pve1',
+      state: 'Waiting',
+      done: 0,
+      steps: 3,
+      isActive: false,
+      isFailed: false,
+      message: text,
+    };
+    const preview = {
+      turns: [{ node: 'pve1', outcomes: [], isEmpty: true, notes: [text] }],
+      remedies: [{ advice: text, blockers: [text], needsPerson: true }],
+    };
+    const maintenance = {
+      ...({ namespace: 'lab', name: 'kernel', purpose: 'reboots nodes', indicator: 'Warning' } as const),
+      ...{ suspended: false, message: text, nodes: [node], preview },
+    };
+    const clusters = state.clusters.map((each) => ({ ...each, notes: [text], maintenances: [maintenance] }));
+    const quoting = (key: string, value: unknown) =>
+      ['why', 'message', 'reason', 'detail'].includes(key) && typeof value === 'string'
+        ? `${value} ${text}`
+        : value;
+    await open({ state: JSON.parse(JSON.stringify({ ...state, clusters }), quoting), guests });
+    await nodeButton(nodeName(0)).click();
+    await page.getByRole('searchbox').fill('vm-100');
+    await page.locator('.answer').waitFor();
+    expect(await page.locator('.maintenance code').allTextContents()).to.include('a: b');
+    expect(await page.locator('main').textContent()).not.to.include('`');
+  });
+
   it('name the outlier, point a named arrow at the target, and keep numbers behind a click', async () => {
     await open(chartPage(3));
     await page.getByText(`1 of 3 nodes is well above the rest: ${nodeName(0)} (88%).`).waitFor();

@@ -5,6 +5,7 @@ import { layOutTreemap } from '../../presentation/charts/treemap.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { explainGuest, type ReportedGuests } from '../../presentation/guest-reasons.ts';
 import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
+import { QuotedCode } from '../components/quoted-code.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
 import { GuestExplanationPanel } from '../sections/guest-search.tsx';
@@ -35,7 +36,7 @@ export function NodeDetails({ node: { name, state, failover }, cluster, source, 
       </div>
       {failover && (
         <p class="finding">
-          <b>Can I lose it?</b> <Verdict {...failover} /> {failover.message}
+          <b>Can I lose it?</b> <Verdict {...failover} /> <QuotedCode text={failover.message} />
         </p>
       )}
       {error && <p class="finding tone-bad">The guests could not be refreshed: {error}</p>}

@@ -1,4 +1,4 @@
-/** Renders a message, with text in backquotes as code. */
+/** Renders a message, with text in backquotes as code. Any message may have some. */
 export function QuotedCode({ text }: { readonly text: string }) {
   return (
     <>

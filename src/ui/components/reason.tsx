@@ -1,3 +1,5 @@
+import { QuotedCode } from './quoted-code.tsx';
+
 interface ReasonProps {
   readonly purpose: string | undefined;
   readonly reason: string;
@@ -8,13 +10,20 @@ interface ReasonProps {
  * so its reason is shown whole.
  */
 export function Reason({ purpose, reason }: ReasonProps) {
-  if (purpose === undefined) return <p>{reason}</p>;
+  if (purpose === undefined)
+    return (
+      <p>
+        <QuotedCode text={reason} />
+      </p>
+    );
   return (
     <details class="reason">
       <summary>
         {purpose} <u>Numbers</u>
       </summary>
-      <p>{reason}</p>
+      <p>
+        <QuotedCode text={reason} />
+      </p>
     </details>
   );
 }

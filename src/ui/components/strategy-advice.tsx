@@ -1,10 +1,11 @@
 import type { StrategyAdviceView } from '../../presentation/strategy-advice.ts';
+import { QuotedCode } from './quoted-code.tsx';
 
 /** Says what the strategy Optimize would do better, and how to switch to it. */
 export function StrategyAdvice({ message, instruction, change }: StrategyAdviceView) {
   return (
     <p class="why">
-      {message} {instruction}
+      <QuotedCode text={`${message} ${instruction}`} />
       <br />
       <code>{change}</code>
     </p>

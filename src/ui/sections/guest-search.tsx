@@ -8,6 +8,7 @@ import {
   type GuestExplanation,
   meaningOf,
 } from '../../presentation/guest-reasons.ts';
+import { QuotedCode } from '../components/quoted-code.tsx';
 import { VirtualList } from '../components/virtual-list.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
@@ -99,15 +100,23 @@ export function GuestExplanationPanel(explanation: GuestExplanation) {
   const { why, strategyAdvice, rules, possible, uncertainty, obstacles } = explanation;
   return (
     <div class="answer" role="status">
-      <p class="said">{why}</p>
-      {strategyAdvice && <p>{strategyAdvice.message}</p>}
+      <p class="said">
+        <QuotedCode text={why} />
+      </p>
+      {strategyAdvice && (
+        <p>
+          <QuotedCode text={strategyAdvice.message} />
+        </p>
+      )}
       {rules.length > 0 && (
         <p>
           Held by <b>{rules.join(', ')}</b>.
         </p>
       )}
       {possible.length === 0 ? (
-        <p>{uncertainty ?? 'It could go to no other node.'}</p>
+        <p>
+          <QuotedCode text={uncertainty ?? 'It could go to no other node.'} />
+        </p>
       ) : (
         <p>
           If enough memory is free, it could go to <b>{abbreviateList(possible)}</b>.
@@ -118,7 +127,9 @@ export function GuestExplanationPanel(explanation: GuestExplanation) {
           <summary>Why not to {abbreviateList(obstacles.flatMap(({ nodes }) => nodes))}</summary>
           <ul>
             {obstacles.map(({ why: obstacle }) => (
-              <li key={obstacle}>{obstacle}</li>
+              <li key={obstacle}>
+                <QuotedCode text={obstacle} />
+              </li>
             ))}
           </ul>
         </details>
@@ -136,7 +147,7 @@ function Blocked({ blocked }: Required<Pick<ClusterView, 'blocked'>>) {
     <ul class="blocked">
       {blocked.slice(0, MAX_LISTED_REASONS).map(({ reason, count }) => (
         <li key={reason}>
-          <b>{countOf(count, 'guest')}:</b> {meaningOf(reason).replaceAll('`', '')}
+          <b>{countOf(count, 'guest')}:</b> <QuotedCode text={meaningOf(reason)} />
         </li>
       ))}
     </ul>

@@ -2,6 +2,7 @@ import { countOf } from '../../lib/text/listing.ts';
 import type { HistoryView, PastMigration } from '../../presentation/cluster-view.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
 import { FirstItems } from '../components/first-items.tsx';
+import { QuotedCode } from '../components/quoted-code.tsx';
 import { Reason } from '../components/reason.tsx';
 import { shortTime } from '../components/times.tsx';
 
@@ -59,7 +60,11 @@ function HistoryItem(entry: PastMigration) {
         </summary>
         <div class="more-of-it">
           {reason && <Reason purpose={entry.purpose} reason={reason} />}
-          {!hasSucceeded && message && <p>{message}</p>}
+          {!hasSucceeded && message && (
+            <p>
+              <QuotedCode text={message} />
+            </p>
+          )}
           {entry.downtime && <p>Downtime: {entry.downtime}</p>}
           {undo && (
             <>

@@ -1,6 +1,7 @@
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
+import { QuotedCode } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
 import { Ago } from '../components/times.tsx';
 
@@ -17,7 +18,9 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
             <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
             {suspended && ', suspended'}
           </p>
-          <p class="quiet">{message}</p>
+          <p class="quiet">
+            <QuotedCode text={message} />
+          </p>
           <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
             {(node) => (
               <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
@@ -60,7 +63,11 @@ function Node({ name, state, done, steps, isActive, isFailed, since, message }: 
           </>
         )}
       </span>
-      {message && <p>{message}</p>}
+      {message && (
+        <p>
+          <QuotedCode text={message} />
+        </p>
+      )}
     </li>
   );
 }
@@ -83,16 +90,20 @@ function Preview({ turns, remedies }: PreviewView) {
             {isEmpty && <dd class="quiet">no guest has to leave</dd>}
             {notes.map((note) => (
               <dd key={note} class="quiet">
-                {note}
+                <QuotedCode text={note} />
               </dd>
             ))}
           </div>
         ))}
         {remedies.map(({ advice, blockers }) => (
           <div key={advice}>
-            <dt>{advice}</dt>
+            <dt>
+              <QuotedCode text={advice} />
+            </dt>
             {blockers.map((blocker) => (
-              <dd key={blocker}>{blocker}</dd>
+              <dd key={blocker}>
+                <QuotedCode text={blocker} />
+              </dd>
             ))}
           </div>
         ))}

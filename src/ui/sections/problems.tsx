@@ -47,7 +47,7 @@ export function StaleBanner({ since, message }: ConnectionProblem) {
     <p class="outage" role="alert">
       <StatusIcon indicator="Wrong" />
       <span>
-        <b>Stale data since {shortTime(since)}.</b> {message}
+        <b>Stale data since {shortTime(since)}.</b> <QuotedCode text={message} />
       </span>
     </p>
   );
