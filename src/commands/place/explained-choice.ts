@@ -1,3 +1,4 @@
+import { hiddenNetworkDetails } from '../../balancing/constraints/node-ties.ts';
 import { isLocal } from '../../balancing/constraints/volumes.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
@@ -50,6 +51,9 @@ export async function explainChoice(cluster: LoadedCluster, settings: BalanceSet
     cluster.assumed(),
     !inventory.quorate && 'The cluster has no quorum: no guest can be created now.',
     ...(like === undefined ? [] : modelGuestNotes(like, wanted, indexCluster(inventory.cluster, settings))),
+    ...(like === undefined ? [] : hiddenNetworkDetails(like, settings.ignoredTies)).map(
+      (detail) => `Check the node before you create the guest: ${detail}.`,
+    ),
     wanted.isClone && like && describeCloneSnapshot(like),
     overfilledNote(choices, settings),
     stoppedGuestsNote(choices),

@@ -231,4 +231,14 @@ describe("a guest's network card", () => {
       .to.be.a('string')
       .and.not.include('Check');
   });
+
+  it('on a VNet that the token cannot see makes `cslb place` warn, and name SDN.Audit', async () => {
+    const given = { guest: IN_VNET, vnet: {}, bridges: [{}, {}] } as const;
+    const place = async (privileges?: string[]) =>
+      (await start(scenarioOf(given, privileges))).cslb('place', '--like', '100', '-o', 'json');
+    const hidden = await place(PRIVILEGES);
+    expect(hidden.code).to.equal(0);
+    expect(hidden.stderr).to.match(/network vnet1 .* SDN\.Audit/);
+    expect((await place()).stderr).not.to.include('SDN.Audit');
+  });
 });
