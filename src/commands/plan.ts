@@ -4,6 +4,7 @@ import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { readPlanInput } from './files/plan-input.ts';
 import { policyCountError } from './files/policy-file.ts';
+import { withConfiguredPolicy } from './files/set-up.ts';
 import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
 import {
   clusterSource,
@@ -80,7 +81,9 @@ Examples:
     const source = await clusterSource('plan', values, io);
     const output = outputFormat(values.output, OUTPUT_FORMATS);
     const request = await readRequest(values, io);
-    const preview = await withLoadedCluster(source, io, async (loaded, signal) => {
+    // Maintenances without a policy beside them leave the policy of the configuration file in force.
+    const setUp = request.input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
+    const preview = await withLoadedCluster({ ...source, ...setUp }, io, async (loaded, signal) => {
       const cluster = readingOnce(loaded);
       if (output === 'html') return writePage(cluster, request, io, signal);
       const found = await previewPlan(cluster, request, signal);

@@ -1,6 +1,11 @@
 import { existsSync } from 'node:fs';
 import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
-import { BALANCE_OPTIONS, DEFAULT_CONNECTION, readConfigFile } from '../balance/balance-options.ts';
+import {
+  BALANCE_OPTIONS,
+  type BalanceValues,
+  DEFAULT_CONNECTION,
+  readConfigFile,
+} from '../balance/balance-options.ts';
 import { balancePolicy } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
 import {
@@ -36,6 +41,8 @@ export interface SetUp {
   readonly connection: ConnectionSettings;
   /** The configuration file in use, if any. */
   readonly configFile: string | undefined;
+  /** What that file says about balancing. */
+  readonly fileSettings: BalanceValues | undefined;
   /** The policy that `cslb balance` follows with that file. Undefined if `--policy` replaces it. */
   readonly configuredPolicy: BalancePolicy | undefined;
 }
@@ -50,16 +57,22 @@ export async function readSetUp(options: SetUpOptions, io: CommandIo): Promise<S
   const configFile =
     options['config-file'] ??
     (hasCluster ? undefined : io.env.CSLB_CONFIG_FILE || defaultConfigFiles(io.env).find(existsSync));
-  if (configFile === undefined)
-    return { connection: connectionSettings(options, io), configFile, configuredPolicy: undefined };
+  const bare = { configFile, fileSettings: undefined, configuredPolicy: undefined };
+  if (configFile === undefined) return { ...bare, connection: connectionSettings(options, io) };
   const file = await readConfigFile(configFile, io);
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
   const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
-  if (options.policy !== undefined) return { connection, configFile, configuredPolicy: undefined };
-  const sources = [file, optionsInEnvironment(BALANCE_OPTIONS, io.env)];
+  const setUp = { ...bare, connection, fileSettings: file };
+  return options.policy === undefined ? withConfiguredPolicy(setUp, io) : setUp;
+}
+
+/** Adds the policy of the configuration file, if there is such a file and its policy has not been read yet. */
+export async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp> {
+  if (setUp.fileSettings === undefined || setUp.configuredPolicy !== undefined) return setUp;
+  const sources = [setUp.fileSettings, optionsInEnvironment(BALANCE_OPTIONS, io.env)];
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
   const base = policy === undefined ? undefined : await readPolicyFile(policy, io);
-  return { connection, configFile, configuredPolicy: balancePolicy({ sources }, base?.spec) };
+  return { ...setUp, configuredPolicy: balancePolicy({ sources }, base?.spec) };
 }
 
 /** Drops the secret of a token that `tokenId` replaces. */

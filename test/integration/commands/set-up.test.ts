@@ -62,6 +62,17 @@ describe('the commands after cslb init', () => {
     expect(stderr).to.include('NodeMaintenances in --policy are ignored here');
   });
 
+  it("keep the file's policy if --policy has only a NodeMaintenance", async () => {
+    const spec = { clusterRef: { name: 'lab' }, nodes: ['pve1'], action: 'Drain' };
+    const head = { apiVersion: 'pve-cslb.io/v1alpha1', kind: 'NodeMaintenance', metadata: { name: 'disk' } };
+    const args = ['plan', '--policy', files.save('drain.yaml', JSON.stringify({ ...head, spec }))];
+    const { strategy, maintenances } = await planOf(args);
+    expect(strategy).to.equal('Optimize');
+    const [{ vmid }] = maintenances[0].migrations;
+    appendFileSync(configFile(), `exclude_vmids: [${vmid}]\n`);
+    expect((await planOf(args)).maintenances[0].staying).to.have.nested.property('[0].vmid', vmid);
+  });
+
   it('ignore the file if variables name a cluster', async () => {
     const { env } = await files.start();
     const { stdout, stderr } = await run(['plan', '-o', 'json'], { ...env, CSLB_CONFIG_FILE: configFile() });
