@@ -19,6 +19,8 @@ export interface InputMaintenance {
   readonly name: string;
   /** Undefined if the manifest is invalid. */
   readonly object: (NodeMaintenance & Suspendable) | undefined;
+  /** Whether the input has a PveCluster of the name that the maintenance refers to. */
+  readonly hasCluster: boolean;
 }
 
 /**
@@ -37,18 +39,20 @@ export async function readPlanInput(path: string, io: CommandIo): Promise<PlanIn
   const policies = ofKind('BalancePolicy');
   if (policies.length > 1) throw policyCountError(path, policies.length);
   const [policy] = policies;
+  const clusterNames = ofKind('PveCluster').map(({ value }) => fieldsOf(fieldsOf(value).metadata).name);
   return {
     policy: policy && checkPolicy(nameOf(policy.file), policy.value),
-    maintenances: ofKind('NodeMaintenance').map(({ value }) => maintenanceOf(value)),
+    maintenances: ofKind('NodeMaintenance').map(({ value }) => maintenanceOf(value, clusterNames)),
   };
 }
 
-function maintenanceOf(value: unknown): InputMaintenance {
+function maintenanceOf(value: unknown, clusterNames: readonly unknown[]): InputMaintenance {
   const { name } = fieldsOf(fieldsOf(value).metadata);
   const validation = validateManifest(value);
   const object = validation.kind === 'Valid' ? validation.object : undefined;
   return {
     name: typeof name === 'string' ? name : '',
     object: object?.kind === 'NodeMaintenance' ? object : undefined,
+    hasCluster: object?.kind === 'NodeMaintenance' && clusterNames.includes(object.spec.clusterRef.name),
   };
 }

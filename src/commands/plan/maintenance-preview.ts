@@ -44,7 +44,7 @@ export interface RebootPreview extends ShownMaintenance {
 export interface LeftOutMaintenance {
   readonly kind: 'LeftOut';
   readonly name: string;
-  readonly reason: 'Invalid' | 'OtherCluster' | 'NodeNotFound' | 'Suspended';
+  readonly reason: 'Invalid' | 'OtherCluster' | 'ClusterNotFound' | 'NodeNotFound' | 'Suspended';
   /** Whole sentences. */
   readonly message: string;
 }
@@ -59,7 +59,7 @@ interface MaintenanceScope {
 
 /** Previews a NodeMaintenance as if all its nodes were due, or says why there is nothing to show. */
 export async function previewManifest(
-  { name, object }: InputMaintenance,
+  { name, object, hasCluster }: InputMaintenance,
   scope: MaintenanceScope,
   signal: AbortSignal,
 ): Promise<MaintenancePreview> {
@@ -67,9 +67,15 @@ export async function previewManifest(
   const leftOut = (reason: LeftOutMaintenance['reason'], message: string) =>
     ({ kind: 'LeftOut', name, reason, message }) as const;
   if (object === undefined) return leftOut('Invalid', 'It is invalid: run `cslb validate`.');
+  const { spec } = object;
+  if (subject && !hasCluster && spec.clusterRef.name !== subject.spec.clusterRef.name) {
+    return leftOut(
+      'ClusterNotFound',
+      `It refers to PveCluster '${spec.clusterRef.name}', and the policy to '${subject.spec.clusterRef.name}': correct its clusterRef, or add that PveCluster to the input.`,
+    );
+  }
   if (subject && !sharesCluster(object, subject))
     return leftOut('OtherCluster', 'It refers to another PveCluster than the policy does.');
-  const { spec } = object;
   const names = cluster.inventory.cluster.nodes.map((each) => each.name);
   const missing = whyNoNode(spec.nodes, names);
   const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));

@@ -30,7 +30,7 @@ export function describeMaintenance(preview: MaintenancePreview): string {
 }
 
 export function cannotFinish(preview: MaintenancePreview): boolean {
-  if (preview.kind === 'LeftOut') return preview.reason === 'Invalid' || preview.reason === 'NodeNotFound';
+  if (preview.kind === 'LeftOut') return preview.reason !== 'OtherCluster' && preview.reason !== 'Suspended';
   return (
     preview.summary.blockers.some(needsPerson) || (preview.kind === 'Drain' && preview.staying.length > 0)
   );

@@ -146,7 +146,7 @@ describe('cslb plan for a pull request', function () {
 
     for (const [situation, maintenance, leftOut] of [
       ['a suspended drain', drain({ suspend: true }), 'Suspended'],
-      ['a drain in another cluster', drain({ clusterRef: { name: 'other' } }), 'OtherCluster'],
+      ['a drain in an unknown cluster', drain({ clusterRef: { name: 'other' } }), 'ClusterNotFound'],
       ['a drain in another namespace', drain({}, { namespace: 'theirs' }), 'OtherCluster'],
       ['a drain of an unknown node', drain({ nodes: ['pve9'] }), 'NodeNotFound'],
       ['an invalid drain', drain({ action: 'Empty' }), 'Invalid'],
@@ -319,6 +319,11 @@ describe('cslb plan for a pull request', function () {
       ['a Pin to an unknown node', [withRules({ ...DB_APART, type: 'Pin', nodes: ['pve9'] })], 'pve9'],
       ['a drain that a container blocks', [policy(), drain()], 'cannot finish'],
       ['a drain of an unknown node', [policy(), drain({ nodes: ['pve9'] })], 'no node pve9'],
+      [
+        'a misspelled clusterRef',
+        [policy(), drain({ clusterRef: { name: 'lba' } })],
+        "PveCluster 'lba', and the policy to 'lab'",
+      ],
     ] as const) {
       it(`exits with 4 for ${situation}, and with 0 without the flag`, async () => {
         const { plan } = await start();
@@ -336,6 +341,17 @@ describe('cslb plan for a pull request', function () {
       const { code, stderr } = await compare([policy()], [policy()], '--strict');
       expect(code).to.equal(4);
       expect(stderr).to.include('1 guest could not be read: 103');
+    });
+
+    it('passes a maintenance of another PveCluster that the input has', async () => {
+      const { plan } = await start();
+      const other = { apiVersion: API_VERSION, kind: 'PveCluster', metadata: { name: 'other' } };
+      const { code, stdout } = await plan(
+        [policy(), other, drain({ clusterRef: { name: 'other' } })],
+        '--strict',
+      );
+      expect(code).to.equal(0);
+      expect(unwrapped(stdout)).to.include('refers to another PveCluster');
     });
 
     it('passes a change that removes the warning', async () => {
