@@ -60,9 +60,7 @@ const rows: string[][] = [];
 for (const nodes of NODES) for (const guests of GUESTS) rows.push(await measure(nodes, guests));
 
 const titles = ['NODES', 'GUESTS', 'PLAN MS', 'SLOWEST', 'MOVES', 'READ MS', 'API CALLS', 'AT MOST'];
-console.log(
-  `Cslb: median of ${REPETITIONS} plans, goal under 50 ms at 100 x 10000; calls of one cycle, at most 9 + N.\n`,
-);
+console.log(`Cslb: median of ${REPETITIONS} plans; calls of one cycle, at most 9 + N.\n`);
 for (const line of formatTable(
   titles.map((title) => ({ title, align: 'right' })),
   rows,

@@ -39,5 +39,5 @@ if (subjects.includes('operator')) {
 }
 const titles = [...SIZES.map(({ nodes, guests }) => `${nodes}/${guests}`), 'GROWTH'];
 const columns = [{ title: 'NODES/GUESTS' }, ...titles.map((title) => ({ title, align: 'right' as const }))];
-console.log('\nLive, against the simulator: the goal is a growth of at most 15 in CPU time.\n');
+console.log('\nLive, against the simulator:\n');
 for (const line of formatTable(columns, rows)) console.log(line);

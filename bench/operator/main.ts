@@ -51,8 +51,8 @@ async function measureStart(main: string): Promise<readonly string[][]> {
   const cpu = seconds.toSorted((left, right) => left - right)[Math.floor(STARTS / 2)] ?? 0;
   const healthy = await secondsUntilHealthy([...NODE_FLAGS, main], adminKubeconfig, SHARE);
   return [
-    ['start to listening, CPU seconds', cpu.toFixed(2), '0.6'],
-    ['first /healthz at 2 % of a core, seconds', healthy.toFixed(0), '30'],
+    ['start to listening, CPU seconds', cpu.toFixed(2)],
+    ['first /healthz at 2 % of a core, seconds', healthy.toFixed(0)],
   ];
 }
 
@@ -69,11 +69,11 @@ async function measureClusters(
   const result = await measureLoad(program, clusters, strategy);
   const name = isOne ? `1 cluster with ${strategy}` : `${clusters} clusters`;
   return [
-    [`memory, ${name}, MiB`, result.memoryMiB.toFixed(0), isOne ? '100' : '180'],
-    [`memory at most, ${name}, MiB`, result.peakMemoryMiB.toFixed(0), ''],
-    [`/metrics, ${name}, kB`, (result.metricsBytes / 1000).toFixed(0), isOne ? '' : '500'],
-    [`requests an evaluation, ${name}`, result.requestsPerEvaluation.toFixed(1), ''],
-    [`CPU ms an evaluation, ${name} (${result.evaluations})`, result.cpuMsPerEvaluation.toFixed(1), '15'],
+    [`memory, ${name}, MiB`, result.memoryMiB.toFixed(0)],
+    [`memory at most, ${name}, MiB`, result.peakMemoryMiB.toFixed(0)],
+    [`/metrics, ${name}, kB`, (result.metricsBytes / 1000).toFixed(0)],
+    [`requests an evaluation, ${name}`, result.requestsPerEvaluation.toFixed(1)],
+    [`CPU ms an evaluation, ${name} (${result.evaluations})`, result.cpuMsPerEvaluation.toFixed(1)],
   ];
 }
 
@@ -88,11 +88,7 @@ try {
   if (measures('start')) rows.push(...(await measureStart(main)));
   if (measures('optimize')) rows.push(...(await measureClusters(main, 1, 'Optimize')));
   if (measures('load')) rows.push(...(await measureClusters(main, Number(values.clusters), 'Cslb')));
-  const titles = [
-    { title: 'MEASURE' },
-    { title: 'VALUE', align: 'right' },
-    { title: 'GOAL', align: 'right' },
-  ] as const;
+  const titles = [{ title: 'MEASURE' }, { title: 'VALUE', align: 'right' }] as const;
   for (const line of formatTable(titles, rows)) console.log(line);
 } finally {
   rmSync(folder, { recursive: true });

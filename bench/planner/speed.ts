@@ -6,7 +6,6 @@ import { medianOf } from './summary.ts';
 
 export interface SpeedResult extends Size {
   readonly family: string;
-  readonly goalMs: number;
   readonly moves: number;
   readonly withinTolerance: boolean;
   readonly medianMs: number;
@@ -23,30 +22,28 @@ interface Probe {
   readonly withinTolerance: boolean;
 }
 
-const GOALS = [
-  { nodes: 16, guests: 400, goalMs: 1_000 },
-  { nodes: 40, guests: 1_000, goalMs: 2_000 },
-  { nodes: 100, guests: 10_000, goalMs: 4_000 },
+const SIZES = [
+  { nodes: 16, guests: 400 },
+  { nodes: 40, guests: 1_000 },
+  { nodes: 100, guests: 10_000 },
 ] as const;
 
 const RUNS = 5;
 const PROBE = fileURLToPath(new URL('./speed-probe.ts', import.meta.url));
 
 /**
- * Times one seed per family at each size that has a goal. The slowest time includes each process's first,
- * cold run.
+ * Times one seed per family at each size. The slowest time includes each process's first, cold run.
  */
 export function measureSpeed(
   families: readonly string[] = FAMILIES.map(({ name }) => name),
 ): readonly SpeedResult[] {
-  return GOALS.flatMap(({ goalMs, ...size }) => {
+  return SIZES.flatMap((size) => {
     const { peakMib: caseMib } = probe('equal', size, 0);
     return families.map((family) => {
       const { durations, peakMib, moves, withinTolerance } = probe(family, size, RUNS);
       return {
         ...size,
         family,
-        goalMs,
         moves,
         withinTolerance,
         medianMs: medianOf(durations),

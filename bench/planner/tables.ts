@@ -132,7 +132,7 @@ export function speedTable(results: readonly SpeedResult[]): Table {
   const columns = [
     { title: 'SIZE' },
     { title: 'FAMILY' },
-    ...['MOVES', 'WITHIN', 'MEDIAN MS', 'MAX MS', 'GOAL MS', 'PEAK MIB', 'CASE ALONE'].map(right),
+    ...['MOVES', 'WITHIN', 'MEDIAN MS', 'MAX MS', 'PEAK MIB', 'CASE ALONE'].map(right),
   ];
   const rows = results.map((each) => [
     `${each.nodes} x ${each.guests}`,
@@ -141,7 +141,6 @@ export function speedTable(results: readonly SpeedResult[]): Table {
     each.withinTolerance ? 'yes' : 'no',
     each.medianMs.toFixed(0),
     each.mostMs.toFixed(0),
-    `< ${each.goalMs}`,
     each.peakMib.toFixed(0),
     each.caseMib.toFixed(0),
   ]);

@@ -26,8 +26,6 @@ interface Scenario {
   readonly planners: readonly PlannerName[];
   /** The policy fields that differ from the defaults. */
   readonly spec: object;
-  /** What the first planner should reach with each seed. */
-  readonly goal: string;
 }
 
 /** The first scenario is the public benchmark, which the chart shows. */
@@ -38,7 +36,6 @@ const SCENARIOS: readonly Scenario[] = [
     seeds: 3,
     planners: ['Optimize', 'window: 15m', 'Cslb', 'greedy'],
     spec: { tolerance: '10%' },
-    goal: '-',
   },
   {
     about: 'three such weeks',
@@ -46,7 +43,6 @@ const SCENARIOS: readonly Scenario[] = [
     seeds: 1,
     planners: ['window: 15m'],
     spec: { tolerance: '10%' },
-    goal: '6 h, 150 migrations',
   },
   {
     about: '200 evaluations with noise of 10 %, 6 nodes, 60 guests',
@@ -55,7 +51,6 @@ const SCENARIOS: readonly Scenario[] = [
     planners: ['Optimize'],
     // The high limit lets one run fix the initial imbalance.
     spec: { tolerance: '10%', maxMigrations: 100 },
-    goal: '2 runs',
   },
   {
     about: '12 hours of 36 VMs that are busy a tenth of the time',
@@ -63,11 +58,10 @@ const SCENARIOS: readonly Scenario[] = [
     seeds: 10,
     planners: ['Optimize'],
     spec: {},
-    goal: '2 migrations',
   },
 ];
 
-export interface ScenarioResult extends Pick<Scenario, 'about' | 'goal'> {
+export interface ScenarioResult extends Pick<Scenario, 'about'> {
   readonly planner: PlannerName;
   readonly tolerance: number;
   /** One replay per seed. */
@@ -76,14 +70,14 @@ export interface ScenarioResult extends Pick<Scenario, 'about' | 'goal'> {
 
 export async function measureOverTime(report: (what: string) => void): Promise<readonly ScenarioResult[]> {
   const results: ScenarioResult[] = [];
-  for (const { about, courseOf, seeds, planners, spec, goal } of SCENARIOS) {
+  for (const { about, courseOf, seeds, planners, spec } of SCENARIOS) {
     const { tolerance } = balanceSettings(specOf(spec));
     for (const planner of planners) {
       report(`${about}: ${planner} ...`);
       const replays: Replay[] = [];
       for (let seed = 1; seed <= seeds; seed += 1)
         replays.push(await replay(courseOf(seed), BALANCERS[planner](spec)));
-      results.push({ about, planner, tolerance, replays, goal: planner === planners[0] ? goal : '-' });
+      results.push({ about, planner, tolerance, replays });
     }
   }
   return results;

@@ -11,9 +11,8 @@ export function timeTable(results: readonly ScenarioResult[]): Table {
       ...['SEEDS', 'HOURS OUT', 'RUNS', 'MIGRATIONS', 'GIB', 'RETURNS'].map(
         (title) => ({ title, align: 'right' }) as const,
       ),
-      { title: 'GOAL' },
     ],
-    rows: results.map(({ about, planner, tolerance, replays, goal }) => {
+    rows: results.map(({ about, planner, tolerance, replays }) => {
       const figure = (value: (replay: Replay) => number, digits = 0) => {
         const values = replays.map(value);
         const mean = values.reduce((sum, each) => sum + each, 0) / values.length;
@@ -29,7 +28,6 @@ export function timeTable(results: readonly ScenarioResult[]): Table {
         figure(({ moves }) => moves.length),
         figure(movedGiB),
         figure(countReturns),
-        goal,
       ];
     }),
   };
