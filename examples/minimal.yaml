@@ -4,7 +4,7 @@ kind: Secret
 metadata: {name: lab-pve}
 type: pve-cslb.io/credentials
 stringData:
-  tokenId: balancer@pve!operator
+  tokenId: cslb@pve!operator
   tokenSecret: 6e4b7a52-0000-4c1d-9f3e-0123456789ab
   # The token is sent only to these endpoints, and only if this CA signed their certificates.
   endpoints: |

@@ -1,7 +1,7 @@
 # A simulated cluster with one busy node: cslb simulate --scenario examples/skewed.yaml
 cluster: {name: lab}
 users:
-  - name: balancer@pve
+  - name: cslb@pve
     acl: [{path: /, privileges: [VM.Audit, VM.Migrate, Sys.Audit, Datastore.Audit, Pool.Audit]}]
     tokens: [{id: operator, secret: 6e4b7a52-0000-4c1d-9f3e-0123456789ab, privsep: false}]
 nodes:

@@ -10,7 +10,7 @@ spec:
     template:
       type: pve-cslb.io/credentials
       data:
-        tokenId: balancer@pve!operator
+        tokenId: cslb@pve!operator
         tokenSecret: "{{ .secret }}"
         endpoints: |                 # the token is sent nowhere else
           https://pve1.example:8006

@@ -64,7 +64,7 @@ dry run, nothing is migrated.
 Exit code: 0 done, 2 invalid input, 1 a failed migration, a concurrent run or any other error.
 
 Examples:
-  cslb balance --dry-run --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
+  cslb balance --dry-run --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
   cslb balance --dry-run --proxmox-backend local
   pve-cslb -c /etc/cslb.yaml
 `,

@@ -47,7 +47,7 @@ Exit code: 0 yes, 3 no, 2 invalid input, 1 unknown or any other error.
 
 Examples:
   cslb check
-  cslb check --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
+  cslb check --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
   cslb check --snapshot lab.json --without pve3
   cslb check --snapshot lab.json --growth 20% --with-node memory=256Gi,cpus=32
 `,

@@ -71,7 +71,7 @@ only after migrations, or when the guest uses up the capacity for placement.fail
 or anything else.
 
 Examples:
-  cslb place --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem --memory 16Gi --cpus 4
+  cslb place --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem --memory 16Gi --cpus 4
   cslb place --snapshot lab.json --like 104 --output json
   cslb place --snapshot lab.json --like 104 --count 5
 `,

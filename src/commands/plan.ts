@@ -69,7 +69,7 @@ Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are propo
 
 Examples:
   cslb plan
-  cslb plan --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
+  cslb plan --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
   cslb plan --proxmox-backend ssh --proxmox-node pve1.example
   cslb plan --snapshot lab.json --policy policy.yaml
   cslb plan --snapshot lab.json --policy new.yaml --compare old.yaml --strict --output markdown

@@ -41,7 +41,7 @@ Each of these can be set in the environment, --token-id as CSLB_TOKEN_ID.
 Exit code: 0 done, 2 invalid input, 1 anything else.
 
 Examples:
-  cslb snapshot --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem lab.json
+  cslb snapshot --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem lab.json
   cslb snapshot --anonymise --policy policy.yaml bug.json
 `,
   options: ALL_OPTIONS,

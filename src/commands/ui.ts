@@ -35,7 +35,7 @@ ${describeOptions(CONNECTION_OPTIONS)}
 
 Examples:
   cslb ui
-  cslb ui --proxmox-node pve1.example --token-id 'balancer@pve!cslb' --ca-file pve-root-ca.pem
+  cslb ui --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
   cslb ui --snapshot lab.json --strategy Optimize
 `,
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },

@@ -27,6 +27,9 @@ function blocksOf(page: string, heading: string): readonly string[] {
 
 describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   const page = read('docs/guides/install.md');
+  const [prepare = '', build = '', ...connect] = blocksOf(page, 'Install');
+  // The second block uses a variable of the first.
+  const install = `${prepare}${build}`;
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-install-'));
   let controlPlane: ControlPlane;
   let path: string;
@@ -43,13 +46,19 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     symlinkSync('.', join(directory, 'pve-cslb-operator'));
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
     // These tools are stubs, because the image tests cover the build.
-    for (const program of ['git', 'docker']) symlinkSync('/bin/true', join(directory, program));
+    for (const program of ['npm', 'docker']) symlinkSync('/bin/true', join(directory, program));
+    checkOut('1234567');
   });
 
   after(async () => {
     await controlPlane.stop();
     rmSync(directory, { recursive: true });
   });
+
+  /** Makes `git` report this commit, which becomes the image's tag. */
+  function checkOut(commit: string): void {
+    writeFileSync(join(directory, 'git'), `#!/bin/sh\necho ${commit}\n`, { mode: 0o755 });
+  }
 
   /** Runs a block as a user would, except that watches time out. */
   function type(block: string): Promise<CommandResult> {
@@ -77,7 +86,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   };
 
   it('install', async () => {
-    await succeeds(blocksOf(page, 'Install'));
+    await succeeds([install, ...connect]);
     expect(await names('deployments', 'pve', 'bpol', 'secrets')).to.include.members([
       'deployment.apps/pve-cslb-operator',
       'pvecluster.pve-cslb.io/lab',
@@ -93,7 +102,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     );
     expect(blocks.length).to.be.greaterThan(8);
     for (const block of blocks) {
-      const { stderr } = await type(`NS=pve-cslb-system NAMESPACE=pve-cslb-system\n${block}`);
+      const { stderr } = await type(block);
       // There is no kubelet, so there are no pods.
       expect(stderr, block).to.match(/^(No resources found in pve-cslb-system namespace\.\n)*$/);
     }
@@ -105,7 +114,8 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
         .stdout;
     const before = await images();
     const [upgrade = '', ...rollback] = blocksOf(page, 'Upgrade');
-    await succeeds([upgrade]);
+    checkOut('89abcde');
+    await succeeds([install, upgrade]);
     expect(await images()).to.not.equal(before);
     await succeeds(rollback);
     const { stdout } = await controlPlane.kubectl([
@@ -124,7 +134,6 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   });
 
   it("and those that the release's notes print", async () => {
-    const [, install = ''] = blocksOf(page, 'Install');
     const { stdout } = await type(install);
     const [, notes = ''] = stdout.split('\nNOTES:\n');
     const commands = notes.replaceAll(/ \\\n */g, ' ').match(/^ +(kubectl|helm) .*$/gm) ?? [];

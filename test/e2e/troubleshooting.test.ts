@@ -47,7 +47,7 @@ describe('docs/operations/troubleshooting.md explains', () => {
     shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
     const operator = lab.startOperator();
     cluster = await lab.addCluster('lab', skewedCluster('lab', { migrationBandwidth: '2Mi' }));
-    await lab.addPolicy('lab', { maxMigrations: 1, interval: '10s' });
+    await lab.addPolicy('lab', { strategy: 'Optimize', maxMigrations: 1, interval: '10s' });
     await lab.policyWhen('lab', 'is migrating', ({ status }) => status?.migrations?.[0]?.upid !== undefined);
     await operator.stop();
   });
@@ -63,11 +63,11 @@ describe('docs/operations/troubleshooting.md explains', () => {
     for (const { command, output } of answers) {
       // Other tests have policies on the same API server.
       const here = command
-        .replaceAll('--namespace proxmox', `--namespace ${lab.namespace}`)
+        .replaceAll('--namespace pve-cslb-system', `--namespace ${lab.namespace}`)
         .replaceAll('--all-namespaces', `--namespace ${lab.namespace}`);
       const { code, stdout, stderr } = await shell.run(here);
       expect(code, `${command}\n${stderr}`).to.equal(0);
-      expect(shapeOf(stdout), command).to.equal(shapeOf(output.replaceAll('proxmox', lab.namespace)));
+      expect(shapeOf(stdout), command).to.equal(shapeOf(output.replaceAll('pve-cslb-system', lab.namespace)));
     }
   }
 

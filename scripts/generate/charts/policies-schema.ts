@@ -61,9 +61,9 @@ function credentials(): JsonSchema {
     description: 'A Secret that exists, or what is put into one of the type pve-cslb.io/credentials.',
     ...closed({
       existingSecret: { ...text('The name of a Secret that exists, with this type.'), ...NAME },
-      tokenId: text('The id of an API token, such as balancer@pve!operator.'),
+      tokenId: text('The id of an API token, such as cslb@pve!operator.'),
       tokenSecret: text('Its secret.'),
-      username: text('A user with realm, such as balancer@pve, where no token can be used.'),
+      username: text('A user with realm, such as cslb@pve, where no token can be used.'),
       password: text('The password of the user.'),
       bindEndpoints: {
         type: 'boolean',

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { MAINTENANCE_REASONS, REASONS } from '../../../src/api/reasons.ts';
 import {
   API_VERSION,
@@ -8,7 +9,7 @@ import {
 } from '../../../src/api/resource.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { readDefinition } from '../kind-definition.ts';
-import { fieldsOf, fieldTable } from './field.ts';
+import { type Field, fieldsOf, fieldTable } from './field.ts';
 import { kindPage } from './kind-page.ts';
 import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES } from './other-names.ts';
 import { linkSharedTypes, type SharedType, sharedTypesOf } from './shared-types.ts';
@@ -26,11 +27,14 @@ export function generateDocs(root: URL): readonly GeneratedFile[] {
     return { definition, fields: fieldsOf(definition.schema) };
   });
   const types = sharedTypesOf(kinds.map(({ fields }) => fields));
+  const policyFields = kinds.find(({ definition }) => definition.kind === BALANCE_POLICY.kind)?.fields ?? [];
   return [
     page('api', overview(types)),
-    ...kinds.map(({ definition, fields }) =>
-      page(definition.kind.toLowerCase(), kindPage(definition, linkSharedTypes(fields, types))),
-    ),
+    ...kinds.map(({ definition, fields }) => {
+      const described = definition.kind === NODE_MAINTENANCE.kind ? policyFields : [];
+      const paragraphs = kindPage(definition, linkSharedTypes(fields, types), described);
+      return page(definition.kind.toLowerCase(), paragraphs);
+    }),
   ];
 }
 
@@ -53,11 +57,26 @@ function overview(types: readonly SharedType[]): readonly string[] {
     SECRET_RULES,
     meaningTable('Key', SECRET_KEYS),
     '## Shared types',
-    ...types.flatMap(({ name, listPath, fields }) => [
-      `### ${name}`,
-      fieldTable(fields.map((field) => ({ ...field, path: field.path.replace(`${listPath}[].`, '') }))),
-    ]),
+    ...types.flatMap((type) => typeSection(type, types)),
   ];
+}
+
+/** A finished migration keeps most fields of a migration, so its section only names them. */
+function typeSection(type: SharedType, types: readonly SharedType[]): readonly string[] {
+  const base = type.name === 'FinishedMigration' ? types.find(({ name }) => name === 'Migration') : undefined;
+  const baseFields = base ? entryFields(base) : [];
+  const isInherited = (field: Field) => baseFields.some((other) => isDeepStrictEqual(field, other));
+  const fields = entryFields(type);
+  const names = fields.filter(isInherited).map(({ path }) => code(path));
+  return [
+    `### ${type.name}`,
+    ...(base ? [`As in [Migration](#migration): ${names.join(', ')}.`] : []),
+    fieldTable(fields.filter((field) => !isInherited(field))),
+  ];
+}
+
+function entryFields({ listPath, fields }: SharedType): readonly Field[] {
+  return fields.map((field) => ({ ...field, path: field.path.replace(`${listPath}[].`, '') }));
 }
 
 function meaningTable(title: string, meanings: Readonly<Record<string, string>>): string {

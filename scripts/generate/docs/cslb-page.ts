@@ -22,9 +22,10 @@ export async function generateCslbPage(root: URL): Promise<GeneratedFile> {
     [CONNECTION, connectionTable()],
     ['kubectl', await kubectlTable()],
   ]);
+  const { options: planOptions = {} } = (await COMMANDS.find(({ name }) => name === 'plan')?.load()) ?? {};
   for (const { name, load } of COMMANDS) {
     const { options } = await load();
-    if (options) tables.set(name, commandTable(options));
+    if (options) tables.set(name, commandTable(options, name === 'plan' ? {} : planOptions));
   }
   const text = readFileSync(new URL(PATH, root), 'utf8').replace(
     /(<!-- options: (\w+) -->\n).*?(<!-- end -->)/gs,
@@ -46,14 +47,17 @@ function connectionTable(): string {
   return table(['Option', 'Variable', 'Meaning'], rows);
 }
 
-function commandTable(options: OptionTable): string {
-  return table(
-    ['Option', 'Meaning'],
-    Object.entries(without(options, CONNECTION_OPTIONS))
-      // The section on connecting explains this option once for all commands that only read.
-      .filter(([, option]) => option !== SET_UP_OPTION['config-file'])
-      .map(([name, option]) => [code(usageOf(name, option)), option.help]),
-  );
+/** Lists a command's options, but only names those that the table of `cslb plan` has explained. */
+function commandTable(options: OptionTable, planOptions: OptionTable): string {
+  const entries = Object.entries(without(options, CONNECTION_OPTIONS))
+    // The section on connecting explains this option once for all commands that only read.
+    .filter(([, option]) => option !== SET_UP_OPTION['config-file']);
+  const repeated = entries.filter(([name, { help }]) => planOptions[name]?.help === help);
+  const rows = entries
+    .filter((entry) => !repeated.includes(entry))
+    .map(([name, option]) => [code(usageOf(name, option)), option.help]);
+  const names = repeated.map(([name]) => code(`--${name}`)).join(', ');
+  return table(['Option', 'Meaning'], [...rows, ...(names ? [[names, 'as for [`plan`](#cslb-plan)']] : [])]);
 }
 
 async function kubectlTable(): Promise<string> {
@@ -72,7 +76,16 @@ async function kubectlTable(): Promise<string> {
     ...optionRows('all but `init`', { 'all-namespaces': allNamespaces }),
     ...optionRows('all', access),
   ];
-  return table(['Command', 'Option', 'Meaning'], [...own.flat(), ...shared]);
+  return table(['Command', 'Option', 'Meaning'], [...mergeCommands(own.flat()), ...shared]);
+}
+
+/** Gives an option that several commands have one row, which names them all. */
+function mergeCommands(rows: readonly string[][]): string[][] {
+  const groups = Map.groupBy(rows, ([, usage, help]) => `${usage} ${help}`);
+  return [...groups.values()].map((group) => [
+    group.map(([command]) => command).join(', '),
+    ...(group[0] ?? []).slice(1),
+  ]);
 }
 
 function optionRows(command: string, options: OptionTable): string[][] {

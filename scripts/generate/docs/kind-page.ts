@@ -1,10 +1,21 @@
+import { isDeepStrictEqual } from 'node:util';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { type Field, fieldTable } from './field.ts';
 import { code, table } from './table.ts';
 
-/** Returns the paragraphs of a kind's reference page. */
-export function kindPage(definition: KindDefinition, fields: readonly Field[]): readonly string[] {
+/** A description that only refers to the policy's field of the same name. */
+const AS_IN_POLICY = 'As in a BalancePolicy.';
+
+/**
+ * Returns the paragraphs of a kind's reference page.
+ * @param policyFields Fields that the page of the BalancePolicy explains, so that this page only names them.
+ */
+export function kindPage(
+  definition: KindDefinition,
+  fields: readonly Field[],
+  policyFields: readonly Field[],
+): readonly string[] {
   const { kind, schema, plural, shortNames, columns } = definition;
   const below = (parent: string) => fields.filter(({ path }) => path.startsWith(`${parent}.`));
   const columnNames = columns.map(
@@ -12,9 +23,9 @@ export function kindPage(definition: KindDefinition, fields: readonly Field[]): 
   );
   const body = schema.properties?.spec
     ? [
-        ...['## Spec', fieldTable(below('spec'))],
+        ...['## Spec', ...describeFields(below('spec'), policyFields)],
         ...['## Validation', constraintList(fields)],
-        ...['## Status', fieldTable(below('status'))],
+        ...['## Status', ...describeFields(below('status'), policyFields)],
         ...['## Conditions', conditionTable(kind)],
       ]
     : ['## Fields', fieldTable(fields)];
@@ -24,6 +35,22 @@ export function kindPage(definition: KindDefinition, fields: readonly Field[]): 
     ...body,
     '## Columns',
     `\`kubectl get ${shortNames[0] ?? plural}\` prints ${columnNames.join(', ')}.`,
+  ];
+}
+
+function describeFields(fields: readonly Field[], policyFields: readonly Field[]): readonly string[] {
+  const isSame = (field: Field) => policyFields.some((other) => isDeepStrictEqual(field, other));
+  // A nested field stays beside its parent, unless that is the same too.
+  const parents = fields.filter((field) => field.path.split('.').length === 2 && isSame(field));
+  const repeated = fields.filter(
+    (field) =>
+      field.description === AS_IN_POLICY ||
+      (isSame(field) && parents.some(({ path }) => `${field.path}.`.startsWith(`${path}.`))),
+  );
+  const names = repeated.map(({ path }) => code(path)).join(', ');
+  return [
+    fieldTable(fields.filter((field) => !repeated.includes(field))),
+    ...(names ? [`As in a [BalancePolicy](balancepolicy.md): ${names}.`] : []),
   ];
 }
 

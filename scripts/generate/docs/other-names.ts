@@ -16,9 +16,9 @@ export const SECRET_RULES = `The [Secret](../guides/connection.md) has the type 
 If it has \`ca.crt\` or \`fingerprints\`, \`insecureSkipVerify\` is rejected.`;
 
 export const SECRET_KEYS: Readonly<Record<string, string>> = {
-  tokenId: 'An API token, such as `balancer@pve!operator`.',
+  tokenId: 'An API token, such as `cslb@pve!operator`.',
   tokenSecret: "The token's secret.",
-  username: 'A user with realm, such as `balancer@pve`.',
+  username: 'A user with realm, such as `cslb@pve`.',
   password: "The user's password.",
   endpoints: 'Optional. The only endpoints that may receive the credentials, one per line.',
   'ca.crt': 'Optional. The CA certificate as PEM. Replaces `spec.tls.caRef`.',

@@ -15,6 +15,7 @@ const LIST_PATHS = {
   Migration: 'status.migrations',
   FinishedMigration: 'status.history',
   Cooldown: 'status.cooldowns',
+  Displaced: 'status.displaced',
   HardToMigrate: 'status.hardToMigrate',
   FailingTarget: 'status.failingTargets',
 };

@@ -40,7 +40,7 @@ export const CONNECTION_OPTIONS = {
   'token-id': {
     value: 'ID',
     excludes: ['proxmox-user'],
-    help: 'an API token, such as balancer@pve!cslb',
+    help: 'an API token, such as cslb@pve!operator',
   },
   'token-secret-file': {
     value: 'FILE',

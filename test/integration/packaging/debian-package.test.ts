@@ -142,7 +142,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
         .and.not.match(/troff:|<standard input>/);
       for (const option of Object.keys((await load()).options ?? {})) expect(page).to.include(`--${option}`);
     }
-    expect(await man('pve-cslb')).to.include("--token-id 'balancer@pve!cslb'");
+    expect(await man('pve-cslb')).to.include("--token-id 'cslb@pve!operator'");
     expect(await man('kubectl-cslb-approve')).to.include('--plan ID');
   });
 

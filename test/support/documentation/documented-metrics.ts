@@ -8,7 +8,7 @@ export interface DocumentedMetric {
   readonly type: string;
   /** Separated by commas. */
   readonly labels: string;
-  readonly unit: string;
+
   readonly meaning: string;
 }
 
@@ -17,10 +17,10 @@ export function documentedMetrics(): readonly DocumentedMetric[] {
     .split('\n')
     .filter((line) => line.startsWith('| `'))
     .map((line) => {
-      const [name = '', type = '', labels = '', unit = '', meaning = ''] = line
+      const [name = '', type = '', labels = '', meaning = ''] = line
         .split('|')
         .slice(1, -1)
         .map((cell) => cell.trim().replaceAll('`', ''));
-      return { name, type, labels, unit, meaning };
+      return { name, type, labels, meaning };
     });
 }

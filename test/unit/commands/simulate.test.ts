@@ -94,7 +94,10 @@ describe('cslb simulate', () => {
       return value;
     });
     expect(names).to.include('nodes').and.to.include('maxRestart');
-    const words = new Set((await DOCUMENTED).match(/\w+/g));
+    // Only tests can see what `judge` finds, so the simulator's own page describes it.
+    const internals = await readFile(new URL('../../../simulator/README.md', import.meta.url), 'utf8');
+    const [, invariants = ''] = /^## Invariants(.*?)^## /ms.exec(internals) ?? [];
+    const words = new Set(`${await DOCUMENTED}${invariants}`.match(/\w+/g));
     expect([...names].filter((name) => !words.has(name))).to.deep.equal([]);
   });
 

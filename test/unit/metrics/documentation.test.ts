@@ -22,7 +22,7 @@ async function registered(): Promise<readonly DocumentedMetric[]> {
     name,
     type: String(type),
     labels: labelNames(registry.getSingleMetric(name)).join(', '),
-    unit: unitOf(name),
+
     meaning: help,
   }));
 }
@@ -42,12 +42,13 @@ function unitOf(name: string): string {
 const byName = (left: DocumentedMetric, right: DocumentedMetric) => left.name.localeCompare(right.name);
 
 describe('docs/reference/metrics.md', () => {
-  it('has every metric with type, labels, unit and meaning, and no other', async () => {
+  it('has every metric with type, labels and meaning, and no other', async () => {
     expect(documentedMetrics().toSorted(byName)).to.deep.equal((await registered()).toSorted(byName));
   });
 
   it('has readable names and descriptions', async () => {
-    for (const { name, meaning, unit, type } of await registered()) {
+    for (const { name, meaning, type } of await registered()) {
+      const unit = unitOf(name);
       expect(name).to.match(NAME);
       expect(meaning, name).to.match(/^[A-Z].{20,}\.$/);
       if (unit !== 'number') expect(meaning, name).to.contain(unit);

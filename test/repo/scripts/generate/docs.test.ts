@@ -42,6 +42,11 @@ function rowsOf(text: string): readonly (readonly string[])[] {
     );
 }
 
+/** Returns the fields that a text only names, because another table explains them. */
+function referredIn(text: string): readonly string[] {
+  return [...text.matchAll(/^As in .*: (.*)\.$/gm)].flatMap(([, names = '']) => names.split(', '));
+}
+
 describe('the API reference', () => {
   const files = generateDocs(ROOT);
   const pageOf = (name: string) =>
@@ -57,12 +62,17 @@ describe('the API reference', () => {
       const rows = rowsOf(pageOf(kind)).filter((row) => row.length === 3);
       const paths = rows.flatMap(([path = '', type = '']) => {
         const [, linked = ''] = /^\[(\w+)\]/.exec(type) ?? [];
-        return [path, ...rowsOf(section(text, linked)).map(([name]) => `${path}[].${name}`)];
+        const described = section(text, linked);
+
+        const names = [...rowsOf(described).map(([name]) => name), ...referredIn(described)];
+        return [path, ...names.map((name) => `${path}[].${name}`)];
       });
       const expected = pathsOf(schema, '').filter(
         (path) => !/^(apiVersion|kind|metadata|spec|status)$|\]$/.test(path),
       );
-      expect(paths.map((path) => path.replaceAll('`', ''))).to.have.members(expected);
+      expect([...paths, ...referredIn(pageOf(kind))].map((path) => path.replaceAll('`', ''))).to.have.members(
+        expected,
+      );
       for (const row of rows) expect(row.at(-1), row[0]).to.match(/^[A-Z].*\.$/);
     });
   }
@@ -78,8 +88,8 @@ describe('the API reference', () => {
     expect([...new Set(types)].sort()).to.deep.equal(Object.keys(CONDITION).sort());
     for (const [kind, meanings] of Object.entries(CONDITION_MEANINGS)) {
       for (const [type, statuses] of Object.entries(meanings)) {
-        // These two are there only while they are True.
-        const momentary = type === 'Reconciling' || type === 'Stalled';
+        // These are there only while they are True.
+        const momentary = ['Reconciling', 'Stalled', 'GuestsDisplaced'].includes(type);
         expect(Object.keys(statuses)).to.deep.equal(momentary ? ['True'] : ['True', 'False', 'Unknown']);
         expect(pageOf(kind)).to.include([code(type), ...Object.values(statuses)].join(' | '));
       }

@@ -1,0 +1,55 @@
+import { globSync, readFileSync } from 'node:fs';
+import { expect } from 'chai';
+
+const ROOT = new URL('../../../', import.meta.url);
+const MAX_WORDS = 56_000;
+const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
+const CHART_PAGES = globSync(['helm/*/README.md', 'helm/*/templates/NOTES.txt'], { cwd: ROOT });
+
+function read(page: string): string {
+  return readFileSync(new URL(page, ROOT), 'utf8');
+}
+
+/** Returns each match in the manual and the charts' pages, with its page. */
+function matchesOf(pattern: RegExp): readonly { readonly page: string; readonly text: string }[] {
+  const matches = [...MANUAL, ...CHART_PAGES].flatMap((page) =>
+    [...read(page).replaceAll('\\\n', '').matchAll(pattern)].map(([text]) => ({ page, text })),
+  );
+  expect(matches).to.not.be.empty;
+  return matches;
+}
+
+describe('the manual', () => {
+  it('has at most 56,000 words, as `wc -w` counts them', () => {
+    const words = MANUAL.flatMap((page) => read(page).match(/\S+/g) ?? []);
+    expect(words.length).to.be.within(1, MAX_WORDS);
+  });
+
+  it('uses the namespace pve-cslb-system for everything but the Machines of Cluster API', () => {
+    const commands = matchesOf(/(kubectl|helm) [^`\n]*(--namespace| -n)[ =][a-z].*/g);
+    const others = commands.filter(({ text }) => !/[ =]pve-cslb-system\b|machines\.cluster/.test(text));
+    expect(others).to.deep.equal([]);
+  });
+
+  it('names a namespace in every kubectl command that addresses one of our objects', () => {
+    const commands = matchesOf(
+      /^kubectl (?!cslb|delete crd).*\b(bpol|nmaint|balancepolicy|pvecluster|guestreports)\b.*/gm,
+    );
+    expect(commands.filter(({ text }) => !/--namespace|--all-namespaces/.test(text))).to.deep.equal([]);
+  });
+
+  it('calls the Proxmox user cslb@pve, as init does', () => {
+    // The simulator's sample scenario also has an admin.
+    const users = matchesOf(/[\w-]+@pve\b(?![\d.])/g);
+    expect(users.filter(({ text }) => text !== 'cslb@pve' && text !== 'admin@pve')).to.deep.equal([]);
+  });
+
+  it('installs the plugin and the operator with the same commands on every page', () => {
+    const plugin = /^npm pack\n.*/gm;
+    const image = /^docker build .*\n.*/gm;
+    const chart = /^helm (install|upgrade).* \.\/helm\/pve-cslb-operator .*/gm;
+    for (const command of [plugin, image, chart]) {
+      expect([...new Set(matchesOf(command).map(({ text }) => text))]).to.have.lengthOf(1);
+    }
+  });
+});
