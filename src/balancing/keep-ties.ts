@@ -2,7 +2,7 @@ import { abbreviateList } from '../lib/text/listing.ts';
 import { guestBlock } from './constraints/guest-block.ts';
 import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
 import { countBrokenTies, privateNetworksOf } from './constraints/node-ties.ts';
-import { availableMemoryBytes, targetBlock } from './constraints/target-block.ts';
+import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
 import { compareNames } from './model/order.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
@@ -83,7 +83,9 @@ function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, sh
   });
   const mayLeave = (guest: Guest) => guestBlock(guest, index, settings) === undefined;
   // A guest that cannot leave a rebooting node goes down with it, or keeps the drain from starting.
-  const members = settings.placement.leavesStoppedGuests ? leaving.filter(mayLeave) : leaving;
+  const members = settings.placement.leavesStoppedGuests
+    ? leaving.filter((guest) => mayLeave(guest) && suitsAnotherNode(guest, index))
+    : leaving;
   const groups = groupsOf(members, settings)
     .filter((guests) => guests.length > 1 || nodeOfFirstLeavers(guests, scope) !== undefined)
     .map((guests) => ({ guests, targets: guests.every(mayLeave) ? groupTargets(guests, scope) : [] }));
@@ -137,6 +139,15 @@ function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, sh
   for (let tier = 0; singles.some(({ tiers }) => tier < tiers.length); tier += 1)
     add(wishes(tier, best.limits));
   return explained(best);
+}
+
+/** A node that is not online may suit the guest. */
+function suitsAnotherNode(guest: Guest, index: ClusterIndex): boolean {
+  return index.nodes.some(
+    (node) =>
+      node.name !== guest.node &&
+      (node.availability !== 'Online' || ownTargetBlock(guest, node, index) === undefined),
+  );
 }
 
 function staying(guests: readonly Guest[]): Limit {

@@ -100,6 +100,15 @@ describe('the drain of tied guests', () => {
     expect(plan(guests, [50, 0]).targets).to.deep.equal({ 1: 'b' });
   });
 
+  it('leaves behind only the guest of a private network that suits no other node, if its node reboots', () => {
+    const lacks = ['b', 'c'].map((name) => ({ kind: 'Network', node: name, network: 'wan' }) as const);
+    const firewall = vm(1, 2, [], { examination: examined({ ties: [bridge('x')], lacks }) });
+    const reboot = optimize({ placement: { drainNodes: ['a'], leavesStoppedGuests: true } });
+    const guests = [firewall, vm(2, 10, [bridge('x')]), vm(3, 10, [bridge('x')])];
+    expect(plan(guests, [0, 1], reboot).targets).to.deep.equal({ 2: 'b', 3: 'b' });
+    expect(plan(guests, [0, 1]).targets).to.deep.equal({});
+  });
+
   it('leaves a private network whole if one of its guests cannot leave', () => {
     const { targets, skipped } = plan(
       [vm(1, 10, [bridge('x')]), vm(2, 10, [bridge('x')], { lock: 'backup' })],
@@ -117,6 +126,18 @@ describe('the balancing of guests that are away from home', () => {
   it('moves a guest home despite a tie to its present node, even a certain one', () => {
     const ties = [{ ...bridge('x'), harm: 'Outage' } as const];
     expect(plan([vm(1, 20, ties, away)], [20, 20], optimize()).targets).to.deep.equal({ 1: 'a' });
+  });
+
+  it('lets Cslb move a guest home despite a tie to its present node, but to no third node', () => {
+    const guests = [
+      vm(1, 20, [backup('a', 'c')], away),
+      vm(2, 20, [], { node: 'b', lock: 'backup' }),
+      vm(3, 20, [snippet('a', 'c')], away),
+    ];
+    const { targets } = plan(guests, [20, 30], { ...home, strategy: 'Cslb' });
+    expect(new Set(Object.values(targets))).to.have.keys('a');
+    const withoutHome = optimize({ exclusions: { nodes: ['a'] } });
+    expect(plan(guests, [20, 0], { ...withoutHome, strategy: 'Cslb' }).targets).to.deep.equal({});
   });
 
   it('moves a guest to no third node', () => {
