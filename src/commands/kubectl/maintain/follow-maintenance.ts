@@ -11,7 +11,9 @@ import type { MaintenanceSession } from './session.ts';
 
 /** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
 export type WatchEnd =
-  | { readonly kind: 'Complete' | 'Deleted' | 'Interrupted' }
+  | { readonly kind: 'Deleted' | 'Interrupted' }
+  /** `harm` names the guests that stay away from the node that they are tied to. */
+  | { readonly kind: 'Complete'; readonly harm: string | undefined }
   | { readonly kind: 'Stalled'; readonly message: string };
 
 const POLL_MS = 2_000;
@@ -99,10 +101,14 @@ function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Sta
 }
 
 function endOf(maintenance: StoredMaintenance): WatchEnd | undefined {
-  if (isTrue(maintenance, 'Complete')) return { kind: 'Complete' };
+  const { conditions, displaced } = maintenance.status ?? {};
+  const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
+  // The condition for the last node's guests follows one reconcile after `Complete`.
+  if (isTrue(maintenance, 'Complete') && (!displaced || harm !== undefined))
+    return { kind: 'Complete', harm };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
   return {
     kind: 'Stalled',
-    message: findCondition(maintenance.status?.conditions, 'Stalled')?.message ?? '',
+    message: findCondition(conditions, 'Stalled')?.message ?? '',
   };
 }

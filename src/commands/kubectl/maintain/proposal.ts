@@ -2,6 +2,7 @@ import type { PreviewedGuest, PreviewStatus } from '../../../api/generated/node-
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import {
   isSettingRemedy,
+  needsPerson,
   type RemedySettings,
   SETTING_REMEDIES,
   type SettingRemedy,
@@ -67,36 +68,56 @@ export interface Proposal {
   readonly used: readonly SettingRemedy[];
 }
 
-/**
- * Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing.
- *
- * @param accepted The settings that flags have accepted. They decide where there is a choice.
- */
-export async function propose(
-  spec: NewSpec,
-  accepted: readonly SettingRemedy[],
-  previewOf: (spec: NewSpec) => Promise<PreviewStatus>,
-): Promise<Proposal> {
-  let chosen: readonly SettingRemedy[] = accepted.filter((setting) => setting === 'CopyLocalDisks');
-  for (;;) {
-    const preview = await previewOf({ ...spec, ...settingsOf(chosen) });
-    const missing = preview.blockers.flatMap(
-      ({ remedy }) =>
-        optionsFor(remedy, { spec, accepted, preview }).find((each) => !chosen.includes(each)) ?? [],
-    );
-    if (missing.length === 0) return proposalOf(preview, chosen, accepted);
-    chosen = [...new Set([...chosen, ...missing])];
-  }
+interface Wish {
+  readonly spec: NewSpec;
+  /** The settings that flags have accepted. They decide where there is a choice. */
+  readonly accepted: readonly SettingRemedy[];
+  /** Whether a policy may pass `containers: Restart` on to the maintenance. */
+  readonly mayInheritRestarts: boolean;
 }
 
-interface Choice {
-  readonly spec: NewSpec;
-  readonly accepted: readonly SettingRemedy[];
+type Previewer = (spec: NewSpec) => Promise<PreviewStatus>;
+
+/** Settings, and the preview that they give. */
+interface Trial {
+  readonly chosen: readonly SettingRemedy[];
   readonly preview: PreviewStatus;
 }
 
+/**
+ * Finds the fewest settings with which a preview has no blocker that a setting removes. A setting that affects
+ * no guest may still be needed, so it is dropped only if another preview does without it.
+ */
+export async function propose(wish: Wish, previewOf: Previewer): Promise<Proposal> {
+  const copies = wish.accepted.filter((setting) => setting === 'CopyLocalDisks');
+  const first = await addMissing(copies, wish, previewOf);
+  const needed = first.chosen.filter((setting) => usedBy(first.preview).includes(setting));
+  if (needed.length === first.chosen.length || first.preview.blockers.some(needsPerson))
+    return proposalOf({ ...first, chosen: needed }, wish);
+  const second = await addMissing(needed, wish, previewOf);
+  return proposalOf(second.preview.blockers.some(needsPerson) ? first : second, wish);
+}
+
+/** Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing. */
+async function addMissing(
+  chosen: readonly SettingRemedy[],
+  wish: Wish,
+  previewOf: Previewer,
+): Promise<Trial> {
+  const preview = await previewOf({ ...wish.spec, ...settingsOf(chosen) });
+  const missing = preview.blockers.flatMap(
+    ({ remedy }) => optionsFor(remedy, wish, preview).find((each) => !chosen.includes(each)) ?? [],
+  );
+  if (missing.length === 0) return { chosen, preview };
+  return await addMissing([...new Set([...chosen, ...missing])], wish, previewOf);
+}
+
 /** Returns the settings that may remove a blocker, the preferred one first. */
-function optionsFor(remedy: string, { spec, accepted, preview }: Choice): readonly SettingRemedy[] {
+function optionsFor(
+  remedy: string,
+  { spec, accepted }: Wish,
+  preview: PreviewStatus,
+): readonly SettingRemedy[] {
   if (remedy === 'RestartContainers' && !accepted.includes(remedy) && accepted.includes('ShutDownGuests'))
     return ['ShutDownGuests', remedy];
   if (isSettingRemedy(remedy)) return [remedy];
@@ -108,24 +129,22 @@ function optionsFor(remedy: string, { spec, accepted, preview }: Choice): readon
     : [];
 }
 
-function proposalOf(
-  preview: PreviewStatus,
-  chosen: readonly SettingRemedy[],
-  accepted: readonly SettingRemedy[],
-): Proposal {
-  const used = usedBy(preview);
-  const needed = chosen.filter((setting) => used.includes(setting));
-  if (!preview.guests.some(({ outcome }) => outcome === 'Blocked'))
-    return { preview, used, settings: settingsOf(needed) };
-  // It is not known yet what a busy guest will need. It gets what the flags accept, and not the restarts that
-  // a policy may allow.
-  const settings = settingsOf([...needed, ...accepted]);
-  if (used.includes('RestartContainers')) return { preview, used, settings };
+function proposalOf({ preview, chosen }: Trial, { accepted, mayInheritRestarts }: Wish): Proposal {
+  const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(preview).includes(each));
+  // It is not known yet what a busy guest will need, so it gets what the flags accept.
+  const settings = settingsOf(hasBlockedGuests(preview) ? [...chosen, ...accepted] : chosen);
+  if (!mayInheritRestarts || [...used, ...accepted].includes('RestartContainers'))
+    return { preview, used, settings };
+  // Nobody has accepted the restart of a container that is busy now, or arrives later.
   return {
     preview,
     used,
-    settings: { ...settings, migration: { containers: 'Never', ...settings.migration } },
+    settings: { ...settings, migration: { ...settings.migration, containers: 'Never' } },
   };
+}
+
+export function hasBlockedGuests({ guests }: PreviewStatus): boolean {
+  return guests.some(({ outcome }) => outcome === 'Blocked');
 }
 
 function usedBy({ guests }: PreviewStatus): readonly SettingRemedy[] {
@@ -148,5 +167,6 @@ function settingsOf(remedies: readonly SettingRemedy[]): RemedySettings {
 export function describeCost(setting: SettingRemedy, { guests, nodes }: PreviewStatus): string {
   const { affects, noun, cost } = SETTINGS[setting];
   const { size } = new Set(guests.filter(affects).map(({ vmid }) => vmid));
+  if (size === 0) return cost;
   return `${nodes.some(({ omitted }) => omitted) ? 'at least ' : ''}${countOf(size, noun)}: ${cost}`;
 }

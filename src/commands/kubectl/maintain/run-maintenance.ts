@@ -5,7 +5,7 @@ import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
 import { isDraft } from '../../../api/suspension.ts';
 import { orAborted } from '../../../lib/abort.ts';
-import { usageError } from '../../../lib/errors.ts';
+import { isOperatorError, usageError } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { viewPreview } from '../../../presentation/view-preview.ts';
@@ -16,10 +16,10 @@ import { confirm } from '../../init/progress.ts';
 import { previewLines } from '../../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../../terminal/table.ts';
-import { createObjectClient } from '../shared/objects.ts';
+import { createObjectClient, createPolicies } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { followMaintenance } from './follow-maintenance.ts';
-import { describeCost, type Proposal, propose, SETTINGS } from './proposal.ts';
+import { describeCost, hasBlockedGuests, type Proposal, propose, SETTINGS } from './proposal.ts';
 import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
 
 export interface MaintenanceOrder {
@@ -49,9 +49,8 @@ export async function runMaintenance(
   io.stderr.write('Asking the operator for a preview…\n');
   // A draft selects every named node, whatever the clocks say.
   const everyNode = rebootsNodes(spec.action) ? ({ onlyIf: 'Always' } as const) : {};
-  const proposal = await propose(spec, order.accepted, (each) =>
-    previewOf(session, { ...each, ...everyNode }),
-  );
+  const wish = { spec, accepted: order.accepted, mayInheritRestarts: await mayInheritRestarts(session) };
+  const proposal = await propose(wish, (each) => previewOf(session, { ...each, ...everyNode }));
   const { preview } = proposal;
   const sink = goal === 'Export' ? io.stderr : io.stdout;
   const style = styleFor({
@@ -67,6 +66,7 @@ export async function runMaintenance(
     ]),
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
+    isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
     noteLines(alternatives(proposal, order)),
     isBlocked
       ? noteLines([
@@ -85,6 +85,17 @@ export async function runMaintenance(
   await createMaintenance(session, { name }, complete);
   write(io.stdout, [noteLines([`Created the NodeMaintenance ${name}.`])]);
   return await finish(session, name, order);
+}
+
+/** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
+async function mayInheritRestarts({ client, namespace }: MaintenanceSession): Promise<boolean> {
+  try {
+    const policies = await createPolicies(client, namespace).list();
+    return policies.some(({ spec }) => spec.migration.containers === 'Restart');
+  } catch (error) {
+    if (isOperatorError(error, 'Forbidden')) return true;
+    throw error;
+  }
 }
 
 /** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
@@ -125,6 +136,18 @@ function settingLines({ used, preview }: Proposal, style: Style): readonly strin
       `  ${SETTINGS[setting].field}`,
       ...wrapText(describeCost(setting, preview), 79, '      '),
     ]),
+  ];
+}
+
+/** A preview cannot see past a passing obstacle, such as a backup's lock. */
+function busyGuestNotes({ preview, used, settings }: Proposal): readonly string[] {
+  if (!hasBlockedGuests(preview)) return [];
+  const fates = present([
+    (used.includes('RestartContainers') || settings.migration?.containers === 'Restart') && 'restart them',
+    (settings.guestsThatCannotMove ?? settings.haGuestsThatCannotMove) && 'shut them down',
+  ]);
+  return [
+    `It is not known what the guests that cannot leave yet will need. The maintenance may ${[...fates, 'stall'].join(' or ')}.`,
   ];
 }
 
@@ -183,6 +206,7 @@ async function finish(
           ? 'Complete: every node has rebooted.'
           : `Complete: ${spec.nodes.join(', ')} is drained, and is kept empty.`,
       );
+      if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);
       howToEnd(reboots ? 'The object starts nothing more. To remove it:' : ending);
       return 0;
     case 'Started':
