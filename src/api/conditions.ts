@@ -97,6 +97,9 @@ export const CONDITION_MEANINGS: Readonly<
         'The cluster does not survive one of these losses. The message names the worst one, and a remedy.',
       Unknown: 'Data is missing, the search timed out, or the evaluation failed.',
     },
+    GuestsDisplaced: {
+      True: 'A deleted maintenance has left guests away from the node that they are tied to.',
+    },
   },
   NodeMaintenance: {
     Ready: {

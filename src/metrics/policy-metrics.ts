@@ -14,6 +14,7 @@ export const POLICY_CONDITIONS = [
   Drained,
   DataComplete,
   SurvivesNodeLoss,
+  CONDITION.GuestsDisplaced,
 ];
 
 /**

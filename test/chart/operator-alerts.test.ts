@@ -84,6 +84,11 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     expect(await activeAlerts(world)).to.deep.equal([
       'PveCslbGuestsDisplaced maintenance=kernel,namespace=lab',
     ]);
+    world.apply('lab', { spec: { mode: 'DryRun' } });
+    await world.run(MINUTE);
+    world.removeMaintenance();
+    await world.run(30 * MINUTE);
+    expect(await activeAlerts(world)).to.include('PveCslbGuestsDisplaced namespace=lab,policy=lab');
   });
 
   it('report an imbalance that lasts, and nothing for a CPU burst', async () => {

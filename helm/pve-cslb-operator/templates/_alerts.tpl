@@ -77,13 +77,15 @@ last value holds until the next pod reports one. With `status=""`, they give the
     summary: The reboot of nodes has stopped.
     description: The NodeMaintenance {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}" }} cannot go on, and a node may be down. Its condition Stalled says which and what to do. If it was deleted, the operator's checkpoints ConfigMap does.
 - alert: PveCslbGuestsDisplaced
-  expr: max by (namespace, maintenance) (pve_cslb_maintenance_condition{condition="GuestsDisplaced"}) == 1
+  expr: >-
+    max by (namespace, maintenance) (pve_cslb_maintenance_condition{condition="GuestsDisplaced"}) == 1
+    or max by (namespace, policy) (pve_cslb_policy_condition{status="",condition="GuestsDisplaced"}) == 1
   for: 1m
   labels:
     severity: warning
   annotations:
     summary: Guests are away from the node that they depend on.
-    description: The NodeMaintenance {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}" }} has moved guests that may now lack backups, a network or a file. Its condition GuestsDisplaced names them and their home nodes.
+    description: A maintenance has moved guests that may now lack backups, a network or a file. The condition GuestsDisplaced of {{ "{{ $labels.namespace }}/{{ $labels.maintenance }}{{ $labels.policy }}" }} names them and their home nodes.
 - alert: PveCslbPolicyNotReady
   expr: >-
     max by (namespace, policy) (last_over_time(pve_cslb_policy_condition{status="",condition="Ready"}[15m]) == 0)

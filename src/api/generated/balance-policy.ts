@@ -512,7 +512,7 @@ export interface BalancePolicyStatus {
    */
   readonly balancingSince?: string;
   /**
-   * The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with `drainNodes`) and SurvivesNodeLoss (with `failures`).
+   * The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with `drainNodes`), SurvivesNodeLoss (with `failures`) and GuestsDisplaced.
    */
   readonly conditions?: readonly Condition[];
   /**

@@ -130,6 +130,8 @@ async function turnsOf(
       spec,
       policy: withOwnSettings(inherited, spec),
       inventory: cluster.inventory,
+      // Only the operator's objects record them.
+      displaced: [],
       surveys: new Map(surveys),
     },
     {

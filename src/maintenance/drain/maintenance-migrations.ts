@@ -11,7 +11,7 @@ import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
-import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
+import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
@@ -129,6 +129,13 @@ export async function planFor(
   return await planWith(context, settingsFor(context, node, names), inventory);
 }
 
+/** The maintenance's own entries come first, so that they count before those of other maintenances. */
+export function knownDisplacements({
+  migrations,
+}: Pick<MaintenanceContext, 'migrations'>): readonly Displacement[] {
+  return [...(migrations.record.status.displaced ?? []), ...(migrations.others().displaced ?? [])];
+}
+
 /** Like `planFor`, with the given settings. */
 export async function planWith(
   { migrations, planner, record }: MaintenanceContext,
@@ -144,8 +151,7 @@ export async function planWith(
       ...history,
       cooldowns: history.cooldowns.filter(({ failures }) => failures > 0),
       departures: [],
-      // Its own entries come first, so that they count before those of other maintenances.
-      displaced: [...(status.displaced ?? []), ...history.displaced],
+      displaced: knownDisplacements({ migrations }),
     },
     isRequested: false,
   });

@@ -30,6 +30,8 @@ export interface PreviewQuestion {
   /** The inherited settings, with the maintenance's own. */
   readonly policy: PolicySpec;
   readonly inventory: Inventory;
+  /** The guests that are already away from the node that they are tied to. */
+  readonly displaced: readonly Displacement[];
   /** The nodes that need the maintenance, by name. */
   readonly surveys: ReadonlyMap<string, Reading<NodeSurvey>>;
 }
@@ -56,6 +58,12 @@ export interface NodeTurn {
   readonly notes: readonly string[];
 }
 
+/** What is predicted between two turns. */
+interface Projection {
+  readonly cluster: Cluster;
+  readonly displaced: readonly Displacement[];
+}
+
 /**
  * Walks through a maintenance, node by node, with the maintenance's own decisions. It changes nothing, and
  * reads nothing but what `source` gives it.
@@ -68,18 +76,18 @@ export async function previewMaintenance(
   source: PreviewSource,
 ): Promise<readonly NodeTurn[]> {
   const turns: NodeTurn[] = [];
-  let { cluster } = question.inventory;
+  let state: Projection = { cluster: question.inventory.cluster, displaced: question.displaced };
   let waiting = [...question.surveys.keys()].map((name) => ({ name }));
   while (waiting.length > 0) {
     const blocked: NodeTurn[] = [];
-    for (const { name } of inTurnOrder(waiting, cluster)) {
-      const { turn, after } = await previewNode(name, cluster, question, source);
+    for (const { name } of inTurnOrder(waiting, state.cluster)) {
+      const { turn, after } = await previewNode(name, state, question, source);
       if (turn.stuck.some(({ why }) => why?.stalled)) {
         blocked.push(turn);
         continue;
       }
       turns.push(turn);
-      cluster = after;
+      state = after;
       break;
     }
     if (blocked.length === waiting.length) return [...turns, ...blocked];
@@ -90,15 +98,16 @@ export async function previewMaintenance(
 
 async function previewNode(
   node: string,
-  cluster: Cluster,
+  before: Projection,
   question: PreviewQuestion,
   source: PreviewSource,
-): Promise<{ readonly turn: NodeTurn; readonly after: Cluster }> {
+): Promise<{ readonly turn: NodeTurn; readonly after: Projection }> {
+  const { cluster } = before;
   const { spec, policy, inventory, surveys } = question;
   const survey = surveys.get(node);
-  if (survey?.kind !== 'Read') return { turn: unreadTurn(node, survey?.detail ?? ''), after: cluster };
+  if (survey?.kind !== 'Read') return { turn: unreadTurn(node, survey?.detail ?? ''), after: before };
   const { planning } = source;
-  const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[] = []) =>
+  const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[]) =>
     planMigrations(planning, {
       inventory: { ...inventory, cluster: known },
       settings,
@@ -111,7 +120,7 @@ async function previewNode(
   const decision = await decideDrain(
     { node, spec, settings, impact: survey.value.impact },
     {
-      plan: (each) => planIn(cluster, each),
+      plan: (each) => planIn(cluster, each, before.displaced),
       examine: (guest) => planning.proxmox.examineGuest(guest, planning.signal),
     },
   );
@@ -122,9 +131,10 @@ async function previewNode(
   const { guests: leaving, shutDown, drain } = withShutdown(decision, kubernetes);
   const { migrations } = drain.plan;
   const drained = afterMoves(drain.cluster, targetsOf(migrations));
-  const displaced = withPlannedGuests([], drain);
+  const displaced = withPlannedGuests(before.displaced, drain);
+  const tied = displaced.filter(({ home }) => home === node);
   const away = rebootsNodes(spec.action)
-    ? (spec.afterwards === 'Return' ? leaving : displaced).map(({ vmid }) => vmid)
+    ? [...new Set([...tied, ...(spec.afterwards === 'Return' ? leaving : [])].map(({ vmid }) => vmid))]
     : [];
   const back =
     away.length > 0
@@ -146,6 +156,7 @@ async function previewNode(
     ...cluster.guests.filter(({ vmid }) => shutDown.includes(vmid)).map((guest) => shutDownWith(node, guest)),
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
+  const broken = brokenTies(drain.cluster, migrations, drain.settings);
   const turn: NodeTurn = {
     node,
     migrations,
@@ -155,11 +166,11 @@ async function previewNode(
     ),
     stuck,
     obstacles: [...obstaclesOf(preconditions), ...(kubernetes.obstacle ? [kubernetes.obstacle] : [])],
-    brokenTies: brokenTies(drain.cluster, migrations, drain.settings),
-    returnsHome: displaced.every(({ vmid }) => returns.get(vmid) === node),
+    brokenTies: broken,
+    returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [...kubernetes.notes, ...notesOf(preconditions), ...unknownNetworks(drain)],
   };
-  return { turn, after: afterMoves(drained, returns) };
+  return { turn, after: { cluster: afterMoves(drained, returns), displaced } };
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {

@@ -9,7 +9,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/nodes/reading.ts';
 import { readKubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
-import { policySpecOf } from '../drain/maintenance-migrations.ts';
+import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
 import { surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -95,7 +95,13 @@ async function readTurns(
     ),
   );
   return await previewMaintenance(
-    { spec: context.record.object.spec, policy: policySpecOf(context), inventory, surveys: new Map(surveys) },
+    {
+      spec: context.record.object.spec,
+      policy: policySpecOf(context),
+      inventory,
+      displaced: knownDisplacements(context),
+      surveys: new Map(surveys),
+    },
     {
       planning: previewPlanning(context, signal),
       checkShutdown(name, vmids) {

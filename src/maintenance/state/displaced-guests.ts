@@ -4,23 +4,14 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, targetsOf } from '../../balancing/model/plan.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { stillDisplaced } from '../../migrations/record/displaced.ts';
+import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { activeNode } from './node-entries.ts';
 
 /** Keeps `status.displaced`, the guests that a drain moves despite a tie. This module does no I/O. */
-
-const HARMS: Readonly<Record<NodeTie['kind'], string>> = {
-  BackupJob: 'may get no backups',
-  Snippet: 'may not start for lack of a snippet',
-  LocalNetwork: 'may be cut off from a network',
-  HostResource: 'may not start for lack of a host resource',
-};
 
 /**
  * Adds the guests whose ties a drain's plan breaks. They are stored before they migrate, so that no crash
@@ -69,28 +60,6 @@ export function assessDisplacedGuests(
   const staying = away.filter(({ home }) => !rebootsNodes(spec.action) || home !== active?.name);
   return {
     entries: displaced.filter((entry) => away.includes(entry) || isLeaving(entry)),
-    condition:
-      staying.length === 0
-        ? { type: 'GuestsDisplaced', status: 'Absent' }
-        : {
-            type: 'GuestsDisplaced',
-            status: 'True',
-            reason: 'TieBroken',
-            message: describe(staying, cluster),
-          },
+    condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced),
   };
-}
-
-/** The advice comes first, because a long message loses its end. */
-function describe(staying: readonly Displacement[], { guests }: Cluster): string {
-  const harmOf = ({ home, ties }: Displacement) =>
-    `${ties.map((kind) => HARMS[kind]).join(' and ')} while away from ${home}`;
-  const harms = [...Map.groupBy(staying, harmOf)].map(([harm, entries]) => {
-    const names = entries.map(
-      ({ vmid }) => `${guests.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
-    );
-    return `${abbreviateList(names, 10)} ${harm}`;
-  });
-  const kinds = [...new Set(staying.flatMap(({ ties }) => ties))].join(', ');
-  return `Migrate the guests in status.displaced home, or accept the harm with \`migration.ignoreTies: [${kinds}]\`: ${harms.join('; ')}.`;
 }

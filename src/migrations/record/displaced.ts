@@ -1,6 +1,9 @@
+import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Displacement } from './migration-record.ts';
 
 /**
@@ -49,4 +52,43 @@ export function markDisplaced(
     return home ? { ...guest, ...home } : guest;
   });
   return { ...cluster, guests };
+}
+
+const HARMS: Readonly<Record<NodeTie['kind'], string>> = {
+  BackupJob: 'may get no backups',
+  Snippet: 'may not start for lack of a snippet',
+  LocalNetwork: 'may be cut off from a network',
+  HostResource: 'may not start for lack of a host resource',
+};
+
+/** @param isFull Whether the record has reached its limit, and so may have left guests out. */
+export function displacedCondition(
+  staying: readonly Displacement[],
+  cluster: Cluster,
+  isFull: boolean,
+): ConditionUpdate {
+  if (staying.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
+  const overflow = isFull
+    ? 'status.displaced is full, so check the other guests that were drained, too. '
+    : '';
+  return {
+    type: 'GuestsDisplaced',
+    status: 'True',
+    reason: 'TieBroken',
+    message: overflow + describe(staying, cluster),
+  };
+}
+
+/** The advice comes first, because a long message loses its end. */
+function describe(staying: readonly Displacement[], { guests }: Cluster): string {
+  const harmOf = ({ home, ties }: Displacement) =>
+    `${ties.map((kind) => HARMS[kind]).join(' and ')} while away from ${home}`;
+  const harms = [...Map.groupBy(staying, harmOf)].map(([harm, entries]) => {
+    const names = entries.map(
+      ({ vmid }) => `${guests.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
+    );
+    return `${abbreviateList(names, 10)} ${harm}`;
+  });
+  const kinds = [...new Set(staying.flatMap(({ ties }) => ties))].join(', ');
+  return `Migrate the guests in status.displaced home, or accept the harm with \`migration.ignoreTies: [${kinds}]\`: ${harms.join('; ')}.`;
 }

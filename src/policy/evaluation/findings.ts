@@ -5,6 +5,7 @@ import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { displacedCondition, outlivingEntries } from '../../migrations/record/displaced.ts';
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import type { Policy } from '../policy.ts';
 import { specDuration } from '../settings.ts';
@@ -59,7 +60,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
 export function withFindings(
   { plan: _, imbalance: __, ...status }: BalancePolicyStatus,
   findings: Findings,
-  { record, host }: EvaluationContext,
+  { record, host, others }: EvaluationContext,
   now: number,
 ): BalancePolicyStatus {
   const { proposal, live, activity, evaluation, seesAllGuests } = findings;
@@ -76,6 +77,12 @@ export function withFindings(
     ...evaluatedConditions(proposal.latestPlan, activity, dataProblem(cluster), messageParts),
     drained,
     nodeLossCondition(spec, live.plan.nodeLoss),
+    // A drain ends by deletion, which must not silence the harm that it leaves.
+    displacedCondition(
+      outlivingEntries(status, others().maintenanceUids ?? []),
+      cluster,
+      (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced,
+    ),
   ];
   // A run replaces `Ready` at once, which would outdate the summary.
   const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, messageParts);

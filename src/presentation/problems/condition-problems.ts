@@ -37,7 +37,7 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
       ? fromCondition(authorized, 'TokenExpiring', 'The token expires soon')
       : []),
     ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
-    ...maintenances.flatMap(({ status }) =>
+    ...[...maintenances, ...(policy ? [policy] : [])].flatMap(({ status }) =>
       fromCondition(
         findCondition(status?.conditions, 'GuestsDisplaced'),
         'GuestsDisplaced',

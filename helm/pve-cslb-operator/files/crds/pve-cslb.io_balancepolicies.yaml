@@ -981,7 +981,7 @@ spec:
                 conditions:
                   description: >-
                     The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with
-                    `drainNodes`) and SurvivesNodeLoss (with `failures`).
+                    `drainNodes`), SurvivesNodeLoss (with `failures`) and GuestsDisplaced.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: map

@@ -1,0 +1,67 @@
+import { expect } from 'chai';
+import { findCondition } from '../../../../src/api/condition-updates.ts';
+import { MAINTENANCE_LIMITS } from '../../../../src/api/generated/status-limits.ts';
+import { assessDisplacedGuests } from '../../../../src/maintenance/state/displaced-guests.ts';
+import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
+import { isComplete } from '../../../support/policies/maintenance-assertions.ts';
+import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+const DRAIN = { nodes: ['pve1'], action: 'Drain' };
+
+const policyCondition = (world: PolicyWorld) =>
+  findCondition(world.policy().status?.conditions, 'GuestsDisplaced');
+
+/** Drains pve1, the only node on which guest 100 is backed up, and ends the drain. */
+async function afterDeletedDrain(spec: object): Promise<PolicyWorld> {
+  const world = createPolicyWorld(3, 1);
+  world.proxmox.backedUpOn.set(100, 'pve1');
+  world.apply('lab', { spec });
+  world.maintain(DRAIN);
+  expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
+  await world.run(MINUTE);
+  expect(policyCondition(world)).to.equal(undefined);
+  world.removeMaintenance();
+  await world.run(HOUR);
+  return world;
+}
+
+describe('a guest that a drain has moved despite a tie', () => {
+  for (const spec of [{ mode: 'DryRun' }, { mode: 'Approve', strategy: 'Cslb' }]) {
+    it(`is named by a policy in mode ${spec.mode} once the drain is deleted, until it is home`, async () => {
+      const world = await afterDeletedDrain(spec);
+      expect(policyCondition(world)?.message).to.include('(100) may get no backups while away from pve1');
+      Object.assign(world.proxmox.guests.get(100) ?? {}, { node: 'pve1' });
+      expect(await world.run(HOUR, () => policyCondition(world) === undefined)).to.equal(true);
+      expect(world.violations).to.deep.equal([]);
+    });
+  }
+
+  it('breaks no tie in the preview of a later drain, which takes it home', async () => {
+    const world = await afterDeletedDrain({ mode: 'DryRun' });
+    const host = world.proxmox.guests.get(100)?.node ?? '';
+    // Like a snippet or a private bridge, the tie now seems to be one to its present node.
+    world.proxmox.backedUpOn.set(100, host);
+    world.maintain({ ...DRAIN, nodes: [host], suspend: true }, 'later');
+    await world.run(MINUTE);
+    expect(world.maintenance('later').status?.preview?.notes).to.deep.equal([]);
+    world.maintain({ ...DRAIN, nodes: [host] }, 'later');
+    expect(await world.run(HOUR, () => world.proxmox.guests.get(100)?.node === 'pve1')).to.equal(true);
+  });
+
+  it('may be missing from a full record, as the condition says', () => {
+    const world = createPolicyWorld(3, 1);
+    world.maintain(DRAIN);
+    const messageFor = (count: number) => {
+      const guests = Array.from({ length: count }, (_, at) => guest(100 + at, 'b'));
+      const displaced = guests.map(({ vmid }) => ({ vmid, home: 'a', ties: ['BackupJob'] as const }));
+      const known = cluster({ nodes: [node('a'), node('b')], guests });
+      return JSON.stringify(
+        assessDisplacedGuests({ ...world.maintenance(), status: { displaced } }, known, []).condition,
+      );
+    };
+    expect(messageFor(MAINTENANCE_LIMITS.displaced)).to.include('status.displaced is full');
+    expect(messageFor(MAINTENANCE_LIMITS.displaced - 1)).to.not.include('is full');
+  });
+});
