@@ -216,6 +216,19 @@ describe("a guest's network card", () => {
     expect((await cslb('check')).stdout).to.include('add VLAN 30 to vmbr0 on pve2');
   });
 
+  it('with a VLAN that stays within its node keeps the guest there, although the target carries it', async () => {
+    const { plan } = await start(crowded({ guest: virtio(',tag=30'), bridges: [FEW, ALL] }));
+    expect((await plan([], BALANCE)).stays).to.include('does not carry VLAN 30 between the nodes');
+  });
+
+  it('on a VNet that the token may use but not audit makes the failover check unknown', async () => {
+    const given = { guest: IN_VNET, vnet: VLAN_ZONE, bridges: [ALL, FEW] } as const;
+    const { cslb } = await start(scenarioOf(given, [...PRIVILEGES, 'SDN.Use']));
+    const { answer, message } = JSON.parse((await cslb('check', '-o', 'json')).stdout);
+    expect(answer).to.equal('unknown');
+    expect(message).to.include('SDN.Audit');
+  });
+
   it('with a VLAN that no node carries ties the guest to its node, like a bridge without ports', async () => {
     const { plan } = await start(crowded({ guest: virtio(',tag=30'), bridges: [FEW, FEW] }));
     expect((await plan([], BALANCE)).stays).to.include('does not carry VLAN 30 between the nodes');

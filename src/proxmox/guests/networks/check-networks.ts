@@ -68,7 +68,9 @@ export async function checkNetworks(
         ...(privateNetwork && { privateNetwork }),
       })),
     ),
-    unverifiedNodes: targets.filter((_, at) => results.some(({ verdicts }) => verdicts[at]?.isUnverified)),
+    unverifiedNodes: targets.filter((_, at) =>
+      results.some(({ isHidden, verdicts }) => isHidden || verdicts[at]?.isUnverified),
+    ),
     hiddenNetworks: [...new Set(results.filter(({ isHidden }) => isHidden).map(({ card }) => card.network))],
   };
 }

@@ -172,7 +172,7 @@ function vlanTie(
   if (target.vlans === undefined && source.vlans !== undefined && (tag | trunks) !== NO_VLANS) {
     return possibleLoss(`bridge ${network} does not list its VLANs on the target`);
   }
-  if (target.vlans !== undefined && (tag & ~target.vlans) !== NO_VLANS) {
+  if ([source, target].some(({ vlans = ALL_VLANS }) => (tag & ~vlans) !== NO_VLANS)) {
     return possibleLoss(`bridge ${network} does not carry VLAN ${formatVlans(tag)} between the nodes`);
   }
   const arePortsApart =
