@@ -247,7 +247,9 @@ function withStayingGroups(plan: Plan, limits: readonly Limit[], { index, settin
   const remedy = `${terms.ignoreTie.replace('KIND', 'LocalNetwork')} lets them part`;
   const explained = new Map<number, SkippedGuest>();
   for (const { guests } of limits.filter(({ nodes }) => nodes.length === 0)) {
-    const bound = guests.filter((guest) => guestBlock(guest, index, settings) !== undefined);
+    const bound = guests.filter(
+      (guest) => guestBlock(guest, index, settings) !== undefined || !suitsAnotherNode(guest, index),
+    );
     const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, ignoredTies)));
     const who = `the guests of the private network ${abbreviateList([...networks])}`;
     const reason =

@@ -79,6 +79,13 @@ describe('kubectl cslb in a home lab', function () {
     expect(await expectComplete('reboot pve1')).to.include('migration.replicatedDisks: true');
   });
 
+  it('names the tie of a guest that HA moves by itself', async () => {
+    world = await openCommandWorld({ ...replicatedPair(), backupJobs: [{ id: 'daily', node: 'pve1' }] });
+    expect((await world.run('reboot pve1 --dry-run')).text).to.match(
+      /HA may break a tie of 100 vm-100 [^.]*backups would stop/,
+    );
+  });
+
   it('allows replicas if --copy-local-disks finds nothing to copy', async () => {
     const replication = [{ guest: 100, target: 'pve2' }];
     world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4, ON_ZFS)], { replication }));

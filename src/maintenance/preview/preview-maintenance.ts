@@ -168,7 +168,12 @@ async function previewNode(
     obstacles: [...obstaclesOf(preconditions), ...(kubernetes.obstacle ? [kubernetes.obstacle] : [])],
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
-    notes: [...kubernetes.notes, ...notesOf(preconditions), ...unknownNetworks(drain)],
+    notes: [
+      ...kubernetes.notes,
+      ...notesOf(preconditions),
+      ...unknownNetworks(drain),
+      ...decision.leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, others, drain.settings)),
+    ],
   };
   return { turn, after: { cluster: afterMoves(drained, returns), displaced } };
 }
@@ -225,6 +230,20 @@ function unknownNetworks({ plan, cluster, settings }: LivePlan): readonly string
         (detail) => `Check ${guest.vmid} ${guest.name} after it moves: ${detail}.`,
       ),
     );
+}
+
+/** HA knows no ties, and chooses the target itself. */
+function tiesAtRiskByHa(
+  guest: Guest,
+  targets: readonly string[],
+  { ignoredTies }: BalanceSettings,
+): readonly string[] {
+  const harms = targets
+    .flatMap((target) => tiesAgainst(guest, target, ignoredTies))
+    .map(({ detail }) => detail);
+  return [...new Set(harms)].map(
+    (harm) => `HA may break a tie of ${guest.vmid} ${guest.name} until it brings it back: ${harm}.`,
+  );
 }
 
 function brokenTies(

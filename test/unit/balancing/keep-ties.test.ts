@@ -106,7 +106,9 @@ describe('the drain of tied guests', () => {
     const reboot = optimize({ placement: { drainNodes: ['a'], leavesStoppedGuests: true } });
     const guests = [firewall, vm(2, 10, [bridge('x')]), vm(3, 10, [bridge('x')])];
     expect(plan(guests, [0, 1], reboot).targets).to.deep.equal({ 2: 'b', 3: 'b' });
-    expect(plan(guests, [0, 1]).targets).to.deep.equal({});
+    const { targets, skipped } = plan(guests, [0, 1]);
+    expect(targets).to.deep.equal({});
+    expect(skipped.find(({ vmid }) => vmid === 2)?.reason).to.include('stay with 1, which cannot leave');
   });
 
   it('leaves a private network whole if one of its guests cannot leave', () => {
