@@ -47,7 +47,14 @@ describe('docs/operations/troubleshooting.md explains', () => {
     shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
     const operator = lab.startOperator();
     cluster = await lab.addCluster('lab', skewedCluster('lab', { migrationBandwidth: '2Mi' }));
-    await lab.addPolicy('lab', { strategy: 'Optimize', maxMigrations: 1, interval: '10s' });
+    // The strategy is the tutorial's. The rest makes guest 101 the only one that moves, as on the page.
+    await lab.addPolicy('lab', {
+      strategy: 'Optimize',
+      tolerance: '30%',
+      load: { window: '0s' },
+      exclusions: { vmids: [102, 103] },
+      interval: '10s',
+    });
     await lab.policyWhen('lab', 'is migrating', ({ status }) => status?.migrations?.[0]?.upid !== undefined);
     await operator.stop();
   });
