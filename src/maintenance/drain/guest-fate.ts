@@ -154,7 +154,10 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
     return stay(rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'], bond);
   }
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
-  return shutdown ? stay(shutdown, grantedWith(['RestartContainers']).reason) : stay(needed);
+  const diskReason = () => grantedWith(['RestartContainers']).reason;
+  if (shutdown) return stay(shutdown, diskReason());
+  // A guest is listed under each of its remedies, so its phrase has to explain both.
+  return stay(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);
 }
 
 function shutdownRemedies({ ha }: Guest, { spec, haOnReboot }: FateScope): readonly Remedy[] {

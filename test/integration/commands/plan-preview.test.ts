@@ -135,6 +135,17 @@ describe('cslb plan for a pull request', function () {
       );
     });
 
+    it('names both causes for a container that needs a restart and a copy of its disks', async () => {
+      const disks = [{ storage: 'local-lvm', size: '8Gi' }];
+      const { plan } = await start({
+        storages: [{ name: 'local-lvm', type: 'lvmthin', content: 'images,rootdir' }],
+        guests: [guest(201, 'pve3', 1, { type: 'lxc', disks })],
+      });
+      expect(unwrapped((await plan([policy(), drain()])).stdout)).to.match(
+        /it is a container[^→]*disks on local storage[^→]*→ Set `migration.localDisks: true`/,
+      );
+    });
+
     it("previews a maintenance's own migration settings, even without a policy beside it", async () => {
       const { plan } = await start();
       const { stdout, code } = await plan([drain({ action: 'Reboot', nodes: ['*'], ...RESTART })]);
