@@ -50,10 +50,10 @@ Examples:
       return 0;
     }
     const file = resolve(given || defaultFile(io.env, CONFIG_FILE_NAME, '--config-file'));
-    await runInit(options, io, async (cluster) => ({
-      ...(await openConfigFile(file, cluster)),
-      finish: (access) => showFirstPlan(file, access, io),
-    }));
+    await runInit(options, io, async (cluster) => {
+      const { isDryRun, ...destination } = await openConfigFile(file, cluster);
+      return { ...destination, finish: (access) => showFirstPlan({ file, isDryRun }, access, io) };
+    });
     return 0;
   },
 };
@@ -62,7 +62,11 @@ Examples:
  * Runs `cslb plan` with the new configuration file. `CSLB_` environment variables are ignored,
  * because they may hold the admin's credentials, which would override the token in the file.
  */
-async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
+async function showFirstPlan(
+  { file, isDryRun }: { readonly file: string; readonly isDryRun: boolean },
+  { endpoints }: ClusterAccess,
+  io: CommandIo,
+): Promise<void> {
   const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
   const command = commandLine('cslb', 'balance', '--config-file', file);
   io.stderr.write('\n');
@@ -73,5 +77,6 @@ async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: Com
       error,
     );
   });
-  printSection(io, 'Nothing was migrated. Next, remove `dry_run` from the file and run:', [command]);
+  const next = isDryRun ? 'Next, remove `dry_run` from the file and run:' : 'To migrate guests, run:';
+  printSection(io, `Nothing was migrated. ${next}`, [command]);
 }

@@ -23,7 +23,7 @@ dry_run: true # Remove this line to migrate guests.
 export async function openConfigFile(
   file: string,
   cluster: ClusterName,
-): Promise<Omit<Destination, 'finish'>> {
+): Promise<Omit<Destination, 'finish'> & { readonly isDryRun: boolean }> {
   await rejectPackageConfig(file);
   const existing = await readOwnFile(file, cluster, '--config-file');
   const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + INITIAL_SETTINGS);
@@ -34,6 +34,7 @@ export async function openConfigFile(
   return {
     name: file,
     stored,
+    isDryRun: document.get('dry_run') === true,
     wasSingleNode: existing?.wasSingleNode ?? false,
     async save({ endpoints, tokenId, tokenSecret, ca }) {
       set('proxmox_node', endpoints);
