@@ -32,6 +32,7 @@ const KINDS = [
       'plan.migrations',
       'plan.migrations[].name',
       'plan.migrations[].reason',
+      'summary[]',
     ],
   },
   {

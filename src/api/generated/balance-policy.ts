@@ -609,6 +609,12 @@ export interface BalancePolicyStatus {
    */
   readonly failingTargets?: readonly FailingTarget[];
   /**
+   * The other fields in a few lines, for people who read `kubectl describe`.
+   *
+   * Items: A sentence. Its wording may change.
+   */
+  readonly summary?: readonly string[];
+  /**
    * The policy's migration counts.
    */
   readonly totals?: {

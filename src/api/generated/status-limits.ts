@@ -25,6 +25,7 @@ export const POLICY_LIMITS = {
   'plan.migrations': 100,
   'plan.migrations[].name': 64,
   'plan.migrations[].reason': 256,
+  'summary[]': 256,
 } as const;
 
 /** The most entries, the most characters or the highest value of a NodeMaintenance's status fields. */

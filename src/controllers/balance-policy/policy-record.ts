@@ -2,6 +2,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import { type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
+import { withSummary } from '../../policy/status/status-summary.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import {
   createStatusRecord,
@@ -38,7 +39,11 @@ export function createPolicyRecord({
       },
     },
     beforeWrite(before, current) {
-      const status = withSuspension(withInFlightCount(before), current, dependencies.clock.now());
+      const status = withSuspension(
+        withSummary(withInFlightCount(before)),
+        current,
+        dependencies.clock.now(),
+      );
       if (status.suspension?.cause === before.suspension?.cause) return status;
       // A stop does not change the generation, so make an evaluation due when one starts or ends.
       const { nextEvaluationTime: _, ...due } = status;

@@ -1745,6 +1745,15 @@ spec:
                         type: integer
                         minimum: 1
                         maximum: 999999999
+                summary:
+                  description: The other fields in a few lines, for people who read `kubectl describe`.
+                  type: array
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A sentence. Its wording may change.
+                    type: string
+                    maxLength: 256
                 totals:
                   description: The policy's migration counts.
                   type: object

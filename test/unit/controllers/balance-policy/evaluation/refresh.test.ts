@@ -38,6 +38,22 @@ async function afterFirstRun(spec: object = {}): Promise<PolicyWorld> {
   return world;
 }
 
+describe('the summary in the status', () => {
+  it('follows a run in a few lines that fit a terminal', async () => {
+    const world = await evaluated({ maxMigrations: 1 });
+    expect(statusOf(world).summary).to.include('Migrations: 1 in flight, 0 succeeded, 0 failed.');
+    await world.run(2 * MINUTE);
+    const { summary = [], imbalance, history } = statusOf(world);
+
+    expect(summary.join('\n'))
+      .to.include('Ready is True (Imbalanced).\nBalanced is False')
+      .and.include(`The imbalance was ${imbalance?.value} at`)
+      .and.include(`0 in flight, 1 succeeded, 0 failed.\nLast: qemu/${history?.[0]?.vmid} pve1 → `)
+      .and.include('kubectl cslb status');
+    expect(Math.max(...summary.map(({ length }) => length))).to.be.at.most(76);
+  });
+});
+
 describe('a refresh of the status between evaluations', () => {
   it('shows the next plan after a run, and starts it only when the interval has passed', async () => {
     const world = await afterFirstRun();
