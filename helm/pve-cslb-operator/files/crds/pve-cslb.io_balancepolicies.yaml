@@ -1030,10 +1030,12 @@ spec:
                       description: The number of running guests.
                       type: integer
                       minimum: 0
+                      maximum: 1000000
                     movable:
                       description: How many were examined, and suit another node.
                       type: integer
                       minimum: 0
+                      maximum: 1000000
                     others:
                       description: The rest, the largest group first.
                       type: array
@@ -1059,6 +1061,7 @@ spec:
                             description: The number of guests.
                             type: integer
                             minimum: 1
+                            maximum: 1000000
                 imbalance:
                   description: The imbalance at the last evaluation.
                   type: object
