@@ -2,6 +2,7 @@ import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.t
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Remedy, SettingRemedy } from '../../api/remedies.ts';
+import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -121,7 +122,11 @@ export function fateOf(
 }
 
 function lackOfRoom(guest: Guest, { block, reason }: Pick<Mobility, 'block' | 'reason'>): Stay {
-  const size = block === 'NoRoom' ? ` of ${formatBytes(requiredMemoryBytes(guest))}` : '';
+  // The guests of a private network need room together, so one guest's size would mislead.
+  const size =
+    block === 'NoRoom' && privateNetworksOf(guest, []).length === 0
+      ? ` of ${formatBytes(requiredMemoryBytes(guest))}`
+      : '';
   return { reason: 'NoRoom', phrase: reason + size, remedies: ['FreeCapacity'] };
 }
 
