@@ -78,6 +78,14 @@ describe('Optimize on nodes whose memory is nearly full', () => {
     }
   }
 
+  it('fills memory further if the policy raises relieveAbove.memory', async () => {
+    const { moves } = await run(
+      fullCluster(1, (gib) => [gib]),
+      { relieveAbove: { memory: '97%' } },
+    );
+    expect(moves.map(({ source }) => source)).to.deep.equal(['pve1']);
+  });
+
   it('makes room first if the busy guest does not fit before, with several quiet guests', async () => {
     const busy = times(2, [0, during(1, 99, 9.8), 12]);
     const trace = traceOf(4, [

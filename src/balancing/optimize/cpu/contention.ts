@@ -68,10 +68,13 @@ function contentionAt(load: number): number {
   return excess < 1 ? excess * excess : 2 * excess - 1;
 }
 
-/** Memory use is free up to `HARMLESS_MEMORY`. At `SCARCE_MEMORY`, it weighs about as much as five migrations. */
-const HARMLESS_MEMORY = 0.86;
-const SCARCE_MEMORY = 0.9;
-const SCARCE_MEMORY_PRICE = 20;
+/**
+ * Memory use is free up to `HARMLESS_MARGIN` below `Problem.tightMemory`, which is 86 % by default.
+ * `SHORTAGE_SPAN` above that, it weighs about as much as five migrations.
+ */
+const HARMLESS_MARGIN = 0.03;
+const SHORTAGE_SPAN = 0.04;
+const SHORTAGE_PRICE = 5 * BASE_PRICE;
 
 /**
  * Returns how the node's memory shortage changes if the unit arrives (`sign` is 1) or leaves (`sign` is -1),
@@ -83,13 +86,11 @@ export function shortageChange(
   unit: number,
   sign: 1 | -1,
 ): number {
-  const shortageWith = (bytes: number) => shortageAt(memoryShare(problem, node, at(free, node) - bytes));
+  const shortageWith = (bytes: number) => {
+    const excess = memoryShare(problem, node, at(free, node) - bytes) - problem.tightMemory + HARMLESS_MARGIN;
+    return SHORTAGE_PRICE * (Math.max(0, excess) / SHORTAGE_SPAN) ** 2;
+  };
   return shortageWith(sign * at(problem.memoryBudget.taken, unit)) - shortageWith(0);
-}
-
-function shortageAt(share: number): number {
-  const excess = Math.max(0, share - HARMLESS_MEMORY) / (SCARCE_MEMORY - HARMLESS_MEMORY);
-  return SCARCE_MEMORY_PRICE * excess * excess;
 }
 
 /** Returns the price of migrating a unit (a group of guests that migrate together). */

@@ -5,7 +5,7 @@ import type { BalanceSettings, FullNode } from '../../model/plan.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import type { Assignment } from '../state/assignment.ts';
-import { memoryShare, TIGHT_MEMORY } from '../state/memory-headroom.ts';
+import { memoryShare } from '../state/memory-headroom.ts';
 import { type CpuSearch, type CpuState, chooseRemedies, type Remedy } from './cpu-moves.ts';
 import { bestExchange } from './exchange.ts';
 import { createReliefCheck } from './slight-relief.ts';
@@ -34,14 +34,14 @@ export function strainedNodes(
     const cpu = latestLoad(timeline);
     const usedShare = memoryShare(problem, timeline.node, at(free, timeline.node));
     const average = comparedNodeLoad(online).memoryBytes / online.stats.memoryTotalBytes;
-    const isTight = relievesTightMemory && Math.min(usedShare, average) > TIGHT_MEMORY;
+    const isTight = relievesTightMemory && Math.min(usedShare, average) > problem.tightMemory;
     const contended: StrainedNode = {
       ...node,
       resource: 'cpu',
       usedShare: Math.min(1, cpu),
       relieveAbove: contentionThreshold,
     };
-    const tight: StrainedNode = { ...node, resource: 'memory', usedShare, relieveAbove: TIGHT_MEMORY };
+    const tight: StrainedNode = { ...node, resource: 'memory', usedShare, relieveAbove: problem.tightMemory };
     return [...(cpu > contentionThreshold ? [contended] : []), ...(isTight ? [tight] : [])];
   });
   return strained.sort((left, right) => latestLoad(right.timeline) - latestLoad(left.timeline));

@@ -43,6 +43,8 @@ export interface Problem {
   /** A flag for each unit. 1 means that the unit must not move, because its migration would hardly help. */
   readonly held: Uint8Array;
   readonly memoryBudget: MemoryBudget;
+  /** A node whose memory is fuller than this is nearly out of it: its guests can hardly grow any more. */
+  readonly tightMemory: number;
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
@@ -135,6 +137,10 @@ export interface Commitments {
   readonly demand: Float64Array;
 }
 
+/** `Problem.tightMemory` is this value, or higher if the policy raises `relieveAbove` to run fuller nodes. */
+const TIGHT_MEMORY = 0.89;
+const TIGHT_MEMORY_MARGIN = 0.03;
+
 export function buildProblem(
   cluster: Cluster,
   movable: readonly Unit[],
@@ -179,6 +185,7 @@ export function buildProblem(
       taken: sumsOf(units, memoryDemandBytes),
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
     },
+    tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
     committedMemory: {
       left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),

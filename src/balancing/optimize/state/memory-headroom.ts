@@ -1,9 +1,6 @@
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 
-/** A node whose memory is fuller than this is nearly out of it: its guests can hardly grow any more. */
-export const TIGHT_MEMORY = 0.89;
-
 /** Returns how full the node's memory is if `freeBytes` are available to guests (see `MemoryBudget.free`). */
 export function memoryShare({ nodes, memoryBudget }: Problem, node: number, freeBytes: number): number {
   return 1 - (freeBytes + at(memoryBudget.reserved, node)) / (nodes[node]?.stats.memoryTotalBytes ?? 1);
@@ -20,5 +17,5 @@ export function leavesHeadroom(
 ): boolean {
   const before = (node: number) => memoryShare(problem, node, at(problem.memoryBudget.free, node));
   const after = memoryShare(problem, target, freeBytes);
-  return after <= TIGHT_MEMORY || after <= before(source) || after <= before(target);
+  return after <= problem.tightMemory || after <= before(source) || after <= before(target);
 }
