@@ -33,7 +33,7 @@ export function parseSecretCredentials(data: SecretData, secretLabel: string): C
   const missing = wanted.filter((key) => !read(key));
   if (missing.length > 0) {
     throw invalidCredentialsError(
-      `${secretLabel} lacks ${quoted(missing)}: it must hold an API token, such as \`tokenId\` 'balancer@pve!operator' and its \`tokenSecret\`, or a login, \`username\` 'balancer@pve' and its \`password\``,
+      `${secretLabel} lacks ${quoted(missing)}: it must hold an API token, such as \`tokenId\` 'cslb@pve!operator' and its \`tokenSecret\`, or a login, \`username\` 'balancer@pve' and its \`password\``,
     );
   }
   return isLogin

@@ -43,7 +43,8 @@ describe('what the documentation installs', () => {
   it('uses only valid helm options and existing charts', async () => {
     const commands = helmCommands();
     expect(commands).to.not.be.empty;
-    for (const [verb = '', release = '', chart = '', ...options] of commands) {
+    for (const [verb = '', ...options] of commands) {
+      const [release = '', chart = ''] = options.filter((word) => !word.startsWith('--'));
       expect(chart).to.match(/^\.\/helm\/pve-cslb-(operator|policies)$/);
       const name = chart.split('/').at(-1) ?? '';
       expect(release).to.equal(name === 'pve-cslb-operator' ? name : 'lab');

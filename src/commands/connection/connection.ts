@@ -91,7 +91,7 @@ async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promi
   const { 'token-id': id, 'proxmox-user': username } = settings;
   if (id !== undefined) {
     if (!isTokenId(id)) {
-      const message = `--token-id must be the user, realm and name of a token, such as balancer@pve!cslb, not '${redactSecret(id)}'.`;
+      const message = `--token-id must be the user, realm and name of a token, such as cslb@pve!cslb, not '${redactSecret(id)}'.`;
       throw usageError(message);
     }
     const { 'token-secret': given, 'token-secret-file': file } = settings;

@@ -86,11 +86,11 @@ export function isTokenId(text: string): boolean {
 export function credentialsProblem(login: Credentials): string | undefined {
   if (login.kind === 'Password') {
     if (!USERNAME.test(login.username))
-      return 'The user name is malformed: it must be like balancer@pve (user and realm).';
+      return 'The user name is malformed: it must be like cslb@pve (user and realm).';
     return login.password === '' ? `The password of ${login.username} is empty.` : undefined;
   }
   if (!isTokenId(login.id))
-    return 'The token id is malformed: it must be like balancer@pve!operator (user, realm, token name).';
+    return 'The token id is malformed: it must be like cslb@pve!operator (user, realm, token name).';
   if (/^[\x21-\x7e]+$/.test(login.secret)) return undefined;
   return `The secret of token ${login.id} is empty or contains spaces: it must be what Proxmox VE showed when the token was made.`;
 }

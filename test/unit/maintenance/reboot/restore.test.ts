@@ -159,7 +159,7 @@ describe('a maintenance that is restored', () => {
     world.apply('experiment', { spec: { mode: 'DryRun', placement: pinning(101, 'pve2') } });
     await world.run(2_000);
     world.apply('production', { spec: { placement: pinning(100, 'pve1') } });
-    world.maintain(PVE1);
+    world.maintain({ nodes: ['pve1'] });
     await world.run(5 * MINUTE);
     expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
     expect(conditionMessage(world, 'Stalled')).to.include('licence');
