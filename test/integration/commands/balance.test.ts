@@ -103,7 +103,7 @@ describe('cslb balance', () => {
     ]);
 
     expect(code).to.equal(0);
-    expect(stdout).to.include('pve1 → pve3').and.include('set its mode to Automatic');
+    expect(stdout).to.include('pve1 → pve3').and.include("set a policy's mode to Automatic");
     expect(posts(lab)).to.deep.equal([]);
   });
 

@@ -55,7 +55,7 @@ describe('the commands on a cluster that ProxLB has managed', () => {
   });
 
   it('balance migrates nothing with a policy that has no mode, and says why', async () => {
-    expect((await run('balance', {})).text).to.include('set its mode to Automatic');
+    expect((await run('balance', {})).text).to.include("set a policy's mode to Automatic");
     expect(lab.simulator.cluster.tasks()).to.deep.equal([]);
   });
 
