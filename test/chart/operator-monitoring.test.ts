@@ -136,7 +136,8 @@ describe('the alerts of the operator chart', () => {
       const labels = resultLabels(expr);
       expect(labels, alert).to.include('namespace').and.not.include.members(['pod', 'instance', 'job']);
       for (const label of labels ?? []) {
-        expect(undocumentedIn(`${selectorsOf(expr)[0]?.metric}{${label}="x"}`), alert).to.deep.equal([]);
+        const problems = selectorsOf(expr).map(({ metric }) => undocumentedIn(`${metric}{${label}="x"}`));
+        expect(problems, `${alert} ${label}`).to.deep.include([]);
       }
     }
   });

@@ -45,6 +45,12 @@ export function selectorsOf(expression: string): readonly Selector[] {
 export function resultLabels(expression: string): readonly string[] | undefined {
   const text = withDurations(expression);
   let node: SyntaxNode | null = parser.parse(text).topNode.firstChild;
+  const or = node?.getChild('Or');
+  if (or) {
+    // The result has the series of both operands.
+    const [left, right] = [text.slice(0, or.from), text.slice(or.to)].map(resultLabels);
+    return left && right && [...new Set([...left, ...right])];
+  }
   // In a comparison or `unless`, the left operand determines the labels.
   while (node?.name === 'BinaryExpr') node = node.firstChild;
   const modifier = node?.getChild('AggregateModifier');
