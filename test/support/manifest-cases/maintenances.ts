@@ -91,12 +91,14 @@ export const MAINTENANCES: readonly ManifestCase[] = [
   {
     title: 'a maintenance whose migrations time out too soon',
     manifest: maintenance('nodes: [pve3], action: Drain, migration: {timeout: 10s}'),
-    refusedWith: "must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+    refusedWith:
+      "spec.migration.timeout must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
   },
   {
     title: 'a maintenance whose bandwidth limit has no unit',
     manifest: maintenance('nodes: [pve3], action: Drain, migration: {bandwidthLimit: "100"}'),
-    refusedWith: "must be a size per second such as '100Mi' or '1Gi', at least 1Mi",
+    refusedWith:
+      "spec.migration.bandwidthLimit must be a size per second such as '100Mi' or '1Gi', at least 1Mi",
   },
   {
     title: 'a maintenance whose windows are shorter than a node takes',
