@@ -19,12 +19,13 @@ const output = process.stdout;
 const plain = styleFor({ env: {}, isTerminal: false });
 const colored = styleFor({ env: {}, isTerminal: true });
 
-/** The passages to show of the 250 lines that `kubectl describe` prints. */
+/** The passages to show of the hundreds of lines that `kubectl describe` prints. */
 const DESCRIBED = [
   { from: 'Name:', lines: 2 },
   { from: 'Status:', lines: 14 },
   { from: '  History:', lines: 11 },
   { from: '  Imbalance:', lines: 6 },
+  { from: '  Summary:', lines: 7 },
   { from: 'Events:', lines: 11 },
 ] as const;
 
