@@ -72,7 +72,7 @@ export function solve(options: SolveOptions): Solution {
     const found = narrowLastingGaps({ problem, timeline, settings, isTimeUp });
     return found && { problem, found };
   };
-  // With a `contentionThreshold`, CPU relief is left to `relieve`, also above `relieveAbove`.
+  // If `contentionThreshold` is set, only `relieve` handles CPU overload, even above `relieveAbove`.
   const others =
     settings.contentionThreshold === undefined
       ? options

@@ -69,8 +69,8 @@ function contentionAt(load: number): number {
 }
 
 /**
- * Memory use is free up to `HARMLESS_MARGIN` below `Problem.tightMemory`, which is 86 % by default.
- * `SHORTAGE_SPAN` above that, it weighs about as much as five migrations.
+ * Memory use has a price from `HARMLESS_MARGIN` below `Problem.tightMemory`, so from 86 % by default. The price
+ * grows quadratically, and reaches `SHORTAGE_PRICE` after a further `SHORTAGE_SPAN`.
  */
 const HARMLESS_MARGIN = 0.03;
 const SHORTAGE_SPAN = 0.04;

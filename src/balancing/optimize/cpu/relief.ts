@@ -18,7 +18,7 @@ export interface StrainedNode extends FullNode {
 
 /**
  * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
- * those that have been nearly out of memory for the whole load window, busiest first. A node can be both.
+ * those that are nearly out of memory both now and on average, busiest first. A node can be listed twice.
  */
 export function strainedNodes(
   { problem, free }: Assignment,
