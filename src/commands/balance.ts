@@ -1,6 +1,5 @@
 import { invalidInput, messageOf } from '../lib/errors.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
-import { silentLogger } from '../lib/logger.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
@@ -38,7 +37,7 @@ import { tableViewOf } from './terminal/plan-lines.ts';
 import { createSearchProgress } from './terminal/progress.ts';
 import { plainStyle, styleFor } from './terminal/style.ts';
 import { printable, wrapText } from './terminal/table.ts';
-import { createTerminalLogger } from './terminal/terminal-logger.ts';
+import { loggerFor } from './terminal/terminal-logger.ts';
 
 export const balance: Command = {
   help: `Usage: cslb balance [OPTIONS]
@@ -138,7 +137,7 @@ async function balanceOnce(
   lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
-  const logger = io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
+  const logger = loggerFor(io);
   const style = styleFor(io, options.run['no-color']);
   const screen = showsLiveTable(options, io) ? createBalanceScreen(record, io, style) : undefined;
   const progressOutput = screen?.stdout ?? progressSink(options, io);

@@ -37,15 +37,18 @@ export interface Option {
 }
 
 export interface OptionFormat {
-  /**
-   * The format's name in error messages, such as `a percentage` in "--growth must be a percentage".
-   */
+  /** The format's name in error messages, such as `a percentage` in "--growth must be a percentage". */
   readonly name: string;
   matches(text: string): boolean;
   /** Guesses what a rejected value was meant to be. The guess is only shown if it is valid. */
   suggest?(text: string): string;
   /** Converts a valid value to its canonical spelling. */
   normalize?(text: string): string;
+}
+
+/** Returns the format of the values that match a pattern. */
+export function patternFormat(name: string, pattern: RegExp): OptionFormat {
+  return { name, matches: (text) => pattern.test(text) };
 }
 
 /** The environment variables of the process. */
@@ -73,33 +76,22 @@ export function parseOptions<const T extends OptionTable>(
   table: T,
   { allowPositionals = false } = {},
 ): { readonly values: OptionValues<T>; readonly positionals: readonly string[] } {
-  const names = new Map(
-    Object.entries(table).flatMap(([name, { aliases = [] }]) =>
-      [...aliases, name].map((spelling) => [spelling, name] as const),
-    ),
+  const spellings = Object.entries<Option>(table).flatMap(([name, option]) =>
+    [...(option.aliases ?? []), name].map((spelling) => ({ spelling, name, option })),
   );
   const options = Object.fromEntries(
-    [...names].map(([spelling, name]) => {
-      const { value, many, repeats, short } = table[name] ?? {};
+    spellings.map(({ spelling, name, option: { value, many, repeats, short } }) => {
       const type = value === undefined ? ('boolean' as const) : ('string' as const);
-      return [
-        spelling,
-        { type, multiple: (many ?? repeats) === true, ...(short && spelling === name ? { short } : {}) },
-      ];
+      const multiple = (many ?? repeats) === true;
+      return [spelling, { type, multiple, ...(short && spelling === name && { short }) }];
     }),
   );
   const { values, positionals } = parseArguments({ args: [...args], options, allowPositionals });
   const checked = Object.entries(values).map(([spelling, given]) => {
-    const name = names.get(spelling) ?? spelling;
-    const option = table[name];
-    if (option?.repeats && Array.isArray(given)) {
-      return [name, given.map((each) => parseOptionValue(String(each), `--${name}`, option))] as const;
-    }
-    const text = Array.isArray(given) ? given.join(' ') : given;
-    return [
-      name,
-      option && typeof text === 'string' ? parseOptionValue(text, `--${name}`, option) : given,
-    ] as const;
+    const { name = spelling, option } = spellings.find((each) => each.spelling === spelling) ?? {};
+    if (option?.value === undefined) return [name, given];
+    const parse = (text: unknown) => parseOptionValue(String(text), `--${name}`, option);
+    return [name, option.repeats ? [given].flat().map(parse) : parse([given].flat().join(' '))];
   });
   return { values: Object.fromEntries(checked) as OptionValues<T>, positionals };
 }

@@ -1,7 +1,7 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
+import { type OptionValues, outputFormat, parseOptions, patternFormat } from './option-table.ts';
 import { DISK_SIZE, MEMORY_SIZE, parseSize } from './option-values.ts';
 import { migrationsReport } from './place/capacity-migrations.ts';
 import { explainChoice, type PlaceRequest } from './place/explained-choice.ts';
@@ -10,13 +10,9 @@ import { describeClusterOptions, inspectionOptions, withClusterAndSettings } fro
 import { styleFor } from './terminal/style.ts';
 import { noteLines, printable } from './terminal/table.ts';
 
-const CPUS = {
-  name: 'a number above 0',
-  matches: (text: string) => /^(?=.*[1-9])\d{1,4}(\.\d+)?$/.test(text),
-};
-const VMID = { name: 'the VMID of a guest', matches: (text: string) => /^[1-9]\d{2,8}$/.test(text) };
-
-const COUNT = { name: 'a number from 1 to 100', matches: (text: string) => /^([1-9]\d?|100)$/.test(text) };
+const CPUS = patternFormat('a number above 0', /^(?=.*[1-9])\d{1,4}(\.\d+)?$/);
+const VMID = patternFormat('the VMID of a guest', /^[1-9]\d{2,8}$/);
+const COUNT = patternFormat('a number from 1 to 100', /^([1-9]\d?|100)$/);
 
 const OPTIONS = {
   memory: {

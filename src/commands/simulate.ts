@@ -7,7 +7,7 @@ import { readLimitedFile } from '../lib/limited-file.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
 import type { Command } from './command.ts';
 import { parseAddress } from './operator/http-server.ts';
-import { describeOptions, parseOptions } from './option-table.ts';
+import { describeOptions, parseOptions, patternFormat } from './option-table.ts';
 
 const SPEED = {
   name: 'a number above 0 and at most 100000',
@@ -31,7 +31,7 @@ const OPTIONS = {
   output: {
     value: 'text|json',
     choices: ['text', 'json'],
-    form: { name: 'text or json', matches: (text: string) => text === 'text' || text === 'json' },
+    form: patternFormat('text or json', /^(text|json)$/),
     help: 'the format of the start-up line',
   },
 } as const;

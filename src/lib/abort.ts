@@ -1,5 +1,8 @@
 import type { Clock } from './clock.ts';
 
+/** The signal for work that nothing cancels. */
+export const NEVER_ABORTED = new AbortController().signal;
+
 /**
  * The listeners of each signal. They share one event listener, because `addEventListener` takes time in
  * proportion to the listeners that a signal has, and thousands of reads may wait on one signal.

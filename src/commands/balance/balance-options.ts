@@ -10,6 +10,7 @@ import {
   connectionSettings,
 } from '../connection/connection-options.ts';
 import { defaultConfigFiles } from '../files/config-directory.ts';
+import { PROXLB_OPTION } from '../files/policy-file.ts';
 import {
   mergeOptions,
   type OptionFormat,
@@ -18,7 +19,6 @@ import {
   parseOptions,
 } from '../option-table.ts';
 import { FRACTION } from '../option-values.ts';
-import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { optionsInFile } from './config-file.ts';
 
 function wholeNumber(min: number, max: number): OptionFormat {

@@ -87,6 +87,11 @@ export function endpointOf(host: string, port = API_PORT, source = '--proxmox-no
   throw usageError(`${source} must be a host, HOST:PORT or a URL, not '${host}'.`);
 }
 
+/** Returns an endpoint's host name or address, without the brackets of IPv6. */
+export function hostOf(endpoint: string): string {
+  return new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
+}
+
 async function credentialsOf(settings: ConnectionSettings, io: CommandIo): Promise<Credentials> {
   const { 'token-id': id, 'proxmox-user': username } = settings;
   if (id !== undefined) {

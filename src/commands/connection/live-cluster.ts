@@ -1,8 +1,9 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { systemClock } from '../../lib/clock.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../lib/errors.ts';
-import { silentLogger } from '../../lib/logger.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { type ClusterProbe, probe } from '../../proxmox/access/probe.ts';
 import {
@@ -16,8 +17,8 @@ import { createPveshClient } from '../../proxmox/pvesh/pvesh-client.ts';
 import { createSshShell } from '../../proxmox/pvesh/ssh-shell.ts';
 import type { CommandIo } from '../command.ts';
 import { startReadProgress } from '../terminal/progress.ts';
-import { createTerminalLogger } from '../terminal/terminal-logger.ts';
-import { type Connection, readConnection, sshDestinations } from './connection.ts';
+import { loggerFor } from '../terminal/terminal-logger.ts';
+import { type Connection, hostOf, readConnection, sshDestinations } from './connection.ts';
 import { backendOf, type ConnectionSettings } from './connection-options.ts';
 
 /** A reachable cluster on which the credentials have all privileges that the command needs. */
@@ -30,7 +31,7 @@ export interface LiveCluster {
   readonly endProgress: () => void;
 }
 
-export interface LiveOptions {
+interface LiveOptions {
   /** `Look` means read-only access, which does not require the VM.Migrate privilege. */
   readonly purpose?: 'Look' | 'Migrate';
   /** Whether to show no progress, even on a terminal. */
@@ -52,7 +53,8 @@ export async function withLiveCluster<T>(
   use: (cluster: LiveCluster, signal: AbortSignal) => Promise<T>,
   { purpose = 'Look', isQuiet = false }: LiveOptions = {},
 ): Promise<T> {
-  const { client: connected, connection } = await connect(settings, io);
+  const connection = backendOf(settings) === 'https' ? await readConnection(settings, io) : undefined;
+  const connected = connection ? openHttpsClient(connection, io) : openPveshClient(settings, io);
   const progress = startReadProgress(connected, io);
   if (isQuiet) progress.end();
   const client: ProxmoxClient = {
@@ -66,15 +68,14 @@ export async function withLiveCluster<T>(
       return connected.activeEndpoint;
     },
   };
-  const { signal } = new AbortController();
   try {
-    const probed = await probe(client, signal);
+    const probed = await probe(client, NEVER_ABORTED);
     const missing = probed.missingPrivileges.filter(
       (name) => purpose === 'Migrate' || !name.startsWith('VM.Migrate '),
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     const [name = ''] = probed.identity.split('/');
-    return await use({ name, client, probe: probed, endProgress: progress.end }, signal);
+    return await use({ name, client, probe: probed, endProgress: progress.end }, NEVER_ABORTED);
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;
@@ -84,34 +85,26 @@ export async function withLiveCluster<T>(
   }
 }
 
-/** Returns the client and, for the HTTPS backend, its connection settings. */
-export async function connect(settings: ConnectionSettings, io: CommandIo) {
-  const backend = backendOf(settings);
-  if (backend !== 'https') {
-    const [endpoints, shell] =
-      backend === 'local'
-        ? [['localhost'], createLocalShell(io.env)]
-        : [sshDestinations(settings), createSshShell(io.env, settings['proxmox-ssh-key-file'])];
-    return { client: createPveshClient({ endpoints, shell, clock: systemClock, logger: loggerOf(io) }) };
-  }
-  const connection = await readConnection(settings, io);
-  return { client: openHttpsClient(connection, io), connection };
+/** Opens a client for the `local` or the `ssh` backend. */
+export function openPveshClient(settings: ConnectionSettings, io: CommandIo): ProxmoxClient {
+  const [endpoints, shell] =
+    backendOf(settings) === 'local'
+      ? [['localhost'], createLocalShell(io.env)]
+      : [sshDestinations(settings), createSshShell(io.env, settings['proxmox-ssh-key-file'])];
+  return createPveshClient({ endpoints, shell, clock: systemClock, logger: loggerFor(io) });
 }
 
 export function openHttpsClient(
   connection: Connection & Pick<ProxmoxClientOptions, 'secondFactor'>,
   io: CommandIo,
 ): ProxmoxClient {
+  const logger = loggerFor(io);
   return createProxmoxClient({
     ...connection,
     requestTimeoutMs: REQUEST_TIMEOUT_MS,
     clock: systemClock,
-    logger: loggerOf(io),
+    logger,
   });
-}
-
-function loggerOf(io: CommandIo) {
-  return io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger;
 }
 
 /** Adds command-line advice to a connection error. */
@@ -136,12 +129,12 @@ async function withAdvice(error: unknown, { endpoints, fingerprints = [] }: Conn
 
 /** Whether DNS reports that the endpoint's host does not exist. False if the name server does not respond. */
 async function isUnknownHost(endpoint: string): Promise<boolean> {
-  const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
+  const host = hostOf(endpoint);
   if (isIP(host) !== 0) return false;
   try {
     await lookup(host);
     return false;
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'ENOTFOUND';
+    return fieldsOf(error).code === 'ENOTFOUND';
   }
 }

@@ -10,7 +10,12 @@ import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { windowProblem } from '../../policy/windows.ts';
 import type { CommandIo } from '../command.ts';
-import { type ManifestDocument, nameOf, parseManifests, readText } from './manifest-file.ts';
+import { nameOf, parseManifests, readText } from './manifest-file.ts';
+
+/** The flag for `placement.proxlbTags`, shared by all commands that read a policy. */
+export const PROXLB_OPTION = {
+  'proxlb-tags': { help: "honour ProxLB's ignore, pin, affinity and anti-affinity tags" },
+} as const;
 
 /**
  * Reads the only BalancePolicy in a file and fills in its defaults. Ignores other documents, with a note on
@@ -24,19 +29,13 @@ export async function readPolicyFile(file: string, io: CommandIo): Promise<Balan
 
 /** Does what `readPolicyFile` does for a file whose text has already been read. */
 export function parsePolicy(file: string, text: string, io: Pick<CommandIo, 'stderr'>): BalancePolicy {
-  const documents = parseManifests(file, text);
-  const policy = onlyPolicy(file, documents);
-  if (documents.some(({ value }) => fieldsOf(value).kind === 'NodeMaintenance'))
+  const values = parseManifests(file, text).map(({ value }) => value);
+  const policies = values.filter((value) => fieldsOf(value).kind === 'BalancePolicy');
+  if (policies.length !== 1) throw policyCountError(file, policies.length);
+  const policy = checkPolicy(nameOf(file), policies[0]);
+  if (values.some((value) => fieldsOf(value).kind === 'NodeMaintenance'))
     io.stderr.write('NodeMaintenances in --policy are ignored here: `cslb plan --policy` shows them.\n');
   return policy;
-}
-
-function onlyPolicy(file: string, documents: readonly ManifestDocument[]): BalancePolicy {
-  const policies = documents
-    .map(({ value }) => value)
-    .filter((value) => fieldsOf(value).kind === 'BalancePolicy');
-  if (policies.length !== 1) throw policyCountError(file, policies.length);
-  return checkPolicy(nameOf(file), policies[0]);
 }
 
 /** Returns the error for an input that has no BalancePolicy, or several. */

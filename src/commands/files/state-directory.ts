@@ -3,7 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { usageError } from '../../lib/errors.ts';
-import { type FileLimit, readLimitedFile, SMALL_FILE } from '../../lib/limited-file.ts';
+import { fieldsOf } from '../../lib/fields.ts';
+import { readLimitedFile, SMALL_FILE } from '../../lib/limited-file.ts';
 import type { Environment } from '../option-table.ts';
 
 /**
@@ -39,14 +40,11 @@ export async function makePrivateDirectory(folder: string): Promise<void> {
 }
 
 /** Reads a text file, or returns undefined if it does not exist. */
-export async function readIfPresent(
-  file: string,
-  limit: FileLimit = SMALL_FILE,
-): Promise<string | undefined> {
+export async function readIfPresent(file: string, limit = SMALL_FILE): Promise<string | undefined> {
   try {
     return await readLimitedFile(file, limit);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (fieldsOf(error).code === 'ENOENT') return undefined;
     throw error;
   }
 }

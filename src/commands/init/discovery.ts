@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { ClusterCertificates, NodeCertificate } from '../../proxmox/access/node-certificates.ts';
-import { endpointOf } from '../connection/connection.ts';
+import { endpointOf, hostOf } from '../connection/connection.ts';
 
 /** The maximum length of a PveCluster's `spec.endpoints`. */
 export const MAX_ENDPOINTS = 10;
@@ -96,8 +96,4 @@ function dnsNamesOf({ subjectAltName = '' }: X509Certificate): readonly string[]
 
 function covers(certificate: X509Certificate, host: string): boolean {
   return (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
-}
-
-function hostOf(endpoint: string): string {
-  return new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
 }

@@ -1,3 +1,4 @@
+import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError, usageError } from '../../lib/errors.ts';
 import { permissions } from '../../proxmox/access/missing-privileges.ts';
 import { ProxmoxError } from '../../proxmox/client/proxmox-error.ts';
@@ -6,7 +7,7 @@ import { bind } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { endpointOf, portOf, readConnection } from '../connection/connection.ts';
 import { backendOf } from '../connection/connection-options.ts';
-import { connect, openHttpsClient } from '../connection/live-cluster.ts';
+import { openHttpsClient, openPveshClient } from '../connection/live-cluster.ts';
 import type { InitOptions } from './init-options.ts';
 import { confirm, printSection, report } from './progress.ts';
 
@@ -21,8 +22,8 @@ export async function logIn(options: InitOptions, io: CommandIo) {
   const totp = createTotpResponder(options.totp, io);
   const client = https
     ? openHttpsClient({ ...https.connection, secondFactor: totp.respond }, io)
-    : (await connect(options.login, io)).client;
-  const reader = bind(client, new AbortController().signal);
+    : openPveshClient(options.login, io);
+  const reader = bind(client, NEVER_ABORTED);
   const credentials = https?.connection.credentials;
   try {
     const { data } = await reader.read(permissions, '/access/permissions');

@@ -25,6 +25,7 @@ import { nameOf, readText } from '../files/manifest-file.ts';
 import {
   checkPolicy,
   defaultPolicy,
+  PROXLB_OPTION,
   readPolicyFile,
   rejectMisspelledExclusions,
 } from '../files/policy-file.ts';
@@ -37,7 +38,6 @@ import {
 } from '../files/set-up.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
 import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
-import { PROXLB_OPTION } from '../proxlb-option.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
 import { type RebootFacts, readRebootFacts } from './reboot-facts.ts';

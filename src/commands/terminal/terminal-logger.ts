@@ -1,6 +1,11 @@
-import type { Logger } from '../../lib/logger.ts';
+import { type Logger, silentLogger } from '../../lib/logger.ts';
 import { oneLine } from '../../lib/text/untrusted-text.ts';
-import type { TextSink } from '../command.ts';
+import type { CommandIo, TextSink } from '../command.ts';
+
+/** Returns the logger of a command, which prints only with `--verbose`. */
+export function loggerFor({ isVerbose, stderr }: CommandIo): Logger {
+  return isVerbose ? createTerminalLogger(stderr) : silentLogger;
+}
 
 /** Returns a logger with human-readable lines: `Called the Proxmox API (method: GET, path: /version)`. */
 export function createTerminalLogger(stderr: TextSink, bindings: object = {}): Logger {

@@ -8,12 +8,11 @@ import type { KubeConnection } from '../../../kubernetes/kubeconfig/kube-connect
 import { loadKubeConfig } from '../../../kubernetes/kubeconfig/load-kubeconfig.ts';
 import { systemClock } from '../../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../../lib/errors.ts';
-import { silentLogger } from '../../../lib/logger.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import type { CommandIo } from '../../command.ts';
 import type { OptionValues } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
-import { createTerminalLogger } from '../../terminal/terminal-logger.ts';
+import { loggerFor } from '../../terminal/terminal-logger.ts';
 
 /** The connection options, which match kubectl's. */
 export const KUBERNETES_OPTIONS = {
@@ -82,7 +81,7 @@ export async function withKubernetes<T>(
     credentialsTimeoutMs: LOGIN_TIMEOUT_MS,
     retries: MAX_RETRIES,
     clock: systemClock,
-    logger: io.isVerbose ? createTerminalLogger(io.stderr) : silentLogger,
+    logger: loggerFor(io),
   };
   const transport = createApiTransport(options);
   const client: CommandClient = {
