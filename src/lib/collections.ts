@@ -49,3 +49,16 @@ export function ascending<T>(scoreOf: (item: T) => number): (left: T, right: T) 
 export function descending<T>(scoreOf: (item: T) => number): (left: T, right: T) => number {
   return (left, right) => scoreOf(right) - scoreOf(left);
 }
+
+/** Returns the key's value. If there is none, it is created and stored first. */
+export function getOrCreate<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: K,
+  create: () => NoInfer<V>,
+): V {
+  const known = map.get(key);
+  if (known !== undefined) return known;
+  const value = create();
+  map.set(key, value);
+  return value;
+}

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import {
   ascending,
   descending,
+  getOrCreate,
   indexBy,
   maxBy,
   minBy,
@@ -33,6 +34,11 @@ describe('the collection helpers', () => {
       ['bb', 'cc'],
     ]);
     expect(unique([2, 1, 2])).to.deep.equal([2, 1]);
+  });
+
+  it('create the value of a key only once, even if it is falsy', () => {
+    const known = new Map<string, number>();
+    expect([getOrCreate(known, 'a', () => 0), getOrCreate(known, 'a', () => 1)]).to.deep.equal([0, 0]);
   });
 
   it('index the last of several items with one key', () => {
