@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { parse } from 'yaml';
 import { invalidInput } from '../../src/lib/errors.ts';
-import { isRecord } from '../../src/lib/is-record.ts';
+import { isRecord } from '../../src/lib/fields.ts';
 import type { Table } from '../planner/tables.ts';
 import { HOUR_STEPS } from './load-profile.ts';
 import { mixedTrace } from './mixed-trace.ts';

@@ -1,8 +1,11 @@
-import { isRecord } from './is-record.ts';
-
 /** Lenient accessors for JSON and YAML from other programs. */
 
 export type Fields = Readonly<Record<string, unknown>>;
+
+/** Whether an unvalidated value is a JSON object. */
+export function isRecord(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
 
 /** Returns the value if it is an object, and an empty object otherwise. */
 export function fieldsOf(value: unknown): Fields {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
-import { isRecord } from '../lib/is-record.ts';
+import { isRecord } from '../lib/fields.ts';
 import { DEFAULT_WEIGHTS } from './settings.ts';
 
 /**

@@ -8,8 +8,7 @@ import { type Kind, kindSchema } from '../api/validation/crd-schema.ts';
 import { withDefaults } from '../api/validation/defaults.ts';
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
-import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
-import { isRecord } from '../lib/is-record.ts';
+import { type Fields, fieldsOf, isRecord, listOf } from '../lib/fields.ts';
 import { type ToolOwnership, toolOwnership } from './deployment-tools.ts';
 import { type OwnerlessRule, ownerlessRules } from './ownerless-rules.ts';
 

@@ -1,6 +1,5 @@
 import type { NamespacedName } from '../kubernetes/client/kubernetes-object.ts';
-import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
-import { isRecord } from '../lib/is-record.ts';
+import { type Fields, fieldsOf, isRecord, listOf } from '../lib/fields.ts';
 
 /**
  * Finds placement rules that were removed from the manifest but are still stored. In older CRDs the rule list

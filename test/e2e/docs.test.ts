@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { API_VERSION } from '../../src/api/resource.ts';
-import { isRecord } from '../../src/lib/is-record.ts';
+import { isRecord } from '../../src/lib/fields.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { installCrds } from '../support/crds/install-crds.ts';
 import { DOCUMENTED_MANIFESTS, isChange } from '../support/documentation/documented-manifests.ts';

@@ -1,7 +1,7 @@
 // @extended: It builds or installs something first.
 
 import { expect } from 'chai';
-import { isRecord } from '../../src/lib/is-record.ts';
+import { isRecord } from '../../src/lib/fields.ts';
 import { ciValues } from '../support/chart/ci-values.ts';
 import { renderChart } from '../support/chart/render-chart.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

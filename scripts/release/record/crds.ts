@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { CRD_FILES } from '../../../test/support/crds/crd-files.ts';
 
 /** Returns the CRDs without descriptions, which are free to change and would fill most of the file. */

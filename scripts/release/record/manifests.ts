@@ -1,6 +1,6 @@
 import { stringify } from 'yaml';
 import { API_VERSION } from '../../../src/api/resource.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { runCslb } from '../../../test/support/commands/run-cslb.ts';
 import { CRD_FILES } from '../../../test/support/crds/crd-files.ts';
 import { maximalSpec } from '../../../test/support/crds/fullest-spec.ts';

@@ -1,4 +1,4 @@
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { Environment } from '@marcbachmann/cel-js';
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 import { describeValue } from './allowed.ts';
 import { formatPath, isTransitionRule, type Problem, type StructuralSchema } from './structural-schema.ts';
 

@@ -1,5 +1,5 @@
 import { invalidInput } from '../../lib/errors.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 import type { CommandIo } from '../command.ts';
 import { nameOf, readManifestFile } from '../files/manifest-file.ts';
 import {

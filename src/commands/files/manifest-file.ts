@@ -1,6 +1,6 @@
 import { type Tags, YAMLParseError } from 'yaml';
 import { invalidInput, isOperatorError, messageOf, orInvalidInput } from '../../lib/errors.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 import type { FileLimit } from '../../lib/limited-file.ts';
 import { YAML_FILE, type YamlOptions, yamlValues } from '../../lib/limited-yaml.ts';
 import type { CommandIo } from '../command.ts';

@@ -1,5 +1,4 @@
-import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { type Fields, fieldsOf, isRecord, listOf, textOf } from '../../lib/fields.ts';
 import { contentError, statusError } from './api-error.ts';
 import type { ApiResponse } from './api-transport.ts';
 import type { KubernetesObject } from './kubernetes-object.ts';

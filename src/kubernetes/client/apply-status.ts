@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { type Fields, fieldsOf, isRecord, listOf } from '../../lib/fields.ts';
 import { ApiError } from './api-error.ts';
 import { toObject } from './api-response.ts';
 import type { ApiTransport } from './api-transport.ts';

@@ -1,6 +1,6 @@
 import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/model/cluster.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
 import type { HaManagerStatus } from '../responses/ha.ts';

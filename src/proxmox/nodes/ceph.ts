@@ -1,6 +1,5 @@
 import { type CephState, daemonsOn, type Osd, type StopCheck } from '../../balancing/outage/ceph-state.ts';
-import { fieldsOf } from '../../lib/fields.ts';
-import { isRecord } from '../../lib/is-record.ts';
+import { fieldsOf, isRecord } from '../../lib/fields.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
 import { isSet } from '../responses/lenient.ts';

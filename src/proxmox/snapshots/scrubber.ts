@@ -1,4 +1,4 @@
-import { isRecord } from '../../lib/is-record.ts';
+import { isRecord } from '../../lib/fields.ts';
 
 /** Removes identifying data from part of a response. Returns undefined to drop the part. */
 export type Scrubber = (value: unknown, rename: Rename) => unknown;

@@ -5,8 +5,7 @@ import { createScenario, parseScenario } from '../../../simulator/scenario/read-
 import { API_VERSION } from '../../../src/api/resource.ts';
 import { plan } from '../../../src/commands/plan.ts';
 import { validate } from '../../../src/commands/validate.ts';
-import { fieldsOf } from '../../../src/lib/fields.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { fieldsOf, isRecord } from '../../../src/lib/fields.ts';
 import { readConnection } from '../../../src/resources/credentials.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { type ConditionUpdate, withConditions } from '../../../src/api/condition-updates.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { CLUSTER_SITUATIONS } from '../../support/documentation/cluster-situations.ts';
 import { DOCUMENTED_MANIFESTS } from '../../support/documentation/documented-manifests.ts';
 import { POLICY_SITUATIONS } from '../../support/documentation/policy-situations.ts';

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { parseAllDocuments } from 'yaml';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { mergePatch } from './merge-patch.ts';
 
 /** A file in examples/, or a fenced YAML block in a page: what a reader would copy and apply. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { DOCUMENTED_MANIFESTS } from './documented-manifests.ts';
 
 /** Values of one of our charts that a page shows. */

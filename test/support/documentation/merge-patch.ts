@@ -1,4 +1,4 @@
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 
 /** Applies a JSON merge patch (RFC 7386), as `kubectl patch --type merge` does. */
 export function mergePatch(target: unknown, patch: unknown): unknown {

@@ -8,8 +8,7 @@ import {
   objectKey,
 } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
-import { fieldsOf } from '../../../src/lib/fields.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { fieldsOf, isRecord } from '../../../src/lib/fields.ts';
 
 export type ApiCall =
   | 'get'

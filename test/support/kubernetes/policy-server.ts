@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { objectKey } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { Lease } from '../../../src/kubernetes/leader/lease.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import type {
   StoredCluster,
   StoredMaintenance,

@@ -1,5 +1,5 @@
 import { parse } from 'yaml';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import type { CslbRun } from '../commands/run-cslb.ts';
 import type { CommandRecord } from './release-folder.ts';
 

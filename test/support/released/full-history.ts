@@ -1,5 +1,5 @@
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
-import { isRecord } from '../../../src/lib/is-record.ts';
+import { isRecord } from '../../../src/lib/fields.ts';
 import { maximalValue, withinSums } from '../crds/fullest.ts';
 import type { Release, Situation } from './release-folder.ts';
 

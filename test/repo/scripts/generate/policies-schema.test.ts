@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv } from 'ajv';
 import { expect } from 'chai';
 import { API_VERSION } from '../../../../src/api/resource.ts';
-import { isRecord } from '../../../../src/lib/is-record.ts';
+import { isRecord } from '../../../../src/lib/fields.ts';
 import { DOCUMENTED_MANIFESTS } from '../../../support/documentation/documented-manifests.ts';
 
 const SCHEMA = new URL('../../../../helm/pve-cslb-policies/values.schema.json', import.meta.url);

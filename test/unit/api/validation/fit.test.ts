@@ -3,7 +3,7 @@ import { fitToSchema, missingFields } from '../../../../src/api/validation/fit.t
 import { violatedRules } from '../../../../src/api/validation/rules.ts';
 import { schemaViolations } from '../../../../src/api/validation/shape.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
-import { isRecord } from '../../../../src/lib/is-record.ts';
+import { isRecord } from '../../../../src/lib/fields.ts';
 import { CRD_FILES } from '../../../support/crds/crd-files.ts';
 import { maximalValue, withinSums } from '../../../support/crds/fullest.ts';
 import { readReleases } from '../../../support/released/release-folder.ts';
