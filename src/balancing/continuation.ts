@@ -12,7 +12,7 @@ import type { Plan } from './model/plan.ts';
  * cooldown.
  */
 export function continuesAfter(
-  { balanced, evensOut }: Pick<Plan, 'balanced' | 'evensOut'>,
+  { result, evensOut }: Pick<Plan, 'result' | 'evensOut'>,
   before: boolean,
   { acts, isInCooldown }: { readonly acts: boolean; readonly isInCooldown: boolean },
 ): boolean {
@@ -23,6 +23,6 @@ export function continuesAfter(
       return before && !acts;
     case 'No':
       // Keep the previous value if guests are in cooldown or the balance is unknown.
-      return before && (isInCooldown || balanced === undefined);
+      return before && (isInCooldown || result.kind === 'Undecided');
   }
 }

@@ -22,7 +22,7 @@ export function planWithinDailyLimit(
       ? reliefOf(plan, firstOf)
       : planFor(cluster, withoutGoal(settings, 'Balance'));
   if (exempt !== undefined && exempt.migrations.length > 0) {
-    const urgent = { ...exempt, balanced: plan.balanced && exempt.balanced };
+    const urgent = plan.result.kind === 'Balanced' ? exempt : { ...exempt, result: plan.result };
     return remaining === 0 ? withPostponed(urgent, plan) : urgent;
   }
   const limited = remaining === 0 ? withoutMigrations(plan) : firstOf(remaining);

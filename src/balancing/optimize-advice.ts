@@ -2,9 +2,9 @@ import { countOf, present } from '../lib/text/listing.ts';
 import type { BalanceSettings, Imbalance, Plan } from './model/plan.ts';
 
 /** Whether the Cslb strategy plans no migration despite uneven load, a broken rule or an unfinished drain. */
-export function isCslbStuck({ strategy, migrations, undecided, exhausted, violations = [] }: Plan): boolean {
-  if (strategy !== 'Cslb' || undecided !== undefined || migrations.length > 0) return false;
-  return exhausted !== undefined || violations.length > 0;
+export function isCslbStuck({ strategy, migrations, result, violations = [] }: Plan): boolean {
+  if (strategy !== 'Cslb' || result.kind === 'Undecided' || migrations.length > 0) return false;
+  return result.kind === 'Exhausted' || violations.length > 0;
 }
 
 /**
@@ -12,10 +12,10 @@ export function isCslbStuck({ strategy, migrations, undecided, exhausted, violat
  * CPU alone does not count, because Cslb sees only its current use.
  */
 export function describeLopsided(
-  { strategy, balanced, nodes }: Plan,
+  { strategy, result, nodes }: Plan,
   { weights, tolerance }: BalanceSettings,
 ): string | undefined {
-  if (strategy !== 'Cslb' || balanced !== true || weights.memory === 0) return undefined;
+  if (strategy !== 'Cslb' || result.kind !== 'Balanced' || weights.memory === 0) return undefined;
   const scored = nodes.filter(({ weight }) => weight !== undefined);
   const memory = scored.flatMap(({ memoryUsedShare }) => memoryUsedShare ?? []);
   if (Math.max(...memory) - Math.min(...memory) <= tolerance) return undefined;
@@ -48,8 +48,8 @@ export const OPTIMIZE_STAYS =
  * @param plan Optimize's plan for the same cluster and policy.
  */
 export function describeOptimizePlan(plan: Plan): string {
-  const { migrations, undecided, unmet } = plan;
-  if (undecided !== undefined) return `Optimize cannot be compared yet. ${undecided}`;
+  const { migrations, result, unmet } = plan;
+  if (result.kind === 'Undecided') return `Optimize cannot be compared yet. ${result.reason}`;
   if (migrations.length === 0) return describeEmptyPlan(plan);
   const [before, after] = [points(plan.imbalance), points(plan.predicted)];
   const effects = present([
@@ -60,8 +60,8 @@ export function describeOptimizePlan(plan: Plan): string {
   return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}`;
 }
 
-function describeEmptyPlan({ exhausted, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (exhausted !== undefined) return `Optimize is stuck too. ${exhausted}`;
+function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
+  if (result.kind === 'Exhausted') return `Optimize is stuck too. ${result.reason}`;
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
     return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;

@@ -53,7 +53,7 @@ export function keepFailoverCapacity(
 function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
   return {
     ...withoutMigrations(plan),
-    exhausted: plan.balanced === false ? CAPACITY_REASON : undefined,
+    result: plan.result.kind === 'Imbalanced' ? { kind: 'Exhausted', reason: CAPACITY_REASON } : plan.result,
     // Report a timeout of the failover check too, because with more time it might have found enough capacity.
     cutShort: plan.cutShort || shouldStop(),
   };

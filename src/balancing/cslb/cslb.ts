@@ -7,7 +7,7 @@ import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findViolations } from '../diagnostics/violations.ts';
 import { type Cluster, examined } from '../model/cluster.ts';
-import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
+import type { BalanceSettings, NodeRole, Plan, PlanResult } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { imbalanceOf, isBalanced } from './imbalance.ts';
@@ -35,8 +35,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const all = findParticipants(cluster, settings, partitioned.movable, shares);
   const imbalance = imbalanceOf(all, settings.tolerance);
   const undecided = describeMissingStats(cluster, settings.exclusions);
-  const balanced = undecided === undefined ? isBalanced(imbalance) : undefined;
-  const acting = balanced === false;
+  const acting = undecided === undefined && !isBalanced(imbalance);
   const overcommitment = measureOvercommitment(cluster, index, settings);
   const blockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
     targetBlock(guest, node, { index: indexAfter(after, cluster, index, settings), settings }) ??
@@ -71,9 +70,15 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
     (left, right) => left.vmid - right.vmid,
   );
+  const result = (): PlanResult => {
+    if (undecided !== undefined) return { kind: 'Undecided', reason: undecided };
+    if (!acting) return { kind: 'Balanced' };
+    if (moves.length > 0) return { kind: 'Imbalanced' };
+    return { kind: 'Exhausted', reason: describeNoMoves(context, choice, skipped) };
+  };
   return {
     strategy: 'Cslb',
-    balanced,
+    result: result(),
     imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(moves, context)),
     migrations: moves.map(({ guest, source, target }) => ({
@@ -90,8 +95,6 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     })),
     predicted,
     skipped,
-    exhausted: acting && moves.length === 0 ? describeNoMoves(context, choice, skipped) : undefined,
-    undecided,
     problems: findPlacementProblems(cluster, index, settings),
     violations: findViolations(cluster, index, settings),
     evensOut: 'No',

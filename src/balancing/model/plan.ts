@@ -273,10 +273,24 @@ export interface NodeLoss {
  */
 export type AcceptedCpuSpread = 'Burst' | 'Harmless' | 'NotWorthwhile' | 'Unknown';
 
+/** What a plan finds the cluster to be. A `reason` is a message without a final period. */
+export type PlanResult =
+  /** The plan may still have migrations, such as those that finish an earlier plan's balancing. */
+  | { readonly kind: 'Balanced' }
+  | { readonly kind: 'Imbalanced' }
+  /** The cluster is not balanced, and the strategy finds nothing to move. */
+  | {
+      readonly kind: 'Exhausted';
+      readonly reason: string;
+      /** Set if `reason` only repeats the conflict of `drainNodes` in `Plan.problems`. */
+      readonly isDrainImpossible?: true;
+    }
+  /** The cluster cannot be evaluated, for example because too few nodes have stats. Nothing moves. */
+  | { readonly kind: 'Undecided'; readonly reason: string };
+
 export interface Plan {
   readonly strategy: StrategyName;
-  /** Whether the cluster is balanced. Undefined if and only if `undecided` is set. */
-  readonly balanced: boolean | undefined;
+  readonly result: PlanResult;
   readonly imbalance: Imbalance;
   /** All nodes, sorted by name. */
   readonly nodes: readonly NodeAssessment[];
@@ -300,14 +314,8 @@ export interface Plan {
   readonly predicted: Imbalance;
   /** Guests that may not move, each with the first reason found. Sorted by VMID. */
   readonly skipped: readonly SkippedGuest[];
-  /** Why the strategy finds nothing to move in an unbalanced cluster, and what the user can do. */
-  readonly exhausted: string | undefined;
-  /** Whether `exhausted` only repeats the conflict of `drainNodes` in `problems`. */
-  readonly isDrainImpossible?: boolean;
   /** Whether planning timed out. If so, a better plan may exist. */
   readonly cutShort: boolean;
-  /** Why the cluster cannot be evaluated, such as too few nodes with stats. If set, nothing moves. */
-  readonly undecided: string | undefined;
   /**
    * The configuration problems. Problems with exclusions come first, and the others are sorted by subject.
    */

@@ -137,7 +137,6 @@ function planOnce(
     predicted: after.imbalance,
     skipped,
     cutShort: wasUp(),
-    undecided,
     problems: [
       ...findPlacementProblems(cluster, index, settings),
       ...findUnreportedPressure(cluster, settings),
@@ -155,28 +154,25 @@ function planOnce(
       undrained: countUndrainedGuests(cluster, index, settings),
     }),
   } as const;
-  if (undecided !== undefined) return { ...plan, balanced: undefined, exhausted: undefined };
+  if (undecided !== undefined) return { ...plan, result: { kind: 'Undecided', reason: undecided } };
   if (migrations.length > 0) {
-    return { ...plan, balanced: isAcceptable(now) && relieved.length === 0, exhausted: undefined };
+    const kind = isAcceptable(now) && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
+    return { ...plan, result: { kind } };
   }
   if (isAcceptable(now)) {
     if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
-      return { ...plan, undecided: unsettledLoad, balanced: undefined, exhausted: undefined };
+      return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad } };
     }
-    // Do not report the cluster as balanced if a drain is impossible. A user may take `balanced` as the
-    // signal to power off the node.
-    const exhausted = whyDrainImpossible(plan.problems);
-    return {
-      ...plan,
-      balanced: exhausted === undefined,
-      exhausted,
-      ...(exhausted && { isDrainImpossible: true }),
-    };
+    // Do not report the cluster as balanced if a drain is impossible. A user may take that as the signal to
+    // power off the node.
+    const reason = whyDrainImpossible(plan.problems);
+    if (reason === undefined) return { ...plan, result: { kind: 'Balanced' } };
+    return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
   }
-  const exhausted =
+  const reason =
     slightGain ??
     describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, skipped);
-  return { ...plan, balanced: false, exhausted };
+  return { ...plan, result: { kind: 'Exhausted', reason } };
 }
 
 function withContended(full: readonly FullNode[], contended: readonly FullNode[]): readonly FullNode[] {

@@ -78,7 +78,7 @@ export async function explainPlan(
     notesBesideStatus: notesOnInput(
       made,
       cluster,
-      made.problems.filter(({ kind }) => kind !== 'Conflict' || made.undecided !== undefined),
+      made.problems.filter(({ kind }) => kind !== 'Conflict' || made.result.kind === 'Undecided'),
     ),
     /** Why the plan may differ from the one for a quorate cluster that was read in full. */
     doubts: doubtsAbout(cluster, examinations),
@@ -170,10 +170,10 @@ export function describeProblem({ kind, subject, reason }: PlacementProblem): st
 
 function notesOnResult(plan: Plan): readonly string[] {
   return present([
-    plan.undecided !== undefined && `${plan.undecided}.`,
+    plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
-    plan.exhausted !== undefined && `${plan.exhausted}.`,
+    plan.result.kind === 'Exhausted' && `${plan.result.reason}.`,
     plan.advice?.message,
   ]);
 }

@@ -73,7 +73,7 @@ export function warningsOf({ explained, maintenances }: PlanPreview): readonly s
   const { made: plan, doubts } = explained;
   return present([
     ...doubts,
-    plan.undecided !== undefined && `${plan.undecided}.`,
+    plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     ...plan.problems.map(describeProblem),
     ...maintenances.filter(cannotFinish).map(describeMaintenance),
   ]);
@@ -84,5 +84,5 @@ export function isConclusive({ explained, maintenances }: PlanPreview): boolean 
   const mayActUnseen = (each: MaintenancePreview) =>
     each.kind === 'Reboot' || (each.kind === 'LeftOut' && each.reason === 'Invalid');
   const { doubts, made } = explained;
-  return doubts.length === 0 && made.undecided === undefined && !maintenances.some(mayActUnseen);
+  return doubts.length === 0 && made.result.kind !== 'Undecided' && !maintenances.some(mayActUnseen);
 }

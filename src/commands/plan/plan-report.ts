@@ -21,7 +21,7 @@ export function writeReport(
 export function planReport(plan: Plan): object {
   return {
     strategy: plan.strategy,
-    balanced: plan.balanced ?? null,
+    balanced: plan.result.kind === 'Undecided' ? null : plan.result.kind === 'Balanced',
     imbalance: imbalanceReport(plan.imbalance),
     nodes: plan.nodes.map(({ name, weight, cpuUsedShare, memoryUsedShare, guests, role }) => ({
       name,

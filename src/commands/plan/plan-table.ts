@@ -91,7 +91,7 @@ export function stayingLines({ made, guests }: ExplainedPlan, { isVerbose }: Tab
 
 export function verdict(plan: Plan, style: Style): string {
   const nothing = 'nothing would be migrated';
-  if (plan.undecided !== undefined) {
+  if (plan.result.kind === 'Undecided') {
     return `${style('red', 'Cannot be evaluated')}: too few online nodes are known; ${nothing}.`;
   }
   const { value, tolerance, resources } = plan.imbalance;
@@ -109,9 +109,9 @@ export function verdict(plan: Plan, style: Style): string {
     plan.idleBelow !== undefined && describeIdleness(plan.idleBelow),
     plan.fullNodes.length > 0 && describeFullNodes(plan.fullNodes),
   ]).join('; ');
-  if (plan.balanced && plan.violations?.length)
+  if (plan.result.kind === 'Balanced' && plan.violations?.length)
     return `${style('yellow', 'Not as required')}: ${found}; ${outlook}.`;
-  if (plan.balanced) return `${style('green', 'Balanced')}: ${found}; ${outlook}.`;
+  if (plan.result.kind === 'Balanced') return `${style('green', 'Balanced')}: ${found}; ${outlook}.`;
   const isLoadFine =
     plan.fullNodes.length === 0 &&
     resources.length > 0 &&

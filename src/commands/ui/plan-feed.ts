@@ -199,7 +199,7 @@ function viewOfflinePlan(
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why: made.undecided === undefined ? summarize(made, SHOWN_SEPARATELY) : '',
+    why: made.result.kind !== 'Undecided' ? summarize(made, SHOWN_SEPARATELY) : '',
     notes: plan.notesBesideStatus,
     failover,
   };

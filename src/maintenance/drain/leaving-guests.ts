@@ -89,7 +89,7 @@ function sortUnplanned(question: DrainQuestion, cluster: Cluster, plan: Plan) {
   const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
   const unexplained = {
     block: 'TargetUnavailable',
-    reason: plan.undecided ?? plan.exhausted ?? 'no other node may take it',
+    reason: 'reason' in plan.result ? plan.result.reason : 'no other node may take it',
   } as const;
   for (const guest of unplanned) {
     const { vmid, name } = guest;

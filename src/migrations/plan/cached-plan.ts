@@ -125,7 +125,7 @@ async function awaitBackground({ proxmox, clock, signal }: ExaminationSource): P
 function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings): readonly Guest[] {
   const targets = targetsOf(plan.migrations);
   const moved = cluster.guests.filter(({ vmid }) => targets.has(vmid));
-  if (plan.exhausted === undefined && plan.unmet.after === 0) return moved;
+  if (plan.result.kind !== 'Exhausted' && plan.unmet.after === 0) return moved;
   const index = indexCluster(cluster, settings);
   const blockedGuests = plan.skipped
     .filter(({ vmid, block }) => block !== 'NoGain' && block !== 'NoRoom' && !targets.has(vmid))

@@ -97,8 +97,8 @@ function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest
  * never picks a node's last movable guest. Without this step, that guest would never be examined and would
  * still be reported as movable.
  */
-function lastCandidatesOf({ strategy, exhausted, skipped }: Plan, { guests }: Cluster): readonly Guest[] {
-  if (strategy !== 'Cslb' || exhausted === undefined) return [];
+function lastCandidatesOf({ strategy, result, skipped }: Plan, { guests }: Cluster): readonly Guest[] {
+  if (strategy !== 'Cslb' || result.kind !== 'Exhausted') return [];
   const staying = new Set(skipped.map(({ vmid }) => vmid));
   const running = guests.filter(({ status }) => status === 'running');
   return [...Map.groupBy(running, ({ node }) => node).values()].flatMap((onNode) => {

@@ -97,7 +97,7 @@ export async function planMigrations(planning: Planning, request: PlanRequest): 
   const examined = withExaminations(cluster, examinations);
   const hasCooldowns = clusterWithCooldowns.guests.some(({ cooldownUntil }) => cooldownUntil !== undefined);
   const coolingUntil =
-    plan.exhausted !== undefined && hasCooldowns
+    plan.result.kind === 'Exhausted' && hasCooldowns
       ? earliestCooldownEnd(await makePlan(examined), cooldownEnds)
       : undefined;
   return {

@@ -130,13 +130,13 @@ async function compareWithOptimize(
   }
 }
 
-function verdictOf({ migrations, balanced }: Plan): Comparison['verdict'] {
+function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {
   if (migrations.length > 0) return 'Migrates';
-  return balanced === true ? 'Accepts' : 'Other';
+  return result.kind === 'Balanced' ? 'Accepts' : 'Other';
 }
 
-function maxAgeMsOf({ undecided, cpuSpread }: Plan): number {
-  if (undecided !== undefined) return UNDECIDED_RETRY_MS;
+function maxAgeMsOf({ result, cpuSpread }: Plan): number {
+  if (result.kind === 'Undecided') return UNDECIDED_RETRY_MS;
   return cpuSpread === 'Unknown' ? MIN_AGE_MS : MAX_AGE_MS;
 }
 

@@ -70,7 +70,11 @@ function stabilizing(
   now: number,
 ): Activity | undefined {
   // In a balanced cluster, a plan only repairs preferred rules. There is no imbalance that could pass.
-  if (isUrgentPlan(proposal.latestPlan) || proposal.latestPlan.balanced || isBalancing(policy))
+  if (
+    isUrgentPlan(proposal.latestPlan) ||
+    proposal.latestPlan.result.kind === 'Balanced' ||
+    isBalancing(policy)
+  )
     return undefined;
   const windowMs = specDuration(policy.spec.stabilization.window, 'spec.stabilization.window');
   const until = Math.max(

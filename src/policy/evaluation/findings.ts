@@ -48,11 +48,10 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
     ...(found.advice?.fault && { strategyFault: found.advice.fault }),
     ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
   };
-  if (found.balanced === undefined || awaitsCpuHistory(found)) return { result: 'Undecided', ...findings };
-  if (found.balanced) return { result: 'Balanced', ...findings };
+  const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
+  if (result === 'Undecided' || result === 'Balanced') return { result, ...findings };
   // Cap `imbalancedSince` at the current time, in case the clock was set back.
   const since = Math.min(now, Date.parse(before?.imbalancedSince ?? '') || now);
-  const result = found.exhausted === undefined ? 'Imbalanced' : 'Exhausted';
   return { result, imbalancedSince: formatTime(since), ...findings };
 }
 

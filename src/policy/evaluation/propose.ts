@@ -33,12 +33,12 @@ export interface Proposal {
 export function propose(policy: Policy, live: LivePlan, now: number): Proposal {
   const { clusterWithCooldowns, settings } = live;
   const fresh = newProposal(policy, live, now);
-  const { balanced, migrations, undecided } = fresh.latestPlan;
+  const { result, migrations } = fresh.latestPlan;
   const pending =
-    balanced === true && migrations.length === 0 ? undefined : planAwaitingApproval(policy, now);
+    result.kind === 'Balanced' && migrations.length === 0 ? undefined : planAwaitingApproval(policy, now);
   if (!pending) return fresh;
   const isFeasible =
-    undecided !== undefined ||
+    result.kind === 'Undecided' ||
     movesOf(pending.plan).some((move) => !whyNoLongerPossible(move, clusterWithCooldowns, settings));
   return isFeasible ? pendingProposal(policy, fresh, pending) : fresh;
 }
@@ -84,7 +84,7 @@ function pendingProposal(
     statusFields: { ...statusFields, plan: withSpecDigest(plan, policy.spec) },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
-    migrations: latestPlan.undecided === undefined ? movesOf(plan) : [],
+    migrations: latestPlan.result.kind === 'Undecided' ? [] : movesOf(plan),
     approved: isApproved(policy, plan),
     expires,
   };

@@ -20,7 +20,7 @@ interface DrainInput {
   readonly cluster: Cluster;
   /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
-  readonly plan: Pick<Plan, 'skipped' | 'exhausted'>;
+  readonly plan: Pick<Plan, 'skipped' | 'result'>;
   readonly activity: Activity;
 }
 
@@ -128,7 +128,7 @@ function describeBlockers(
   if (spec.strategy === 'Cslb')
     return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
   const idle = activity.kind === 'Acting' ? undefined : reportActivity(activity).message;
-  const why = describeReasons(remaining) ?? (plan.exhausted && `${plan.exhausted}.`);
+  const why = describeReasons(remaining) ?? (plan.result.kind === 'Exhausted' && `${plan.result.reason}.`);
   return present([idle, why]).join(' ');
 }
 

@@ -15,8 +15,8 @@ export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string 
 }
 
 /** Like `describeConflicts`, but returns undefined if the planner lacked the data to make a decision. */
-export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'undecided'>): string | undefined {
-  return plan.undecided === undefined ? describeConflicts(plan) : undefined;
+export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'result'>): string | undefined {
+  return plan.result.kind === 'Undecided' ? undefined : describeConflicts(plan);
 }
 
 /**

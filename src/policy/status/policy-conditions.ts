@@ -124,13 +124,14 @@ function readyCondition(
   { notes = [], terms }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
-  if (plan.undecided !== undefined) {
-    return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.undecided}.` };
+  if (plan.result.kind === 'Undecided') {
+    return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.result.reason}.` };
   }
   const found = [summarize(plan, omitted), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
   if (activity.kind === 'Acting') {
-    if (plan.balanced && plan.migrations.length === 0) return ready(balancedReason(plan), found);
-    return ready(plan.exhausted === undefined ? 'Migrating' : 'StrategyExhausted', found);
+    if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
+      return ready(balancedReason(plan), found);
+    return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', found);
   }
   const { reason, ready: isReady, message: activityMessage } = reportActivity(activity, terms);
   return {
@@ -147,23 +148,28 @@ function balancedCondition(
   problem: DataProblem | undefined,
 ): ConditionUpdate {
   if (problem) return { type: 'Balanced', status: 'Unknown', ...problem };
-  if (plan.undecided !== undefined) {
-    return { type: 'Balanced', status: 'Unknown', reason: 'DataIncomplete', message: `${plan.undecided}.` };
+  if (plan.result.kind === 'Undecided') {
+    return {
+      type: 'Balanced',
+      status: 'Unknown',
+      reason: 'DataIncomplete',
+      message: `${plan.result.reason}.`,
+    };
   }
   const message = summarize(plan);
-  if (plan.balanced) {
+  if (plan.result.kind === 'Balanced') {
     const status = awaitsCpuHistory(plan) ? 'Unknown' : 'True';
     return { type: 'Balanced', status, reason: balancedReason(plan), message };
   }
   const outlook = activity.kind === 'Acting' ? 'Migrating' : 'Imbalanced';
-  const found = plan.exhausted === undefined ? outlook : 'StrategyExhausted';
+  const found = plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : outlook;
   const reason = activity.kind === 'CoolingDown' ? 'CoolingDown' : found;
   return { type: 'Balanced', status: 'False', reason, message };
 }
 
 /** Whether more CPU history is needed to decide if the cluster is balanced. */
-export function awaitsCpuHistory({ balanced, cpuSpread }: Plan): boolean {
-  return balanced === true && cpuSpread === 'Unknown';
+export function awaitsCpuHistory({ result, cpuSpread }: Plan): boolean {
+  return result.kind === 'Balanced' && cpuSpread === 'Unknown';
 }
 
 const CPU_SPREADS = {
@@ -251,10 +257,12 @@ function ready(reason: Reason, message: string): ReadyCondition {
 /** Summarizes a plan. The load is described first if it is imbalanced, and after other problems if not. */
 export function summarize(plan: Plan, omitted: readonly Finding[] = []): string {
   const load = describeLoad(plan);
-  const omitsExhausted = plan.isDrainImpossible && omitted.includes('ruleConflict');
+  const { result } = plan;
   const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
   const others = present([
-    !omitsExhausted && plan.exhausted && `${plan.exhausted}.`,
+    result.kind === 'Exhausted' &&
+      !(result.isDrainImpossible && omitted.includes('ruleConflict')) &&
+      `${result.reason}.`,
     !omitsUnmet && describeUnmet(plan),
     !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
@@ -264,15 +272,15 @@ export function summarize(plan: Plan, omitted: readonly Finding[] = []): string 
   return [...found, ...describeUnrelieved(plan), ...describePlanningTimeout(plan)].join(' ');
 }
 
-function describeUnrelieved({ unrelievedNodes, exhausted }: Plan): readonly string[] {
-  if (unrelievedNodes === undefined || exhausted !== undefined) return [];
+function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[] {
+  if (unrelievedNodes === undefined || result.kind === 'Exhausted') return [];
   return [
     `The CPUs of ${abbreviateList(unrelievedNodes)} are contended, but no possible migration would pay off yet.`,
   ];
 }
 
 /**
- * Returns a note if planning timed out but still found migrations. If it found none, `plan.exhausted` already
+ * Returns a note if planning timed out but still found migrations. If it found none, the plan's result already
  * mentions the timeout.
  */
 export function describePlanningTimeout({ cutShort, migrations }: Plan): readonly string[] {
@@ -280,7 +288,7 @@ export function describePlanningTimeout({ cutShort, migrations }: Plan): readonl
 }
 
 function describeLoad(plan: Plan): string {
-  const { imbalance, migrations, exhausted, fullNodes, idleBelow } = plan;
+  const { imbalance, migrations, result, fullNodes, idleBelow } = plan;
   const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
   if (imbalance.value === undefined) {
     return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;
@@ -288,17 +296,17 @@ function describeLoad(plan: Plan): string {
   const isWithin = isWithinTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
-  // Do not list the overloaded nodes if there is an `exhausted` message, because that message names them.
-  const isFull = fullNodes.length > 0 && exhausted === undefined;
+  // Do not list the overloaded nodes if the strategy is exhausted, because its reason names them.
+  const isFull = fullNodes.length > 0 && result.kind !== 'Exhausted';
   const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
   const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return `${comparison}${idle}${burst}${full}${prediction}.`;
 }
 
-function isWithinTolerance({ strategy, balanced, idleBelow, cpuSpread, imbalance }: Plan): boolean {
+function isWithinTolerance({ strategy, result, idleBelow, cpuSpread, imbalance }: Plan): boolean {
   return (
-    (balanced === true && idleBelow === undefined && cpuSpread === undefined) ||
+    (result.kind === 'Balanced' && idleBelow === undefined && cpuSpread === undefined) ||
     (strategy === 'Optimize' && (imbalance.value ?? 0) <= imbalance.tolerance)
   );
 }

@@ -11,12 +11,13 @@ const SLACK = 0.01;
 export function cslbPredictor(document: ScenarioDocument): Predictor {
   return ({ policy, moment }, rests) => {
     const settings = balanceSettings(policy.spec);
-    const { balanced, migrations } = makePlan(trueCluster(moment, document, rests), {
+    const { result, migrations } = makePlan(trueCluster(moment, document, rests), {
       ...settings,
       minimumGain: settings.minimumGain + SLACK,
     });
     const moves = migrations.map(({ vmid, source, target }) => `${vmid} ${source} → ${target}`);
-    const isDue = balanced === false && moves.length > 0;
+    const isDue = result.kind === 'Imbalanced' && moves.length > 0;
+    const balanced = result.kind === 'Undecided' ? undefined : result.kind === 'Balanced';
     return { balanced, due: isDue ? `CSLB would move ${moves.join(', ')}` : undefined };
   };
 }

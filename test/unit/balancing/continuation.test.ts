@@ -6,9 +6,9 @@ const ACTS = { acts: true, isInCooldown: false };
 const WAITS = { acts: false, isInCooldown: false };
 
 describe('a run that evens out the load', () => {
-  const part = { balanced: false, evensOut: 'InPart' } as const;
-  const whole = { balanced: false, evensOut: 'Wholly' } as const;
-  const none = { balanced: false, evensOut: 'No' } as const;
+  const part = { result: { kind: 'Imbalanced' }, evensOut: 'InPart' } as const;
+  const whole = { result: { kind: 'Imbalanced' }, evensOut: 'Wholly' } as const;
+  const none = { result: { kind: 'Imbalanced' }, evensOut: 'No' } as const;
 
   it('continues after the first plan that goes a part of the way, once that is executed', () => {
     expect(continuesAfter(part, false, ACTS)).to.equal(true);
@@ -19,7 +19,7 @@ describe('a run that evens out the load', () => {
   it('continues while there are plans for it, even if they have to wait', () => {
     expect(continuesAfter(part, true, WAITS)).to.equal(true);
     expect(continuesAfter(whole, true, WAITS)).to.equal(true);
-    expect(continuesAfter({ ...part, balanced: true }, true, ACTS)).to.equal(true);
+    expect(continuesAfter({ ...part, result: { kind: 'Balanced' } }, true, ACTS)).to.equal(true);
   });
 
   it('ends with a plan that goes the whole way', () => {
@@ -28,9 +28,11 @@ describe('a run that evens out the load', () => {
   });
 
   it('ends when nothing is left to do, but not because of cooldowns or missing data', () => {
-    expect(continuesAfter({ ...none, balanced: true }, true, WAITS)).to.equal(false);
+    expect(continuesAfter({ ...none, result: { kind: 'Balanced' } }, true, WAITS)).to.equal(false);
     expect(continuesAfter(none, true, { acts: false, isInCooldown: true })).to.equal(true);
-    expect(continuesAfter({ ...none, balanced: undefined }, true, WAITS)).to.equal(true);
+    expect(
+      continuesAfter({ ...none, result: { kind: 'Undecided', reason: 'No stats' } }, true, WAITS),
+    ).to.equal(true);
   });
 });
 

@@ -131,7 +131,7 @@ describe('the planner of the operator', () => {
     expect(await failing.catch((error: Error) => error.message)).to.equal('a fault');
     await letOthersRun();
     answer.resolve(makePlan(SMALL, settings()));
-    expect((await other).balanced).to.equal(false);
+    expect((await other).result.kind).to.equal('Imbalanced');
   });
 
   it('plans in the main thread if no other can be started, and says why', async () => {

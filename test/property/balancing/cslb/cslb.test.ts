@@ -1,3 +1,4 @@
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 // @extended: It is slow.
 
 import { expect } from 'chai';
@@ -194,9 +195,7 @@ describe('whatever the cluster, planCslb', () => {
 
   it('moves nothing if it finds balance, or cannot evaluate, and says why if it finds nothing to move', () => {
     alwaysHolds((plan) => {
-      expect(plan.balanced === undefined).to.equal(plan.undecided !== undefined);
-      expect(plan.exhausted !== undefined).to.equal(plan.balanced === false && plan.migrations.length === 0);
-      if (plan.balanced !== false) expect(plan.migrations).to.deep.equal([]);
+      expect(plan.migrations.length > 0).to.equal(plan.result.kind === 'Imbalanced');
       if (plan.migrations.length === 0) expect(plan.predicted).to.deep.equal(plan.imbalance);
     });
   });
@@ -210,7 +209,7 @@ describe('whatever the cluster, planCslb', () => {
         if (weight !== undefined) expect(Number.isSafeInteger(weight)).to.equal(true);
       }
       for (const { reason } of plan.migrations) expect(reason).to.not.match(/NaN|Infinity|undefined/);
-      expect(plan.exhausted ?? '').to.not.match(/NaN|Infinity|undefined/);
+      expect(whyExhausted(plan) ?? '').to.not.match(/NaN|Infinity|undefined/);
     });
   });
 

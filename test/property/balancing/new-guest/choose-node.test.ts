@@ -51,7 +51,7 @@ function isMigrated(guest: ExpectedGuest, node: string, { settings }: PlannerCas
 function balanced({ cluster, settings }: PlannerCase): Cluster | undefined {
   const after = createAdditiveCluster(cluster);
   for (const { vmid, target } of planOptimize(cluster, settings).migrations) after.move(vmid, target);
-  return planOptimize(after.cluster(), settings).balanced ? after.cluster() : undefined;
+  return planOptimize(after.cluster(), settings).result.kind === 'Balanced' ? after.cluster() : undefined;
 }
 
 describe('whatever the cluster, the node chosen for a new guest', () => {

@@ -7,6 +7,7 @@ import { makePlan } from '../../../../src/balancing/planner.ts';
 import { cluster, gib, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { fullyRead } from '../../../support/balancing/cluster-services.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 function sized(vmid: number, onNode: string, gibs: number, traits: Partial<Guest> = {}): Guest {
   const bytes = gib(gibs);
@@ -90,8 +91,8 @@ describe('a plan for a cluster that survives the loss of a node', () => {
     const filled = TIGHT.nodes.map((each) => (each.name === 'c' ? node('c', { memoryUsedGib: 38 }) : each));
     const plan = makePlan({ ...TIGHT, nodes: filled }, failures);
 
-    expect([plan.migrations, plan.balanced]).to.deep.equal([[], false]);
-    expect(plan.exhausted).to.match(/without a place if nodes fail/);
+    expect([plan.migrations, plan.result.kind]).to.deep.equal([[], 'Exhausted']);
+    expect(whyExhausted(plan)).to.match(/without a place if nodes fail/);
   });
 
   it('still empties a drained node, one migration at a time', () => {

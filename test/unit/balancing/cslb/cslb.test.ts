@@ -12,6 +12,7 @@ import {
   type SettingsTraits,
   settings,
 } from '../../../support/balancing/cluster-model.ts';
+import { whyExhausted, whyUndecided } from '../../../support/balancing/plan-result.ts';
 
 /**
  * pve1 is heavy, pve2 light, pve3 and pve4 in between. Guests 101, 102 are on pve1, 103 to 105 one on each
@@ -58,7 +59,7 @@ function withGuests(traits: Partial<Guest>, ...vmids: readonly number[]) {
 describe('planCslb', () => {
   it('moves the lightest guest of the heaviest node to the lightest', () => {
     const plan = planCslb(skewed(), settings());
-    expect(plan.balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Imbalanced');
     expect(movesOf(plan)).to.deep.equal(['102 pve1 pve2']);
     expect(rolesOf(plan)).to.deep.equal({
       pve1: 'Source',
@@ -98,9 +99,9 @@ describe('planCslb', () => {
 
   it('moves nothing within the tolerance, and gives no node a part in it', () => {
     const plan = planCslb(skewed(), settings({ tolerance: 1 }));
-    expect(plan.balanced).to.equal(true);
+    expect(plan.result.kind).to.equal('Balanced');
     expect(plan.migrations).to.deep.equal([]);
-    expect(plan.exhausted).to.equal(undefined);
+    expect(whyExhausted(plan)).to.equal(undefined);
     expect(new Set(Object.values(rolesOf(plan)))).to.deep.equal(new Set(['Neutral']));
   });
 
@@ -165,7 +166,7 @@ describe('planCslb', () => {
   it('does not count such a guest among those that make a node a source', () => {
     const plan = planCslb(withGuests({ replicationTargets: ['pve9'] }, 102), settings());
     expect(movesOf(plan)).to.deep.equal([]);
-    expect(plan.exhausted).to.contain(
+    expect(whyExhausted(plan)).to.contain(
       'pve1 has only 1 guest that may move (1 × it is not replicated to pve2)',
     );
   });
@@ -235,7 +236,7 @@ describe('planCslb', () => {
   it('needs the target to have more CPU free than the guest uses', () => {
     const busy = withGuests({ cpuUsedShare: 14 }, 102, 101);
     expect(movesOf(planCslb(busy, settings()))).to.deep.equal([]);
-    expect(planCslb(busy, settings()).exhausted).to.equal(
+    expect(whyExhausted(planCslb(busy, settings()))).to.equal(
       'CSLB would move the lightest guest of pve1, but no lighter node has room for it',
     );
   });
@@ -289,18 +290,18 @@ describe('planCslb', () => {
 
     it('cannot evaluate when fewer than two are known', () => {
       const plan = decide([...online('pve1'), ...unknown('pve2')]);
-      expect(plan.balanced).to.equal(undefined);
+      expect(plan.result.kind).to.equal('Undecided');
       expect(plan.migrations).to.deep.equal([]);
-      expect(plan.exhausted).to.equal(undefined);
-      expect(plan.undecided).to.equal(
+      expect(whyExhausted(plan)).to.equal(undefined);
+      expect(whyUndecided(plan)).to.equal(
         'The load is known for only 1 of 2 online nodes, and at least 2 are needed. Not known: pve2',
       );
     });
 
     it('cannot evaluate when under half are known', () => {
       const nodes = [...online('pve1', 'pve2'), ...unknown('pve3', 'pve4')];
-      expect(decide(nodes).undecided).to.equal(undefined);
-      expect(decide([...nodes, ...unknown('pve5')]).undecided).to.match(
+      expect(whyUndecided(decide(nodes))).to.equal(undefined);
+      expect(whyUndecided(decide([...nodes, ...unknown('pve5')]))).to.match(
         /^The load is known for only 2 of 5 .* at least 3/,
       );
     });
@@ -308,8 +309,8 @@ describe('planCslb', () => {
     it('does not count offline nodes, nodes in maintenance, and excluded ones', () => {
       const away = [absentNode('pve3', 'Offline'), absentNode('pve4', 'Maintenance'), ...unknown('pve5')];
       const plan = decide([...online('pve1', 'pve2'), ...away], { exclusions: { nodes: ['pve5'] } });
-      expect(plan.undecided).to.equal(undefined);
-      expect(plan.balanced).to.equal(true);
+      expect(whyUndecided(plan)).to.equal(undefined);
+      expect(plan.result.kind).to.equal('Balanced');
       expect(rolesOf(plan)).to.deep.equal({
         pve1: 'Neutral',
         pve2: 'Neutral',
@@ -322,9 +323,9 @@ describe('planCslb', () => {
     it('finds one node or none balanced', () => {
       for (const nodes of [[], online('pve1'), [...online('pve1'), absentNode('pve2', 'Offline')]]) {
         const plan = decide(nodes, { tolerance: 0 });
-        expect(plan.balanced).to.equal(true);
+        expect(plan.result.kind).to.equal('Balanced');
         expect(plan.imbalance.value).to.equal(undefined);
-        expect(plan.undecided).to.equal(undefined);
+        expect(whyUndecided(plan)).to.equal(undefined);
       }
     });
   });
@@ -348,7 +349,7 @@ describe('planCslb', () => {
   describe('explains why nothing moves', () => {
     it('between two nodes', () => {
       const two = cluster({ nodes: [node('pve1', { load: 15 }), node('pve2')], guests: [] });
-      expect(planCslb(two, settings()).exhausted).to.equal(
+      expect(whyExhausted(planCslb(two, settings()))).to.equal(
         'CSLB never moves guests between only two nodes, because neither can weigh more than mean + deviation',
       );
     });
@@ -359,7 +360,7 @@ describe('planCslb', () => {
           node(name, { load: index < 2 ? 12 : 0 }),
         ),
       });
-      expect(planCslb(pairs, settings()).exhausted).to.equal(
+      expect(whyExhausted(planCslb(pairs, settings()))).to.equal(
         'CSLB finds no overloaded node: none weighs more than mean 160 + deviation 69, ' +
           'and with 4 nodes, at most one ever can',
       );
@@ -367,7 +368,7 @@ describe('planCslb', () => {
 
     it('if the heavy node has too few guests that may move', () => {
       const plan = planCslb(withGuests({ lock: 'backup' }, 101), settings());
-      expect(plan.exhausted).to.equal(
+      expect(whyExhausted(plan)).to.equal(
         'CSLB finds no node to take guests from: pve1 has only 1 guest that may move (1 × locked (backup)), ' +
           'and it takes none from a node with fewer than two',
       );
@@ -376,7 +377,7 @@ describe('planCslb', () => {
 
     it('if Optimize could do nothing either, without naming it', () => {
       const locked = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
-      expect(locked.exhausted).to.match(/pve1 has no guest that may move .* fewer than two$/);
+      expect(whyExhausted(locked)).to.match(/pve1 has no guest that may move .* fewer than two$/);
     });
 
     it('if a move would only carry the load elsewhere', () => {
@@ -384,7 +385,7 @@ describe('planCslb', () => {
       const plan = planCslb(large, settings());
       expect(movesOf(plan)).to.deep.equal([]);
       expect(plan.predicted).to.deep.equal(plan.imbalance);
-      expect(plan.exhausted).to.equal(
+      expect(whyExhausted(plan)).to.equal(
         'CSLB would move guest 102 from pve1 to pve2, which would only shift the load to another node',
       );
     });
@@ -392,7 +393,7 @@ describe('planCslb', () => {
     it('if no node may receive any', () => {
       const { nodes, guests } = skewed();
       const fresh = nodes.map((each) => ({ ...each, uptimeSeconds: 10 }));
-      expect(planCslb(cluster({ nodes: fresh, guests }), settings()).exhausted).to.equal(
+      expect(whyExhausted(planCslb(cluster({ nodes: fresh, guests }), settings()))).to.equal(
         'CSLB would move guests from pve1, but no node below the mean may receive any',
       );
     });

@@ -30,7 +30,8 @@ describe('CSLB on the states recorded with pve-cslb', () => {
       expect(guestWeights(cluster, settings)).to.include(expected.guestWeights);
       expect(plan.imbalance.mean).to.equal(expected.mean);
       expect(plan.imbalance.deviation).to.equal(expected.stdev);
-      expect(plan.balanced).to.equal(expected.balanced);
+      expect(plan.result.kind).not.to.equal('Undecided');
+      expect(plan.result.kind === 'Balanced').to.equal(expected.balanced);
       expect(
         plan.migrations.map(({ vmid, type, source, target }) => ({ vmid, type, source, target })),
       ).to.deep.equal(expectedMoves(vector));

@@ -6,6 +6,7 @@ import { makePlan } from '../../../../src/balancing/planner.ts';
 import { haService, settings } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 const ha = haService();
 const GUESTS = [
@@ -257,7 +258,7 @@ describe('the problems of a placement', () => {
       placement: { drainNodes: ['pve1', 'pve2'] },
     });
     const plan = makePlan(model, wanted);
-    expect(plan.exhausted).to.equal(
+    expect(whyExhausted(plan)).to.equal(
       'drainNodes has nodes that are also in exclusions.nodes, so no guest may leave them: pve1, pve2',
     );
     expect(makePlan({ ...model, nodes: model.nodes.toReversed() }, wanted)).to.deep.equal(plan);

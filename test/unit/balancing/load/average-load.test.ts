@@ -50,8 +50,8 @@ describe('average loads', () => {
       { name: 'pve1', cpu: 12.5, memory: 10, presentCpu: 50 },
       { name: 'pve2', cpu: 0, memory: 10, presentCpu: 0 },
     ]);
-    expect(plan.balanced).to.equal(true);
-    expect(makePlan(model, optimize({ tolerance: 0.2 })).balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Balanced');
+    expect(makePlan(model, optimize({ tolerance: 0.2 })).result.kind).to.equal('Exhausted');
   });
 
   it('go with a guest to its new node immediately', () => {
@@ -131,9 +131,8 @@ describe('average loads', () => {
 
     it('move nothing to even out the load, and claim no balance', () => {
       expect(planFor(uneven, 1)).to.deep.include({
-        balanced: undefined,
         migrations: [],
-        undecided: 'The load history covers 1m, and comparing nodes needs 5m',
+        result: { kind: 'Undecided', reason: 'The load history covers 1m, and comparing nodes needs 5m' },
       });
       expect(planFor(uneven, 5).migrations).to.have.length(1);
     });

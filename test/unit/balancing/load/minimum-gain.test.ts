@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { cluster, gib, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 describe('the minimum gain of a plan', () => {
   const model = cluster({
@@ -19,8 +20,12 @@ describe('the minimum gain of a plan', () => {
     expect(plan.migrations).to.have.length(1);
     expect(makePlan(model, settings({ minimumGain: gain }))).to.deep.equal(plan);
     const none = makePlan(model, settings({ minimumGain: gain + 0.001 }));
-    expect(none).to.deep.include({ balanced: false, migrations: [], predicted: plan.imbalance });
-    expect(none.exhausted).to.match(/^The best plan would bring the imbalance from .*minimumGain/);
+    expect(none).to.deep.nested.include({
+      'result.kind': 'Exhausted',
+      migrations: [],
+      predicted: plan.imbalance,
+    });
+    expect(whyExhausted(none)).to.match(/^The best plan would bring the imbalance from .*minimumGain/);
   });
 
   it('does not make Cslb stand still beside a tiny guest', () => {
@@ -59,8 +64,7 @@ describe('the minimum gain of a plan', () => {
 
   it('says nothing if nothing is to be gained', () => {
     expect(makePlan(model, settings({ tolerance: 5, minimumGain: 1 }))).to.deep.include({
-      balanced: true,
-      exhausted: undefined,
+      result: { kind: 'Balanced' },
     });
   });
 });

@@ -4,6 +4,7 @@ import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { absentNode, gib, node } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { whyExhausted, whyUndecided } from '../../../support/balancing/plan-result.ts';
 
 function movesOf({ migrations }: Plan): string[] {
   return migrations.map(({ vmid, source, target }) => `${vmid} ${source} ${target}`);
@@ -14,7 +15,7 @@ describe('planOptimize', () => {
     const guests = [1, 2, 3, 4].map((number) => vm(100 + number, 'pve1', 10, 2));
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize());
 
-    expect(plan.balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Imbalanced');
     expect(plan.imbalance.value).to.equal(0.4);
     expect(plan.imbalance.resources).to.deep.equal([
       { name: 'cpu', spread: 0.25 },
@@ -52,7 +53,7 @@ describe('planOptimize', () => {
     const guests = [vm(101, 'pve1', 30), vm(102, 'pve1', 30), vm(103, 'pve2', 0, 1)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ weights: { cpu: 1, memory: 0 } }));
 
-    expect(plan.balanced).to.equal(true);
+    expect(plan.result.kind).to.equal('Balanced');
     expect(plan.imbalance.resources.map(({ name }) => name)).to.deep.equal(['cpu']);
   });
 
@@ -60,7 +61,7 @@ describe('planOptimize', () => {
     const guests = [vm(101, 'pve1', 10), vm(102, 'pve2', 5)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize());
 
-    expect(plan).to.deep.include({ balanced: true, migrations: [], exhausted: undefined, skipped: [] });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, migrations: [], skipped: [] });
     expect(plan.predicted).to.deep.equal(plan.imbalance);
     expect(plan.nodes.map(({ role, weight }) => [role, weight])).to.deep.equal([
       ['Neutral', undefined],
@@ -116,8 +117,8 @@ describe('planOptimize', () => {
       optimize(),
     );
 
-    expect(plan.balanced).to.equal(undefined);
-    expect(plan.undecided).to.match(/^The load is known for only 1 of 2 online nodes/);
+    expect(plan.result.kind).to.equal('Undecided');
+    expect(whyUndecided(plan)).to.match(/^The load is known for only 1 of 2 online nodes/);
     expect(plan.migrations).to.deep.equal([]);
   });
 
@@ -144,8 +145,8 @@ describe('planOptimize', () => {
 
     expect(movesOf(planOptimize(model, optimize({ minimumGain: 0.05 })))).to.deep.equal(['102 pve1 pve2']);
     const plan = planOptimize(model, optimize({ minimumGain: 0.07 }));
-    expect(plan).to.deep.include({ balanced: false, migrations: [] });
-    expect(plan.exhausted).to.equal(
+    expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
+    expect(whyExhausted(plan)).to.equal(
       'The best plan would bring the imbalance from 14.0% to 8.0%, which gains less than stabilization.minimumGain (7.0%)',
     );
     const drained = planOptimize(model, optimize({ minimumGain: 0.07, placement: { drainNodes: ['pve2'] } }));
@@ -164,8 +165,8 @@ describe('planOptimize', () => {
     const guests = [vm(101, 'pve1', 60, 0, { lock: 'backup' }), vm(102, 'pve2', 1)];
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize());
 
-    expect(plan).to.deep.include({ balanced: false, migrations: [] });
-    expect(plan.exhausted).to.equal(
+    expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
+    expect(whyExhausted(plan)).to.equal(
       'Optimize finds no migration that helps, although memory is 59.0% apart; of the guests: 1 × locked (backup)',
     );
   });
@@ -192,7 +193,10 @@ describe('planOptimize', () => {
         each.vmid === plan.migrations[0]?.vmid ? { ...each, node: 'pve3' } : each,
       ),
     );
-    expect(planOptimize(after, optimize())).to.deep.include({ balanced: false, migrations: [] });
+    expect(planOptimize(after, optimize())).to.deep.nested.include({
+      'result.kind': 'Exhausted',
+      migrations: [],
+    });
   });
 
   it('gives the same plan in whatever order nodes and guests are listed', () => {

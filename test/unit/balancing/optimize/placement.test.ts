@@ -6,6 +6,7 @@ import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { gib, haService, node } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 const THREE = ['pve1', 'pve2', 'pve3'];
 
@@ -33,7 +34,7 @@ describe('Optimize, with rules', () => {
     expect(movesOf(plan)[0]).to.match(/^10[12] pve1 pve3$/);
     expect(reasonsOf(plan)).to.deep.equal(["rule 'db' keeps it apart from others on pve1"]);
     expect(plan.unmet).to.deep.equal({ before: 1, after: 0 });
-    expect(plan.balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Imbalanced');
   });
 
   it('never puts two of them on one node for the sake of balance', () => {
@@ -50,7 +51,7 @@ describe('Optimize, with rules', () => {
     const exclusions = { ...settings.exclusions, nodes: ['pve1'] };
     const plan = planOptimize(model, { ...settings, exclusions });
 
-    expect(plan).to.deep.include({ balanced: true, unmet: { before: 0, after: 0 } });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, unmet: { before: 0, after: 0 } });
   });
 
   it('exchanges guests if nothing else works, one of them through a third node', () => {
@@ -107,7 +108,7 @@ describe('Optimize, with rules', () => {
     const model = loaded(['pve1', 'pve2'], [vm(101, 'pve1', 20), vm(102, 'pve1', 20)]);
     const plan = planOptimize(model, optimize({ placement: { rules: [rule('Affinity', [101, 102])] } }));
 
-    expect(plan).to.deep.include({ balanced: false, migrations: [] });
+    expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(plan.skipped.map(({ block }) => block)).to.deep.equal(['KeptTogether', 'KeptTogether']);
   });
 
@@ -128,7 +129,11 @@ describe('Optimize, with rules', () => {
     const guests = [vm(101, 'pve1', 2, 0, { lock: 'backup' }), vm(102, 'pve2', 2)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement: { rules } }));
 
-    expect(plan).to.deep.include({ balanced: false, migrations: [], unmet: { before: 1, after: 1 } });
+    expect(plan).to.deep.nested.include({
+      'result.kind': 'Exhausted',
+      migrations: [],
+      unmet: { before: 1, after: 1 },
+    });
   });
 
   it('moves a guest that is in the way of one with a Pin', () => {
@@ -236,7 +241,7 @@ describe('Optimize, with nodes to be drained', () => {
     const guests = [vm(101, 'pve2', 10, 0, { status: 'stopped' }), vm(102, 'pve2', 5), vm(103, 'pve3', 5)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement }));
 
-    expect(plan).to.deep.include({ balanced: true, migrations: [], skipped: [] });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, migrations: [], skipped: [] });
   });
 
   it('keeps the reserve of the others, and says what stays behind', () => {
@@ -289,8 +294,12 @@ describe('Optimize, with nodes to be drained', () => {
     ];
     for (const guests of held.map((each) => [each, vm(105, 'pve2', 20), vm(106, 'pve3', 20)])) {
       const plan = planOptimize(loaded(THREE, guests), optimize({ placement }));
-      expect(plan).to.deep.include({ balanced: false, migrations: [], unmet: { before: 1, after: 1 } });
-      expect(plan.exhausted).to.contain('1 guest breaks a rule or is on a drained node');
+      expect(plan).to.deep.nested.include({
+        'result.kind': 'Exhausted',
+        migrations: [],
+        unmet: { before: 1, after: 1 },
+      });
+      expect(whyExhausted(plan)).to.contain('1 guest breaks a rule or is on a drained node');
     }
     const unread = { unreadable: [{ vmid: 101, node: 'pve1', detail: 'no answer' }] };
     expect(planOptimize(loaded(THREE, [], unread), optimize({ placement })).unmet.before).to.equal(1);
@@ -300,13 +309,13 @@ describe('Optimize, with nodes to be drained', () => {
     const guests = [vm(101, 'pve1', 0, 0, { status: 'stopped', template: true }), vm(102, 'pve2', 1)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement }));
 
-    expect(plan).to.deep.include({ balanced: true, unmet: { before: 0, after: 0 } });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, unmet: { before: 0, after: 0 } });
   });
 
   it('never moves anything to them', () => {
     const guests = [vm(101, 'pve2', 20), vm(102, 'pve2', 20), vm(103, 'pve3', 20), vm(104, 'pve3', 20)];
     const plan = planOptimize(loaded(THREE, guests), optimize({ placement }));
 
-    expect(plan).to.deep.include({ balanced: true, migrations: [] });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
   });
 });

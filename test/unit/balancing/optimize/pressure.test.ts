@@ -5,6 +5,7 @@ import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize } from '../../../support/balancing/placement-settings.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 const MINUTE = 60_000;
 const NOW = Date.UTC(2026, 0, 1);
@@ -43,7 +44,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
     const plan = planOptimize(withNodes({ pve1: waiting([{ memory: 0.14 }]) }), SETTINGS);
 
     expect(movesOf(plan)).to.deep.equal(['101 pve1']);
-    expect(plan.balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Imbalanced');
     expect(plan.fullNodes[0]?.pressure?.limit).to.equal(0.1);
     expect(plan.migrations[0]?.reason).to.match(
       /^relieves pve1, which waits for memory 14\.0% of the time: /,
@@ -98,7 +99,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
     const guests = [1, 2, 3, 4].map((each) => vm(200 + each, 'pve2', 15));
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]), pve3: waiting([{ memory: 0.2 }]) }, guests);
 
-    expect(planOptimize(model, { ...SETTINGS, minimumGain: 0 }).exhausted).to.match(
+    expect(whyExhausted(planOptimize(model, { ...SETTINGS, minimumGain: 0 }))).to.match(
       /memory is 60\.0% apart; of the guests: 4 × every node with capacity for it is under memory or CPU pressure/,
     );
   });
@@ -117,7 +118,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
     const backup = [...Array.from({ length: 5 }, () => ({ memory: 0.25 })), { memory: 0 }];
     const model = withNodes({ pve1: waiting(backup) });
 
-    expect(planOptimize(model, SETTINGS)).to.deep.include({ balanced: true, migrations: [] });
+    expect(planOptimize(model, SETTINGS)).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
     const present = planOptimize(model, { ...SETTINGS, pressureWindowMs: 0 });
     expect(present.migrations).to.have.length(1);
   });
@@ -126,7 +127,10 @@ describe('a node with more pressure than relieveAbove allows', () => {
     const { pressures = [] } = waiting([{ memory: 0.5 }]);
     for (const known of [pressures.slice(-5), [...pressures.slice(0, 30), ...pressures.slice(-5)]]) {
       const booted = withNodes({ pve1: { pressures: known } });
-      expect(planOptimize(booted, SETTINGS)).to.deep.include({ balanced: true, migrations: [] });
+      expect(planOptimize(booted, SETTINGS)).to.deep.include({
+        result: { kind: 'Balanced' },
+        migrations: [],
+      });
     }
   });
 
@@ -135,7 +139,7 @@ describe('a node with more pressure than relieveAbove allows', () => {
       const lastLeftTime = NOW - minutes * MINUTE;
       return planOptimize(withNodes({ pve1: waiting([{ memory: 0.14 }], { lastLeftTime }) }), SETTINGS);
     };
-    expect(planAfter(10)).to.deep.include({ balanced: true, migrations: [] });
+    expect(planAfter(10)).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
     expect(planAfter(16).migrations).to.have.length(1);
   });
 

@@ -23,23 +23,27 @@ function onFirst(count: number): readonly Guest[] {
 
 describe('Optimize, between the tolerance and its goal', () => {
   it('starts only above the tolerance, and then goes down to the goal', () => {
-    expect(plan(onFirst(10))).to.deep.include({ balanced: true, evensOut: 'No', migrations: [] });
+    expect(plan(onFirst(10))).to.deep.include({
+      result: { kind: 'Balanced' },
+      evensOut: 'No',
+      migrations: [],
+    });
 
     const begun = plan(onFirst(11));
-    expect(begun).to.deep.include({ balanced: false, evensOut: 'Wholly' });
+    expect(begun).to.deep.include({ result: { kind: 'Imbalanced' }, evensOut: 'Wholly' });
     expect(begun.predicted.value).to.be.closeTo(0.1, 1e-9);
   });
 
   it('continues below the tolerance once it has started, as long as that gains enough', () => {
     const continued = plan(onFirst(10), { continues: true, maxMigrations: 1 });
-    expect(continued).to.deep.include({ balanced: true, evensOut: 'InPart' });
+    expect(continued).to.deep.include({ result: { kind: 'Balanced' }, evensOut: 'InPart' });
     expect(continued.migrations).to.have.length(1);
 
     // Three migrations gain 10 points together, and minimumGain applies to their total.
     const judged = plan(onFirst(10), { continues: true, maxMigrations: 1, minimumGain: 0.1 });
     expect(judged.migrations).to.have.length(1);
     const slight = plan(onFirst(10), { continues: true, minimumGain: 0.13 });
-    expect(slight).to.deep.include({ balanced: true, evensOut: 'No', migrations: [] });
+    expect(slight).to.deep.include({ result: { kind: 'Balanced' }, evensOut: 'No', migrations: [] });
     expect(plan(onFirst(5), { continues: true }).migrations).to.deep.equal([]);
   });
 
@@ -49,7 +53,7 @@ describe('Optimize, between the tolerance and its goal', () => {
     // With four guests on three nodes, one node has two of them: 21.5 points at best.
     const large = [vm(101, 'pve1', 22), vm(102, 'pve1', 23), vm(103, 'pve2', 21.5), vm(104, 'pve3', 22)];
     const continued = plan(large, { ...sizes, continues: true }, three);
-    expect(continued).to.deep.include({ balanced: true, migrations: [] });
+    expect(continued).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
 
     const gathered = large.map((guest) => ({ ...guest, node: guest.vmid === 103 ? 'pve1' : guest.node }));
     expect(plan(gathered, sizes, three).migrations).to.have.length(1);
@@ -70,7 +74,7 @@ describe('Optimize, with a guest that has left a node recently', () => {
 
   it('does not bring it back to even out the load', () => {
     const stays = plan([back, fixed]);
-    expect(stays).to.deep.include({ balanced: false, migrations: [] });
+    expect(stays).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(stays.skipped.map(({ block, reason }) => `${block}: ${reason}`)).to.include(
       'LeftLately: it left pve2 less than a day ago',
     );

@@ -45,7 +45,7 @@ describe('a Spread', () => {
 
   it('allows the configured skew', () => {
     const { plan } = planned(loaded(NODES, replicas([3, 1, 1])), { rules: [spread({ maxSkew: 2 })] });
-    expect(plan).to.deep.include({ migrations: [], balanced: true });
+    expect(plan).to.deep.include({ migrations: [], result: { kind: 'Balanced' } });
   });
 
   it('counts guests that may not move', () => {

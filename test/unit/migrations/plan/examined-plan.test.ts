@@ -15,6 +15,7 @@ import {
   settings,
   volume,
 } from '../../../support/balancing/cluster-model.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 
 /** pve1 is heavy; of its guests 101 is the lightest, then 102, 103, 104. */
@@ -142,7 +143,7 @@ describe('an evaluation', () => {
     const { plan, moves } = await evaluated({ 101: locked, 102: locked, 103: locked, 104: locked });
     expect(moves).to.deep.equal([]);
     expect(plan.skipped.map(({ vmid }) => vmid)).to.deep.equal([101, 102, 103, 104]);
-    expect(plan.exhausted).to.contain('4 × Proxmox refuses: VM is locked (backup)');
+    expect(whyExhausted(plan)).to.contain('4 × Proxmox refuses: VM is locked (backup)');
   });
 
   it('fails when the cluster does', async () => {

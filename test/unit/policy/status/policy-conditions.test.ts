@@ -67,7 +67,12 @@ describe('the conditions of a policy', () => {
   });
 
   it('report unmet requirements first if the load is even', () => {
-    const plan: Plan = { ...balanced, strategy: 'Optimize', balanced: false, unmet: { before: 3, after: 1 } };
+    const plan: Plan = {
+      ...balanced,
+      strategy: 'Optimize',
+      result: { kind: 'Imbalanced' },
+      unmet: { before: 3, after: 1 },
+    };
     const updates = evaluatedConditions(plan, { kind: 'DryRun' }, undefined);
     expect(messageOf(updates, 'Balanced')).to.match(
       /^Guests that break required rules or are on drained nodes: 3 now, 1 after the plan\. The imbalance of [\d.]+% is within the tolerance of [\d.]+%\.$/,
@@ -76,7 +81,11 @@ describe('the conditions of a policy', () => {
     expect(messageOf(evaluatedConditions(moving, acting, undefined), 'Balanced')).to.match(
       /^Guests that break required rules .* is within the tolerance of [\d.]+%: 1 migration planned, to [\d.]+%\.$/,
     );
-    const stuck = { ...plan, exhausted: 'Optimize finds no migration that helps', idleBelow: 0.3 };
+    const stuck: Plan = {
+      ...plan,
+      result: { kind: 'Exhausted', reason: 'Optimize finds no migration that helps' },
+      idleBelow: 0.3,
+    };
     expect(messageOf(evaluatedConditions(stuck, acting, undefined), 'Balanced')).to.match(
       /^Optimize finds no migration that helps\. Guests that break required rules .* The imbalance of /,
     );
@@ -89,7 +98,13 @@ describe('the conditions of a policy', () => {
   it('name full nodes if the load is even, and say why an uneven load does not matter', () => {
     const { imbalance, migrations } = imbalanced;
     const fullNodes = [{ name: 'pve1', resource: 'memory', usedShare: 0.994, relieveAbove: 0.92 }] as const;
-    const full: Plan = { ...balanced, strategy: 'Optimize', balanced: false, fullNodes, migrations };
+    const full: Plan = {
+      ...balanced,
+      strategy: 'Optimize',
+      result: { kind: 'Imbalanced' },
+      fullNodes,
+      migrations,
+    };
     expect(messageOf(evaluatedConditions(full, acting, undefined), 'Balanced')).to.match(
       /is within the tolerance of [\d.]+%, but pve1 uses 99\.4% of its memory \(relieveAbove is 92\.0%\): 1 migration planned/,
     );

@@ -146,7 +146,7 @@ describe('the search of Optimize', () => {
       },
     };
 
-    expect(planOptimize(model, optimize())).to.deep.include({ balanced: true, migrations: [] });
+    expect(planOptimize(model, optimize())).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
   });
 
   it('keeps preferred rules whatever minimumGain says', () => {

@@ -4,6 +4,7 @@ import type { Plan } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../../support/balancing/placement-settings.ts';
+import { whyExhausted } from '../../../../support/balancing/plan-result.ts';
 import { planRounds } from '../../../../support/balancing/planned-rounds.ts';
 
 const MARKS = { relieveAbove: { memory: 0.9, cpu: 0.95 }, tolerance: 0.2 };
@@ -19,14 +20,14 @@ describe('a node above relieveAbove', () => {
   it('is relieved though the loads are even, whatever minimumGain says', () => {
     const plan = planOptimize(loaded(NODES, full), optimize({ ...MARKS, minimumGain: 0.5 }));
 
-    expect(plan.balanced).to.equal(false);
+    expect(plan.result.kind).to.equal('Imbalanced');
     expect(plan.fullNodes).to.deep.equal([
       { name: 'pve1', resource: 'memory', usedShare: 0.93, relieveAbove: 0.9 },
     ]);
     expect(movesOf(plan)).to.deep.equal(['101 pve1 pve2']);
     expect(plan.migrations[0]?.reason).to.match(/^relieves pve1, which is too full: /);
     const without = planOptimize(loaded(NODES, full), optimize({ tolerance: 0.2 }));
-    expect(without).to.deep.include({ balanced: true, migrations: [] });
+    expect(without).to.deep.include({ result: { kind: 'Balanced' }, migrations: [] });
   });
 
   it('is relieved of CPU load as well', () => {
@@ -45,8 +46,8 @@ describe('a node above relieveAbove', () => {
     const guests = [vm(101, 'pve1', 12), vm(102, 'pve1', 80), vm(103, 'pve2', 80), vm(104, 'pve3', 80)];
     const plan = planOptimize(loaded(NODES, guests), optimize(MARKS));
 
-    expect(plan).to.deep.include({ balanced: false, migrations: [] });
-    expect(plan.exhausted).to.equal(
+    expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
+    expect(whyExhausted(plan)).to.equal(
       'Optimize finds no migration that helps, although pve1 uses 92.0% of its memory (relieveAbove is 90.0%); of the guests: 1 × it would push every target above relieveAbove, 1 × pve2 has no room for its memory',
     );
   });
@@ -111,7 +112,7 @@ describe('a node above relieveAbove', () => {
   it('is not looked for if the resource does not count', () => {
     const plan = planOptimize(loaded(NODES, full), optimize({ ...MARKS, weights: { cpu: 1, memory: 0 } }));
 
-    expect(plan).to.deep.include({ balanced: true, fullNodes: [] });
+    expect(plan).to.deep.include({ result: { kind: 'Balanced' }, fullNodes: [] });
   });
 });
 
@@ -122,20 +123,25 @@ describe('a cluster below ignoreBelow', () => {
   it('is balanced however uneven it is', () => {
     const plan = planOptimize(model, optimize({ ignoreBelow: 0.4 }));
 
-    expect(plan).to.deep.include({ balanced: true, idleBelow: 0.4, migrations: [], skipped: [] });
+    expect(plan).to.deep.include({
+      result: { kind: 'Balanced' },
+      idleBelow: 0.4,
+      migrations: [],
+      skipped: [],
+    });
   });
 
   it('is balanced as usual once one node is above it: not just until it is below again', () => {
     const plan = planOptimize(model, optimize({ ignoreBelow: 0.33 }));
 
-    expect(plan).to.deep.include({ balanced: false, idleBelow: undefined });
+    expect(plan).to.deep.include({ result: { kind: 'Imbalanced' }, idleBelow: undefined });
     expect(plan.predicted.value).to.be.at.most(0.1);
   });
 
   it('still keeps rules and drains nodes', () => {
     const placement = { rules: [rule('AntiAffinity', [101, 102])] };
     const restored = planOptimize(model, optimize({ ignoreBelow: 0.4, placement }));
-    expect(restored.balanced).to.equal(false);
+    expect(restored.result.kind).to.equal('Imbalanced');
     expect(restored.migrations).to.have.length(1);
     const drained = planOptimize(model, optimize({ ignoreBelow: 0.4, placement: { drainNodes: ['pve2'] } }));
     expect(movesOf(drained)).to.deep.equal(['104 pve2 pve1']);
