@@ -76,6 +76,7 @@ async function startOperator(
   const { signal } = new AbortController();
   const reader: ProxmoxReader = {
     async get(path) {
+      if (path === '/cluster/tasks') return { data: cluster.tasks(), proxmoxTime: clock.now() };
       const [, , node = '', , vmid] = path.split('/');
       // Only the first probe takes loads from the nodes' history, which is slow to compute.
       const isNeeded = vmid !== undefined || loads.samples().length === 0;

@@ -141,7 +141,23 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
     });
   }
 
+  /** The last migration's task. `historyAt` counts each guest on its present node, which is true only since then. */
+  let tasks: readonly object[] = [];
+
   function migrate(vmid: number, target: string, minute: number): void {
+    const time = timeOf(minute) / 1_000;
+    const node = places.get(vmid) ?? target;
+    tasks = [
+      {
+        upid: 'UPID',
+        node,
+        type: 'qmigrate',
+        id: String(vmid),
+        starttime: time,
+        endtime: time,
+        status: 'OK',
+      },
+    ];
     cache.clear();
     places.set(vmid, target);
     startMinutes.set(vmid, minute);
@@ -162,7 +178,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
     }
   }
 
-  return { demandAt, loadsAt, clusterAt, historyAt, migrate, evacuate };
+  return { demandAt, loadsAt, clusterAt, historyAt, tasks: () => tasks, migrate, evacuate };
 }
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };

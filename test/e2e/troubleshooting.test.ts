@@ -51,7 +51,6 @@ describe('docs/operations/troubleshooting.md explains', () => {
     await lab.addPolicy('lab', {
       strategy: 'Optimize',
       tolerance: '30%',
-      load: { window: '0s' },
       exclusions: { vmids: [102, 103] },
       interval: '10s',
     });

@@ -11,10 +11,13 @@ import type { Cluster, Load } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
+import { taskList } from '../responses/cluster.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
-import { bind, type ProxmoxReader } from '../responses/reader.ts';
+import { type BoundReader, bind, type ProxmoxReader } from '../responses/reader.ts';
 import { matches } from '../responses/schema.ts';
+import { isMigrateTask } from '../responses/upid.ts';
+import { succeeded } from '../tasks/tasks.ts';
 import { createCpuRecorder } from './cpu-recorder.ts';
 import { createHistoryRestorer } from './guest-history.ts';
 import {
@@ -118,7 +121,9 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       const last = stored.at(-1)?.sample;
       if (last !== undefined && now - last.time < MIN_SAMPLE_INTERVAL_MS) return;
       if (last === undefined) {
-        for (const [time, loads] of estimatePastLoads(observed, histories, now)) store(time, loads);
+        const since = await readSettledTime(bind(reader, signal), now);
+        if (since > now) return;
+        for (const [time, loads] of estimatePastLoads(observed, histories, since, now)) store(time, loads);
       }
       store(now, splitObservedLoads(observed, nodeByVmid));
       if (recordsCpu) cpu.record(samples());
@@ -128,12 +133,29 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 }
 
 /**
- * Estimates the last hour's node and guest loads from node history alone. It assumes that each guest's
- * fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
+ * Returns the Proxmox time since which the statistics show every guest on its present node. Older node history
+ * counts a migrated guest on its source, and would send another one after it. Without the tasks, that is `now`.
+ */
+async function readSettledTime(reader: BoundReader, now: number): Promise<number> {
+  const tasks = await reader.read(taskList, '/cluster/tasks').catch(() => undefined);
+  if (tasks === undefined) return now;
+  const settleMs = SETTLE_SECONDS * 1_000;
+  const endTimes = tasks.data
+    .filter(({ type, status }) => isMigrateTask(type) && succeeded(status))
+    .map(({ endtime = 0 }) => endtime * 1_000)
+    // A task that ended far in the future is from before the clock was set back.
+    .filter((endTime) => endTime < now + settleMs);
+  return Math.max(0, ...endTimes) + settleMs;
+}
+
+/**
+ * Estimates node and guest loads between two Proxmox times from node history alone. It assumes that each
+ * guest's fraction of its node's load was constant. Returns pairs of Proxmox time and loads, oldest first.
  */
 function estimatePastLoads(
   { nodes, guests }: ObservedLoads,
   histories: ReadonlyMap<string, readonly NodeMinute[]>,
+  since: number,
   now: number,
 ): readonly (readonly [number, Loads])[] {
   const byNode = Map.groupBy(guests, ({ node }) => node);
@@ -141,11 +163,12 @@ function estimatePastLoads(
   for (const [name, minutes] of histories) {
     const node = nodes.get(name);
     if (node === undefined) continue;
-    const bootTime = now - node.uptimeSeconds * 1_000;
+    // A row averages the minute before its time.
+    const firstTime = Math.max(now - node.uptimeSeconds * 1_000, since + 60_000);
     for (const { time, cpu, memused } of minutes) {
       const milliseconds = time * 1_000;
       if (cpu === undefined || memused === undefined) continue;
-      if (milliseconds < bootTime || milliseconds >= now) continue;
+      if (milliseconds < firstTime || milliseconds >= now) continue;
       const loads = past.get(milliseconds) ?? new Map<LoadKey, Load>();
       past.set(milliseconds, loads);
       const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);

@@ -17,6 +17,7 @@ function watch(count: number, rowsOf: (vmid: number) => unknown, ofOddGuests: Pa
   let now = START;
   const memory = createLoadStore({
     async get(path) {
+      if (path === '/cluster/tasks') return { data: [], proxmoxTime: now };
       const vmid = Number(path.split('/')[4]);
       requests.push(vmid);
       return { data: rowsOf(vmid), proxmoxTime: now };

@@ -4,7 +4,7 @@ import { createLoadStore, type LoadStore, observeLoads } from '../../../../src/p
 import type { ResourceEntry } from '../../../../src/proxmox/responses/cluster-resources.ts';
 import { createMemoryBudget, groupAccounts } from '../../../../src/proxmox/responses/memory-budget.ts';
 import { gib } from '../../../support/balancing/cluster-model.ts';
-import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
+import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
 
 const signal = new AbortController().signal;
 const MINUTE = 60_000;
@@ -40,6 +40,7 @@ function answers(more: Readonly<Record<string, unknown>> = {}) {
   return {
     '/nodes/pve1/rrddata': history(0.25, gib(60), gib(16)),
     '/nodes/pve2/rrddata': history(0.1, gib(8)),
+    '/cluster/tasks': [],
     ...more,
   };
 }
@@ -52,7 +53,13 @@ function loadOf(
   return load && [Math.round(load.busyCpus * 100) / 100, Math.round(load.memoryBytes / gib(1))];
 }
 
-describe('the memory of loads', () => {
+/** A task of guest 102 that took half an hour, as a migration with local disks does. */
+function task(type: string, endTime: number, status = 'OK') {
+  const endtime = endTime / 1_000;
+  return { upid: 'UPID', node: 'pve2', type, id: '102', starttime: endtime - 1_800, endtime, status };
+}
+
+describe('the load store', () => {
   it('starts with the history of the nodes, each guest having its current part of it', async () => {
     const loads = createLoadStore(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START + 1_000, signal);
@@ -65,6 +72,32 @@ describe('the memory of loads', () => {
     expect(loadOf(past, 'pve1')).to.deep.equal([0.5, 15]);
     expect(loadOf(past, 'pve2')).to.deep.equal([1, 8]);
     expect(loadOf(loads.samples().slice(-1), 101)).to.deep.equal([3, 10]);
+  });
+
+  for (const [title, tasks, firstMinute] of [
+    ['a VM migrated', [task('qmigrate', START - 10 * MINUTE)], -8],
+    ['containers migrated', [3, 9].map((minutes) => task('vzmigrate', START - minutes * MINUTE)), -1],
+    ['a migration failed', [task('qmigrate', START - 10 * MINUTE, 'migration aborted')], -30],
+    ['a backup ran', [task('vzdump', START - 10 * MINUTE)], -30],
+    ['a migration ended before the clock was set back', [task('qmigrate', START + 30 * MINUTE)], -30],
+    ['the tasks cannot be read', fixtureError('596_node_hangs'), 0],
+  ] as const) {
+    it(`starts its history at minute ${firstMinute} if ${title}`, async () => {
+      const loads = createLoadStore(fakeReader(answers({ '/cluster/tasks': tasks })));
+      await loads.observe(observeLoads(RESOURCES), START, signal);
+
+      expect(loads.samples()[0]?.time).to.equal(START + firstMinute * MINUTE);
+    });
+  }
+
+  it('takes its first sample only once the statistics show a migration that has just ended', async () => {
+    const loads = createLoadStore(
+      fakeReader(answers({ '/cluster/tasks': [task('qmigrate', START - 5_000)] })),
+    );
+    await loads.observe(observeLoads(RESOURCES), START, signal);
+    await loads.observe(observeLoads(RESOURCES), START + MINUTE, signal);
+
+    expect(loads.samples().map(({ time }) => time)).to.deep.equal([START + MINUTE]);
   });
 
   it('knows what ZFS caches if a node reports', async () => {
