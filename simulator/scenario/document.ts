@@ -124,6 +124,8 @@ const NETWORK = record(
     /** Makes the network VLAN-aware. The ports of a bridge then carry only these VLANs: `10 20 100-199`. */
     vlans: TEXT,
     mtu: value({ type: 'integer', minimum: 1280, maximum: 65_520 }),
+    /** The MTU of a bridge's port. The bridge takes it over unless it has its own. */
+    portMtu: value({ type: 'integer', minimum: 1280, maximum: 65_520 }),
     /** Whether a bridge is still waiting for the node's configuration to be applied. */
     pending: or(FLAG, false),
     /** Puts a VNet into a VLAN zone on this bridge. */

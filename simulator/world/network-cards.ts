@@ -28,6 +28,10 @@ function networkOf(cluster: Cluster, card: Card, node: string): NetworkSpecifica
   return cluster.networksOn(node).find(({ name, pending }) => name === card.bridge && !pending);
 }
 
+function mtuOf(network: NetworkSpecification | undefined): number {
+  return network?.mtu ?? network?.portMtu ?? DEFAULT_MTU;
+}
+
 /**
  * Returns the MTU that each VirtIO card takes from its bridge when the VM starts on its node. Proxmox VE 8 does
  * so only for `mtu=1`.
@@ -37,7 +41,7 @@ export function inheritedMtus(cluster: Cluster, guest: Guest): ReadonlyMap<strin
   return new Map(
     cardsOf(guest)
       .filter(([, card]) => isVirtio(card) && (card.mtu === undefined ? isDefault : card.mtu === '1'))
-      .map(([key, card]) => [key, networkOf(cluster, card, guest.node)?.mtu ?? DEFAULT_MTU]),
+      .map(([key, card]) => [key, mtuOf(networkOf(cluster, card, guest.node))]),
   );
 }
 
@@ -52,7 +56,7 @@ export function networkError(cluster: Cluster, guest: Guest, node: string): stri
     .map(([key, card]) => {
       const network = networkOf(cluster, card, node);
       if (network === undefined) return missingNetworkError(cluster, card);
-      const [mtu, limit] = [mtus?.get(key) ?? Number(card.mtu ?? 0), network.mtu ?? DEFAULT_MTU];
+      const [mtu, limit] = [mtus?.get(key) ?? Number(card.mtu ?? 0), mtuOf(network)];
       if (guest.type === 'qemu') {
         return isVirtio(card) && mtu > limit
           ? `netdev ${key}: MTU '${mtu}' is bigger than the bridge MTU '${limit}'`

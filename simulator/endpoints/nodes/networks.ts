@@ -3,6 +3,8 @@ import { parameterError } from '../common/api-error.ts';
 import { FLAG } from '../common/parameters.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
+/** The port of every bridge that has one. */
+const PORT = 'eno1';
 const TYPES = 'bridge,bond,eth,alias,vlan,OVSBridge,any_bridge,any_local_bridge,vnet'.split(',');
 
 /**
@@ -62,7 +64,12 @@ function zones(call: Call) {
  */
 function readInterface(call: Call) {
   const name = call.parameters.text('iface');
-  const network = call.cluster.networksOn(call.node.name).find((each) => each.name === name);
+  const networks = call.cluster.networksOn(call.node.name);
+  if (name === PORT) {
+    const mtu = networks.find(({ portMtu }) => portMtu !== undefined)?.portMtu?.toString();
+    return { type: 'eth', active: 1, exists: 1, method: 'manual', mtu };
+  }
+  const network = networks.find((each) => each.name === name);
   if (network === undefined || network.type === 'vnet')
     throw parameterError({ iface: 'interface does not exist' });
   return describe(call, network);
@@ -72,7 +79,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
   if (type === 'vnet') return { type, active: '1', ipam: 0, vlanaware: vlans === undefined ? 0 : 1 };
   const linuxBridge = {
     bridge_fd: '0',
-    bridge_ports: isolated ? '' : 'eno1',
+    bridge_ports: isolated ? '' : PORT,
     bridge_stp: 'off',
     ...(vlans !== undefined && { bridge_vlan_aware: 1, bridge_vids: vlans }),
   };
@@ -80,7 +87,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
     type,
     ...(!pending && { active: 1 }),
     autostart: 1,
-    ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : 'eno1' }),
+    ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : PORT }),
     cidr: cidr?.replace('{n}', String(call.node.number)),
     mtu: mtu?.toString(),
     families: ['inet'],

@@ -1,4 +1,4 @@
-import { portTags, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
+import { parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
 import { cardOptions } from '../guests/networks/network-card.ts';
 import { keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
 
@@ -17,14 +17,11 @@ export const networkCard = text((value, rename) => {
   ].join(',');
 });
 
-const ports = text((value) => {
-  if (['', 'none'].includes(value.trim())) return '';
-  return (
-    portTags(value)
-      .map((tag) => `port.${tag}`)
-      .join(' ') || 'port'
-  );
-});
+const ports = text((value, rename) =>
+  parsePorts(value)
+    .map(({ device, tag }) => rename('net', device) + (tag === undefined ? '' : `.${tag}`))
+    .join(' '),
+);
 
 const bridge = record({
   ...keep('type', 'method'),

@@ -88,6 +88,16 @@ const CASES: Readonly<Record<string, NetworkCase>> = {
     lacks: 'an MTU of 9000',
     failsToStart,
   },
+  "an MTU that only the source's port has": {
+    guest: veth(',mtu=9000'),
+    bridges: [{ portMtu: 9000 }, {}],
+    lacks: 'an MTU of 9000',
+    failsToStart,
+  },
+  'an MTU that both ports have': {
+    guest: veth(',mtu=9000'),
+    bridges: [{ portMtu: 9000 }, { portMtu: 9216 }],
+  },
   "an MTU within the target's in a VM": { guest: virtio(',mtu=1500'), bridges: [JUMBO, {}] },
   'an MTU on a card that ignores it': {
     guest: card('qemu', 'e1000,bridge=vmbr0,mtu=9000'),

@@ -28,6 +28,8 @@ export interface Bridge {
   readonly isBridge: boolean;
   readonly isActive: boolean;
   readonly hasNoPorts: boolean;
+  /** The interfaces that a Linux bridge's frames leave through, such as `eno1` for the port `eno1.30`. */
+  readonly devices: readonly string[];
   /** The result of `subnetOf`. Undefined if the bridge has no address. */
   readonly subnet: string | undefined;
   /** Undefined unless it is configured. The bridge then has the MTU of its ports, which is usually 1500. */
@@ -48,6 +50,7 @@ export type BridgeReading = Bridge | Exclude<CachedResponse['kind'], 'Data'>;
 const OTHER_INTERFACES = ['eth', 'bond', 'vlan', 'alias', 'OVSBond', 'OVSPort', 'OVSIntPort'];
 
 const bridgeIn = parsedOnce(bridgeConfig, (config): Bridge => {
+  const ports = parsePorts(config.bridge_ports ?? '');
   const filtersVlans = isSet(config.bridge_vlan_aware);
   const options = filtersVlans ? tagOptions(config.options ?? []) : [];
   const untagged = options.find((option) => option.startsWith('bridge-pvid')) ?? 1;
@@ -57,11 +60,12 @@ const bridgeIn = parsedOnce(bridgeConfig, (config): Bridge => {
     isBridge: !OTHER_INTERFACES.includes(config.type ?? ''),
     isActive: isSet(config.active),
     hasNoPorts: hasNoPorts(config),
+    devices: ports.map(({ device }) => device),
     subnet: config.cidr === undefined ? undefined : subnetOf(config.cidr),
     mtu: Number(config.mtu) || undefined,
     isVlanAware: filtersVlans || config.type === 'OVSBridge',
     vlans: filtersVlans ? listed : ALL_VLANS,
-    portVlans: parseVlans(portTags(config.bridge_ports ?? '').join()),
+    portVlans: parseVlans(ports.flatMap(({ tag }) => tag ?? []).join()),
     tagging: options.join(),
   };
 });
@@ -78,16 +82,20 @@ export function tagOptions(lines: readonly string[]): readonly string[] {
     .sort();
 }
 
-/** Returns `30` for the ports `eno1.30 eno2`. */
-export function portTags(ports: string): readonly string[] {
-  return ports.match(/(?<=\.)\d{1,4}(?!\S)/g) ?? [];
+/** Splits a list such as `eno1.30 eno2` into each port's interface and VLAN tag. */
+export function parsePorts(ports: string): readonly { device: string; tag: string | undefined }[] {
+  const names = ports.split(/\s+/).filter((name) => name !== '' && name !== 'none');
+  return names.map((name) => {
+    const tag = /\.(\d{1,4})$/.exec(name)?.[1];
+    return { device: tag === undefined ? name : name.slice(0, -tag.length - 1), tag };
+  });
 }
 
 function hasNoPorts({ method, bridge_ports, ovs_ports }: Infer<typeof bridgeConfig>): boolean {
   const ports = bridge_ports ?? ovs_ports;
   // Proxmox always sends `method`. A bridge without it comes from an older anonymised cluster snapshot, which
   // did not record ports. Do not treat that bridge as having no ports.
-  return ports === undefined ? method !== undefined : ['', 'none'].includes(ports.trim());
+  return ports === undefined ? method !== undefined : parsePorts(ports).length === 0;
 }
 
 /** Returns a key that is equal for addresses in the same IPv4 subnet. Other text is returned unchanged. */

@@ -4,7 +4,7 @@ import { DECIMAL, list, object, text } from '../../responses/schema.ts';
 import { type CachedReader, parsedOnce } from '../response-cache.ts';
 import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
 import { type BridgeReading, bridgeOf } from './bridge.ts';
-import { type CardFacts, judgeCard, type Zone } from './judge-card.ts';
+import { type CardFacts, DEFAULT_MTU, judgeCard, type Zone } from './judge-card.ts';
 import type { NetworkCard } from './network-card.ts';
 import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
 
@@ -89,12 +89,13 @@ function privateNetworkOf(
 }
 
 /** Reads what `judgeCard` needs for each target, in the order of the targets. */
-async function readFacts({ network, isPluggedIn }: NetworkCard, context: NetworkContext) {
-  const [source = 'Failed', ...bridges] = await readBridges(network, context);
+async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: NetworkContext) {
+  const [source = 'Failed', ...bridges] = await readBridges(network, mtu, context);
   const presences = await readPresences(network, source, bridges, context);
   const seenZone = source === 'Missing' && isPluggedIn ? await readZone(network, context.cached) : OTHER_ZONE;
   const zone = seenZone ?? OTHER_ZONE;
-  const [sourceUplink, ...uplinks] = zone.kind === 'OnBridge' ? await readBridges(zone.bridge, context) : [];
+  const [sourceUplink, ...uplinks] =
+    zone.kind === 'OnBridge' ? await readBridges(zone.bridge, zone.mtu ?? mtu, context) : [];
   const facts = bridges.map((target, at): CardFacts => {
     const uplink = sourceUplink && { source: sourceUplink, target: uplinks[at] ?? 'Failed' };
     const presence = uplink?.target === 'Failed' && presences[at] === 'Present' ? 'Unknown' : presences[at];
@@ -103,9 +104,34 @@ async function readFacts({ network, isPluggedIn }: NetworkCard, context: Network
   return { facts, isHidden: seenZone === undefined };
 }
 
-/** Reads a bridge on the guest's node, and then on each target. */
-async function readBridges(name: string, { guest, targets, cached }: NetworkContext) {
-  return (await cached.ofNodes([guest.node, ...targets], apiPath('network', name))).map(bridgeOf);
+/**
+ * Reads a bridge on the guest's node, and then on each target. The ports are read too if the card has jumbo
+ * frames although its present bridge has no MTU, which shows that these bridges take theirs from the ports.
+ */
+async function readBridges(
+  name: string,
+  mtu: number | undefined,
+  { guest, targets, cached }: NetworkContext,
+) {
+  const responses = await cached.ofNodes([guest.node, ...targets], apiPath('network', name));
+  const bridges = responses.map(bridgeOf);
+  const [source] = bridges;
+  if ((mtu ?? 0) <= DEFAULT_MTU || typeof source !== 'object' || source.mtu !== undefined) return bridges;
+  return Promise.all(responses.map((each) => withPortMtu(bridgeOf(each), each.node, cached)));
+}
+
+/** Gives a bridge without an MTU the smallest one of its ports, if each of them has one. */
+async function withPortMtu(
+  bridge: BridgeReading,
+  node: string,
+  cached: CachedReader,
+): Promise<BridgeReading> {
+  if (typeof bridge !== 'object' || bridge.mtu !== undefined || bridge.devices.length === 0) return bridge;
+  const reads = bridge.devices.map((device) => cached.ofNode(node, apiPath('network', device)));
+  const ports = (await Promise.all(reads)).map(bridgeOf);
+  if (ports.includes('Failed')) return 'Failed';
+  const mtus = ports.flatMap((port) => (typeof port === 'object' ? (port.mtu ?? []) : []));
+  return mtus.length === ports.length ? { ...bridge, mtu: Math.min(...mtus) } : bridge;
 }
 
 /**

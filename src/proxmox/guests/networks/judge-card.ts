@@ -43,7 +43,7 @@ export interface CardFacts extends NetworkPair {
   readonly uplink: NetworkPair | undefined;
 }
 
-const DEFAULT_MTU = 1500;
+export const DEFAULT_MTU = 1500;
 const UNTAGGED = parseVlans(1);
 
 /**
@@ -109,7 +109,7 @@ function startDefect(
   return mtu !== undefined && exceedsMtu(mtu, source, target) ? { kind: 'Mtu', mtu, effect } : undefined;
 }
 
-/** If neither bridge has an MTU of its own, both are taken to get the same one from their ports. */
+/** If no MTU is known for either bridge, both are taken to have the same one. */
 function exceedsMtu(mtu: number, source: Bridge | undefined, target: Bridge): boolean {
   const areAlike = source !== undefined && source.mtu === undefined && target.mtu === undefined;
   return !areAlike && mtu > (target.mtu ?? DEFAULT_MTU);

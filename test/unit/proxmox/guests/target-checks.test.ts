@@ -142,6 +142,16 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
     });
   }
 
+  it("is Unread if a card with jumbo frames depends on a target's port that cannot be read", async () => {
+    const responses = {
+      '/nodes/pve1/network/net': { bridge_ports: 'eno1.30' },
+      '/nodes/pve2/network/net': { bridge_ports: 'eno2.30' },
+      '/nodes/pve1/network/eno1': { type: 'eth', mtu: '9000' },
+      '/nodes/pve2/network/eno2': FAILS,
+    };
+    expect(await harmOf(responses, { net0: 'virtio,bridge=net,mtu=9000' })).to.equal('Unread');
+  });
+
   it('keeps a target without the VLAN ruled out while it is unreadable, until it has the VLAN', async () => {
     const responses: Fields = { '/nodes/pve1/network/net': aware };
     const check = checker(responses, { net0: 'bridge=net,tag=30' });
