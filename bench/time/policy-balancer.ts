@@ -7,7 +7,9 @@ import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { silentLogger } from '../../src/lib/logger.ts';
 import { recordEnd } from '../../src/migrations/outcome/record-outcome.ts';
+import { operatorPlanning } from '../../src/migrations/plan/plan-migrations.ts';
 import { requestMigration } from '../../src/migrations/run/request-migration.ts';
+import type { Planner } from '../../src/plan-worker/planner.ts';
 import { evaluatePolicy } from '../../src/policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../src/policy/evaluation/evaluation-context.ts';
 import { createPolicyAnnouncer } from '../../src/policy/policy-announcer.ts';
@@ -93,7 +95,6 @@ async function startOperator(
     signal,
     identity: 'replay',
     logger: silentLogger,
-    onNearMisses: () => undefined,
     announce: createPolicyAnnouncer(() => undefined, silentLogger),
     proxmox: {
       ...empty,
@@ -108,8 +109,9 @@ async function startOperator(
       startMigration: async () => ({ kind: 'Accepted', upid: 'UPID:replay', proxmoxTime: clock.now() }),
     },
   });
+  const planner: Planner = { makePlan: async (given, settings) => makePlan(given, settings) };
   return {
-    cycle: { ...context, planner: { makePlan: async (given, settings) => makePlan(given, settings) } },
+    cycle: { ...context, planning: operatorPlanning(context, planner, 'bench') },
     probe: () => loads.observe(cluster.loadsAt(minute()), clock.now(), signal),
   };
 }

@@ -3,7 +3,7 @@ import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
-import { maintenancePeer } from '../physical-cluster/peers.ts';
+import { peerKey } from '../physical-cluster/peers.ts';
 import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
 import { howToUncordon } from './drain/kubernetes-drain.ts';
@@ -54,7 +54,7 @@ export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): 
   const awaitsReboot = () =>
     ending === 'Deleting' ? rebootingNode(record.status) : hasOpenReboot(record.status);
   if (!awaitsReboot() || !unfinishedReboot(record.status, clock.now()))
-    context.clusterLocks.release(maintenancePeer(record.object).key);
+    context.clusterLocks.release(peerKey(record.object));
   /** Releases the cordons, unless they still protect a reboot. Stalls after `timeouts.reboot`. */
   const withoutProxmox = async (cause: string, isLost: boolean): Promise<Cleanup> => {
     memory.failingSince ??= clock.monotonic();

@@ -1,5 +1,4 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { maintenancePeer } from '../physical-cluster/peers.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
@@ -51,8 +50,7 @@ function claimCluster({
   clock,
 }: MaintenanceContext): WaitReason | undefined {
   // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
-  const others = peers.all.map((peer) => ({ ...peer, couldStart: () => false }));
-  const holder = clusterLocks.acquire(identity, maintenancePeer(record.object), others, clock.now());
+  const holder = clusterLocks.acquire(identity, record.object, peers.all, clock.now());
   return holder === undefined
     ? undefined
     : { reason: 'ClusterHeld', message: `${holder} still migrates guests.` };

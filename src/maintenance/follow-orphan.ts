@@ -101,13 +101,18 @@ export function orphanContext(
   const { clock, maintenanceMemories } = options;
   const memory = maintenanceMemories.of(objectKey(last));
   const metadata = { deletionTimestamp: formatTime(clock.now()), ...last.metadata };
-  const statusStore = { object: { ...last, metadata }, store: change, storeWithRetry: change };
+  const statusStore = {
+    object: { ...last, metadata },
+    store: change,
+    storeWithRetry: change,
+    setFinalizer: async () => undefined,
+  };
   async function change(update: StatusUpdate<NodeMaintenanceStatus>): Promise<void> {
     statusStore.object = { ...statusStore.object, status: update(statusStore.object.status ?? {}) };
     memory.last = statusStore.object;
     await onStored?.(statusStore.object);
   }
-  const record = Object.assign(recordOf(statusStore, clock), { setFinalizer: async () => undefined });
+  const record = recordOf(statusStore, clock);
   const announce = createMaintenanceAnnouncer(last, SILENT, logger);
   return { ...options, memory, record, announce, logger, signal };
 }

@@ -12,13 +12,13 @@ import type { MaintenanceRecord, MaintenanceServices } from './state/maintenance
 /** Returns a record that restores what a user removed from the status, and checkpoints each write. */
 export function createMaintenanceRecord(
   object: StoredMaintenance,
-  { client, clock, random, graceSignal, maintenanceMemories, checkpoints }: MaintenanceServices,
-  { logger, stopSignal }: ReconcileContext,
+  services: MaintenanceServices,
+  context: ReconcileContext,
 ): MaintenanceRecord {
+  const { clock, graceSignal, maintenanceMemories, checkpoints } = services;
   const key = objectKey(object);
   const memory = maintenanceMemories.of(key);
-  return createStatusRecord({
-    ...{ client, clock, random, logger, signal: stopSignal, graceSignal },
+  return createStatusRecord(services, context, {
     kind: NODE_MAINTENANCES,
     object,
     beforeWrite: (status, current) => withSuspension(status, current, clock.now()),

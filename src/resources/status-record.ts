@@ -1,7 +1,7 @@
 import { type ConditionUpdate, withConditions } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import type { StatusStore, StatusUpdate } from '../api/status-store.ts';
-import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import { type KubernetesObject, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { persistStatusChange, statusEquals, writeStatus } from '../kubernetes/runtime/status-writer.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -13,7 +13,7 @@ export interface Status {
   readonly conditions?: readonly Condition[];
 }
 
-export interface ObjectWithStatus<S> extends KubernetesObject {
+interface ObjectWithStatus<S> extends KubernetesObject {
   readonly status?: S;
 }
 
@@ -23,10 +23,6 @@ export interface StatusRecord<T, S> extends StatusStore<S> {
   readonly object: T;
   /** Like `store`, but also updates conditions for the current generation. */
   storeConditions(conditions: readonly ConditionUpdate[], change?: StatusUpdate<S>): Promise<void>;
-}
-
-/** A record that can also change the object's finalizers. */
-export interface FinalizerRecord<T, S> extends StatusRecord<T, S> {
   /** Adds or removes a finalizer. Throws Conflict if the object has changed since it was read. */
   setFinalizer(finalizer: string, isPresent: boolean): Promise<void>;
 }
@@ -36,19 +32,19 @@ function statusOf<S>({ status }: ObjectWithStatus<S>): S {
   return status ?? ({} as S);
 }
 
+/** Completes a backend, which is the API server or memory, to a record. */
 export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
   backend: Omit<StatusRecord<T, S>, 'status' | 'storeConditions'>,
   clock: Pick<Clock, 'now'>,
 ): StatusRecord<T, S> {
   return {
+    ...backend,
     get object() {
       return backend.object;
     },
     get status() {
       return statusOf(backend.object);
     },
-    store: backend.store,
-    storeWithRetry: backend.storeWithRetry,
     storeConditions: (updates, change = (status) => status) =>
       backend.store((status) => {
         const { generation = 0 } = backend.object.metadata;
@@ -58,93 +54,84 @@ export function recordOf<T extends ObjectWithStatus<S>, S extends Status>(
   };
 }
 
-export interface RecordDependencies extends Pick<ReconcileContext, 'logger' | 'signal'> {
+/** What a record needs from the operator's process. */
+export interface RecordServices {
   readonly client: ControllerClient;
   readonly clock: Clock;
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
+  /** Aborted when the shutdown grace period ends, so it outlasts the reconcile's own signal. */
   readonly graceSignal: AbortSignal;
 }
 
-/** An in-memory copy of status fields, used to restore them if a user removes them. */
-export interface StatusMemory<S> {
-  /** Returns the status with the removed fields restored. */
-  restore(status: S): S;
-  remember(status: S): void;
+interface RecordOptions<T, S> {
+  readonly kind: OwnKind;
+  readonly object: T;
+  /** An in-memory copy of status fields, used to restore them if a user removes them. */
+  readonly memory?: { restore(status: S): S; remember(status: S): void };
+  /** A final change that is applied to the status before every write. */
+  readonly beforeWrite?: (status: S, object: T) => S;
+  /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
+  readonly onStored?: (object: T) => Promise<void>;
 }
 
+/** Returns a record that writes to the API server. It can still write after the reconcile has timed out. */
 export function createStatusRecord<T extends ObjectWithStatus<S>, S extends Status>(
-  options: RecordDependencies & {
-    readonly kind: OwnKind;
-    readonly object: T;
-    readonly memory?: StatusMemory<S>;
-    /** A final change that is applied to the status before every write. */
-    readonly beforeWrite?: (status: S, object: T) => S;
-    /** Called after every successful `store` and `storeWithRetry`, even if the write was skipped. */
-    readonly onStored?: (object: T) => Promise<void>;
-  },
-): FinalizerRecord<T, S> {
-  const { client, kind, clock, random, logger, signal, graceSignal } = options;
-  const { memory = { restore: (status) => status, remember: () => undefined } } = options;
-  const prepareForWrite = (status: S, current: T) =>
-    trimToMaxSize(options.beforeWrite?.(status, current) ?? status);
+  { client, clock, random, graceSignal }: RecordServices,
+  { logger, stopSignal: signal }: ReconcileContext,
+  { kind, object: read, memory, beforeWrite, onStored }: RecordOptions<T, S>,
+): StatusRecord<T, S> {
+  const target = { client, kind, fieldManager: FIELD_MANAGER };
+  const restored = (status: S) => memory?.restore(status) ?? status;
+  const prepareForWrite = (status: S, current: T) => trimToMaxSize(beforeWrite?.(status, current) ?? status);
   // `written` is the status as the API server has it, without the fields restored from memory. The next
   // `store` therefore sees a difference and writes the restored fields back.
-  let written = statusOf(options.object);
-  let object: T = { ...options.object, status: memory.restore(written) };
-  memory.remember(statusOf(object));
+  let written = statusOf(read);
+  let object: T = { ...read, status: restored(written) };
+  memory?.remember(statusOf(object));
 
-  function remembered(stored: T): T {
+  function remember(stored: T): void {
+    object = stored;
     written = statusOf(stored);
-    memory.remember(written);
-    return stored;
+    memory?.remember(written);
   }
 
-  const backend: Omit<StatusRecord<T, S>, 'status' | 'storeConditions'> = {
-    get object() {
-      return object;
+  return recordOf<T, S>(
+    {
+      get object() {
+        return object;
+      },
+      async store(change) {
+        const status = prepareForWrite(change(statusOf(object)), object);
+        if (!statusEquals(status, written))
+          remember(await writeStatus({ ...target, object, status, signal }));
+        await onStored?.(object);
+      },
+      async storeWithRetry(change) {
+        const stored = await persistStatusChange({
+          ...target,
+          object,
+          change: (current: T) => prepareForWrite(change(restored(statusOf(current))), current),
+          clock,
+          random,
+          logger,
+          signal: graceSignal,
+        });
+        if (!stored) throw new OperatorError('ObjectGone', `${kind.kind} '${objectKey(object)}' was deleted`);
+        remember(stored);
+        await onStored?.(object);
+      },
+      async setFinalizer(finalizer, isPresent) {
+        const { finalizers = [], resourceVersion } = object.metadata;
+        if (finalizers.includes(finalizer) === isPresent) return;
+        const others = finalizers.filter((each) => each !== finalizer);
+        const metadata = { resourceVersion, finalizers: isPresent ? [...others, finalizer] : others };
+        const patched = await client.patch<T>(kind, object.metadata, { metadata }, signal);
+        object = { ...patched, status: statusOf(object) };
+      },
     },
-    async store(change) {
-      const status = prepareForWrite(change(statusOf(object)), object);
-      if (!statusEquals(status, written)) {
-        object = remembered(
-          await writeStatus({ client, kind, object, status, fieldManager: FIELD_MANAGER, signal }),
-        );
-      }
-      await options.onStored?.(object);
-    },
-    async storeWithRetry(change) {
-      const stored = await persistStatusChange({
-        client,
-        kind,
-        object,
-        change: (current: T) => {
-          const status = prepareForWrite(change(memory.restore(statusOf(current))), current);
-          return statusEquals(status, current.status) ? undefined : status;
-        },
-        fieldManager: FIELD_MANAGER,
-        clock,
-        random,
-        logger,
-        signal: graceSignal,
-      });
-      if (!stored) {
-        const { namespace, name } = object.metadata;
-        throw new OperatorError('ObjectGone', `${kind.kind} '${namespace}/${name}' was deleted`);
-      }
-      object = remembered(stored);
-      await options.onStored?.(object);
-    },
-  };
-  return Object.assign(recordOf(backend, clock), {
-    async setFinalizer(finalizer: string, isPresent: boolean) {
-      const { finalizers = [], resourceVersion } = object.metadata;
-      if (finalizers.includes(finalizer) === isPresent) return;
-      const others = finalizers.filter((each) => each !== finalizer);
-      const metadata = { resourceVersion, finalizers: isPresent ? [...others, finalizer] : others };
-      const patched = await client.patch<T>(kind, object.metadata, { metadata }, signal);
-      object = { ...patched, status: statusOf(object) };
-    },
-  });
+    clock,
+  );
 }
 
 /** The maximum status size. Even with the largest spec, an object stays below half of etcd's size limit. */

@@ -7,9 +7,10 @@ import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
-import { createBlockingPlanner } from '../../plan-worker/planner.ts';
+import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
@@ -99,7 +100,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
  */
 async function evaluate(context: EvaluationContext, { seekApproval }: BalanceRun) {
   for (;;) {
-    const inventory = await evaluatePolicy(context, { isCommand: true, terms: BALANCE_TERMS });
+    const inventory = await evaluatePolicy(context);
     const { activity, plan } = context.record.status;
     if (activity !== 'AwaitingApproval' || !plan || !(await seekApproval?.(plan))) return inventory;
   }
@@ -114,6 +115,13 @@ export function standaloneContext(
 ): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;
+  const planner: Planner = {
+    async makePlan(cluster, settings, ...rest) {
+      rejectMisspelledExclusions(cluster, settings.exclusions);
+      run.onNearMisses?.(misspelledExclusions(cluster, settings.exclusions));
+      return createBlockingPlanner(run.onSearching).makePlan(cluster, settings, ...rest);
+    },
+  };
   return {
     ...run,
     identityProven: false,
@@ -129,13 +137,9 @@ export function standaloneContext(
       );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
-    planner: {
-      async makePlan(cluster, settings, ...rest) {
-        rejectMisspelledExclusions(cluster, settings.exclusions);
-        run.onNearMisses?.(misspelledExclusions(cluster, settings.exclusions));
-        return createBlockingPlanner(run.onSearching).makePlan(cluster, settings, ...rest);
-      },
-    },
+    planning: commandPlanning(run, planner),
+    sharesUserWithAdmins: proxmox.user === 'root@pam',
+    terms: BALANCE_TERMS,
     random: Math.random,
     ended: never,
     graceSignal: never,

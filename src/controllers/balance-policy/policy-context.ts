@@ -3,10 +3,11 @@ import {
   describeControlPlanesTogether,
   withKubernetesNodes,
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
-import { migrationsOf, peersOf, policyPeer } from '../../physical-cluster/peers.ts';
+import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
 import { maintenanceSteps, type Situation } from '../../physical-cluster/situation.ts';
 import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
@@ -25,39 +26,36 @@ export interface PolicyContext extends EvaluationContext {
   situation(): Situation;
 }
 
-type PolicyContextOptions = Pick<
-  PolicyContext,
-  'record' | 'memory' | 'announce' | 'logger' | 'signal' | 'ended'
-> &
-  Services;
+/** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
+export type PolicyReconcile = Services & Pick<PolicyContext, 'record' | 'memory' | 'announce'>;
 
 /** Creates the reconcile context of a BalancePolicy for its cluster. */
 export function createPolicyContext(
-  { clusters, clusterLocks, memories, reports, ...options }: PolicyContextOptions,
-  { identity, identityProven, proxmox }: FoundCluster,
+  reconcile: PolicyReconcile,
+  cluster: FoundCluster,
+  ended: AbortSignal,
 ): PolicyContext {
-  const { record, clock, kubernetesNodes } = options;
+  const { record, memory, clock, clusters, clusterLocks, memories, reports, kubernetesNodes } = reconcile;
+  const { identity, proxmox } = cluster;
   const { namespace, name } = record.object.metadata;
-  const own = () => policyPeer(record.object);
-  const peers = () => peersOf(own(), { identity, identityProven }, clusters);
+  const clusterKey = clusterKeyOf(record.object);
+  const peers = () => peersOf(record.object, cluster, clusters);
   const activeNode = () => activeMaintenanceNode(peers().maintenances);
   return {
-    ...options,
-    identity,
-    identityProven,
-    proxmox,
+    ...reconcile,
+    ...cluster,
+    ended,
+    planning: operatorPlanning({ ...reconcile, proxmox }, reconcile.planner, namespace),
+    sharesUserWithAdmins: false,
     async readInventory(signal, until) {
       const inventory = await proxmox.readInventory(signal, until);
-      const cluster = withKubernetesNodes(
-        inventory.cluster,
-        kubernetesNodes.get(clusterKeyOf(record.object)),
-      );
-      return { ...inventory, cluster: withoutHeldNodes(cluster, heldNodes(peers().maintenances)) };
+      const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
+      return { ...inventory, cluster: withoutHeldNodes(known, heldNodes(peers().maintenances)) };
     },
     limits: () => migrationLimits(record.object.spec),
     others: () => migrationsOf(peers(), memories.lastEnd),
     situation() {
-      const state = clusters.directory.get(clusterKeyOf(record.object));
+      const state = clusters.directory.get(clusterKey);
       return {
         offlineNodes: state?.kind === 'Ready' ? state.offlineNodes : [],
         maintenanceSteps: maintenanceSteps(peers().maintenances),
@@ -65,25 +63,20 @@ export function createPolicyContext(
     },
     stopReason(run) {
       const policy = record.object;
-      const reason = runStopReason(
-        policy,
-        run,
-        { identity, specDigest: specDigest(policy.spec) },
-        clock.now(),
-      );
+      const current = { identity, specDigest: specDigest(policy.spec) };
+      const reason = runStopReason(policy, run, current, clock.now());
       const node = activeNode();
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
     host: {
-      tenant: namespace,
-      acquireCluster: () => clusterLocks.acquire(identity, own(), peers().all, clock.now()),
-      releaseCluster: () => clusterLocks.release(own().key),
+      acquireCluster: () => clusterLocks.acquire(identity, record.object, peers().all, clock.now()),
+      releaseCluster: () => clusterLocks.release(peerKey(record.object)),
       nodeInMaintenance: activeNode,
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
-      notes: ({ cluster, settings }) => describeControlPlanesTogether(cluster, settings),
+      notes: (live) => describeControlPlanesTogether(live.cluster, live.settings),
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
-      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, options.memory.reports),
+      reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, memory.reports),
     },
   };
 }

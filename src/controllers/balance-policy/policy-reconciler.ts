@@ -1,4 +1,5 @@
 import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors.ts';
@@ -9,10 +10,11 @@ import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
-import { peerKeyOf, policyPeer } from '../../physical-cluster/peers.ts';
+import { peerKey, peerKeyOf } from '../../physical-cluster/peers.ts';
 import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
+import type { Policy } from '../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import { withDrained } from '../../policy/status/drained-condition.ts';
 import { withUnknownNodeLoss } from '../../policy/status/node-loss-condition.ts';
@@ -22,13 +24,13 @@ import {
   POLICY_CONDITION_TYPES,
   settlingConditions,
 } from '../../policy/status/policy-conditions.ts';
+import { windowState } from '../../policy/windows.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
-import { acceptSpec } from './accept-spec.ts';
 import { markCurrent, refreshIfOutdated } from './outdated-status.ts';
-import { createPolicyContext, type PolicyContext } from './policy-context.ts';
+import { createPolicyContext, type PolicyContext, type PolicyReconcile } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 
 /** The poll interval for in-flight migrations (docs/development/proxmox-api.md §7.7). */
@@ -45,33 +47,33 @@ const POLL_AFTER_FAILURE_MS = 5_000;
 export async function reconcilePolicy(
   key: string,
   context: ReconcileContext,
-  options: Services,
+  services: Services,
 ): Promise<ReconcileResult> {
-  const { signal, stopSignal, logger } = context;
-  const { client, memories, clusterLocks } = options;
+  const { signal, logger } = context;
+  const { client, memories, clusterLocks, events, observers, clusters } = services;
   const { namespace, name } = parseKey(key);
   const policy = await client.get<StoredPolicy>(BALANCE_POLICIES, namespace, name, signal);
-  const peerKey = peerKeyOf('BalancePolicy', key);
+  const own = peerKeyOf('BalancePolicy', key);
   if (!policy || isDeletedAndIdle(policy)) {
-    memories.forget(peerKey);
-    clusterLocks.release(peerKey);
+    memories.forget(own);
+    clusterLocks.release(own);
     return { kind: 'Done' };
   }
-  const memory = memories.of(peerKey, policy.metadata.uid);
-  const record = createPolicyRecord({ ...options, policy, memory, logger, signal: stopSignal });
-  const announcer = createPolicyAnnouncer((event) => options.events.record(policy, event), logger);
-  const announce = withObserver(announcer, policy.metadata, options.observers?.migrations);
-  const shared = { ...options, record, announce, logger, signal, memory };
+  const memory = memories.of(own, policy.metadata.uid);
+  const record = createPolicyRecord(policy, memory, services, context);
+  const announcer = createPolicyAnnouncer((event) => events.record(policy, event), logger);
+  const announce = withObserver(announcer, policy.metadata, observers?.migrations);
+  const reconcile = { ...services, record, announce, logger, signal, memory };
   const initial = initialConditions('The operator has not evaluated the policy yet.', POLICY_CONDITION_TYPES);
   return await runReconcile(context, record, {
-    initialConditions: withUnknownNodeLoss(withDrained(initial, record.policy), policy),
+    initialConditions: withUnknownResults(initial, record.policy),
     async reconcile(ended) {
       await confirmSuspension(record);
-      const cluster = findCluster(record.object, options.clusters);
+      const cluster = findCluster(record.object, clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
-      return await runSteps(createPolicyContext({ ...shared, ended }, cluster), cluster.notReady);
+      return await runSteps(createPolicyContext(reconcile, cluster, ended), cluster.notReady);
     },
-    fail: (error) => fail(shared, error),
+    fail: (error) => fail(reconcile, error),
   });
 }
 
@@ -89,55 +91,50 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
  * @param notReady If set, in-flight migrations are tracked and then this error is thrown.
  */
 async function runSteps(
-  policyContext: PolicyContext,
+  context: PolicyContext,
   notReady: OperatorError | undefined,
 ): Promise<ReconcileResult> {
-  await backfillSpecDigest(policyContext.record);
-  const nextPollMs = await followMigrations(policyContext, notReady);
-  const result = isBusy(policyContext)
-    ? await reportMigrating(policyContext)
-    : await evaluateWhenDue(policyContext);
+  await backfillSpecDigest(context.record);
+  const nextPollMs = await followMigrations(context, notReady);
+  const result = isBusy(context) ? await reportMigrating(context) : await evaluateWhenDue(context);
   if (result.kind !== 'RequeueAfter' || nextPollMs === undefined) return result;
   return { ...result, milliseconds: Math.min(result.milliseconds, nextPollMs) };
 }
 
-async function evaluateWhenDue(policyContext: PolicyContext): Promise<ReconcileResult> {
-  const { record, memory, clock, signal } = policyContext;
-  policyContext.host.releaseCluster();
+async function evaluateWhenDue(context: PolicyContext): Promise<ReconcileResult> {
+  const { record, memory, clock, signal } = context;
+  context.host.releaseCluster();
   if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   if (record.status.activity === 'Migrating') {
     const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.policy);
     await storeActivity(record, 'Settling', conditions);
   }
   if (evaluationDelayMs(record.policy, memory, clock.now()) > 0) {
-    const refreshDelayMs = (await refreshIfOutdated(policyContext)) ?? Number.POSITIVE_INFINITY;
+    const refreshDelayMs = (await refreshIfOutdated(context)) ?? Number.POSITIVE_INFINITY;
     const milliseconds = Math.min(refreshDelayMs, evaluationDelayMs(record.policy, memory, clock.now()));
     return { kind: 'RequeueAfter', milliseconds };
   }
-  const statsDelayMs = await statisticsDelayMs(policyContext);
-  if (statsDelayMs === 0) return await evaluateAndStart(policyContext);
+  const statsDelayMs = await statisticsDelayMs(context);
+  if (statsDelayMs === 0) return await evaluateAndStart(context);
   // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
   // migration ended during the wait, it would never be recorded.
-  if (
-    mayAdopt(policyContext) &&
-    (await adoptUntrackedMigrations(policyContext, await policyContext.readInventory(signal)))
-  )
-    return await reportMigrating(policyContext);
+  if (mayAdopt(context) && (await adoptUntrackedMigrations(context, await context.readInventory(signal))))
+    return await reportMigrating(context);
   await acceptSpec(record, clock.now());
   return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
 }
 
-async function evaluateAndStart(policyContext: PolicyContext): Promise<ReconcileResult> {
-  const { record, memory } = policyContext;
-  const situation = policyContext.situation();
-  const inventory = await evaluatePolicy(policyContext);
-  markCurrent(policyContext, situation);
+async function evaluateAndStart(context: PolicyContext): Promise<ReconcileResult> {
+  const { record, memory } = context;
+  const situation = context.situation();
+  const inventory = await evaluatePolicy(context);
+  markCurrent(context, situation);
   const hasRun = memory.run !== undefined;
-  await continueRun(policyContext, inventory);
+  await continueRun(context, inventory);
   memory.announcedFailure = undefined;
-  if (isBusy(policyContext)) return await reportMigrating(policyContext);
+  if (isBusy(context)) return await reportMigrating(context);
   if (hasRun) await storeActivity(record, 'Idle', nothingStartedConditions(ruleConflictOf(record)));
-  const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, policyContext.clock.now()));
+  const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, context.clock.now()));
   return { kind: 'RequeueAfter', milliseconds };
 }
 
@@ -161,6 +158,36 @@ async function reportMigrating({ record, memory, clock }: PolicyContext): Promis
   return { kind: 'RequeueAfter', milliseconds };
 }
 
+const PENDING = {
+  reason: 'Progressing',
+  message: 'The spec is accepted. It is evaluated once the cluster statistics reflect all migrations.',
+} as const;
+
+/**
+ * Reports a changed spec as accepted although its evaluation has to wait, so that GitOps tools do not wait
+ * for a migration. The same write withdraws all results of the old spec, and makes an evaluation due.
+ * @throws OperatorError `InvalidSpec` if a window is invalid, which the API server cannot check
+ */
+async function acceptSpec(record: PolicyRecord, now: number): Promise<void> {
+  const { policy } = record;
+  // Check the windows every time, because a failure also advances `observedGeneration`.
+  windowState(policy.spec.windows, now);
+  if (policy.status.observedGeneration === policy.generation) return;
+  const results = POLICY_CONDITION_TYPES.map((type) => ({ type, status: 'Unknown', ...PENDING }) as const);
+  await record.storeConditions(
+    [
+      { type: 'Ready', status: 'True', ...PENDING },
+      { type: 'Reconciling', status: 'Absent' },
+      { type: 'Stalled', status: 'Absent' },
+      ...withUnknownResults(results, policy),
+    ],
+    ({ evaluation: _, nextEvaluationTime: __, ...status }) => ({
+      ...status,
+      observedGeneration: policy.generation,
+    }),
+  );
+}
+
 async function storeActivity(
   record: PolicyRecord,
   activity: 'Migrating' | 'Settling' | 'Idle',
@@ -182,32 +209,30 @@ function ruleConflictOf({ object, status }: PolicyRecord): string | undefined {
     : undefined;
 }
 
-type FailureContext = Pick<PolicyContext, 'record' | 'memory' | 'announce' | 'logger'> & Services;
-
-async function fail(shared: FailureContext, error: unknown): Promise<ReconcileResult> {
-  const { record } = shared;
+async function fail(reconcile: PolicyReconcile, error: unknown): Promise<ReconcileResult> {
+  const { record, clusterLocks } = reconcile;
+  const failure = outcomeOfError(error);
   // `LeadershipUncertain` is transient: either the Lease is renewed soon, or the process exits. After any
   // other error, drop the current plan, because it may be stale by the time the error clears.
   const isTransient = isOperatorError(error, 'LeadershipUncertain');
   if (!isTransient) {
-    dropRun(shared, messageOf(error));
-    shared.clusterLocks.release(policyPeer(record.object).key);
+    dropRun(reconcile, messageOf(error));
+    clusterLocks.release(peerKey(record.object));
   }
-  return await storeFailure(shared, error, {
+  return await storeFailure(reconcile, error, {
     logMessage: 'Could not evaluate policy',
-    conditions: (failure) =>
-      withUnknownNodeLoss(
-        withDrained(failedConditions(failure, POLICY_CONDITION_TYPES), record.policy),
-        record.object,
-      ),
-    change:
-      ({ stalled }) =>
-      ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
-        ...status,
-        observedGeneration: record.object.metadata.generation ?? 0,
-        ...(stalled ? { activity: 'Stalled' } : {}),
-        ...(isTransient && evaluation ? { evaluation } : {}),
-      }),
+    conditions: withUnknownResults(failedConditions(failure, POLICY_CONDITION_TYPES), record.policy),
+    change: ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
+      ...status,
+      observedGeneration: record.policy.generation,
+      ...(failure.stalled && { activity: 'Stalled' }),
+      ...(isTransient && evaluation && { evaluation }),
+    }),
     withinMs: record.status.migrations?.length ? POLL_AFTER_FAILURE_MS : undefined,
   });
+}
+
+/** Extends the conditions of a policy that has no current evaluation to those that its spec enables. */
+function withUnknownResults(updates: readonly ConditionUpdate[], policy: Policy): readonly ConditionUpdate[] {
+  return withUnknownNodeLoss(withDrained(updates, policy), policy);
 }

@@ -1,29 +1,24 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import type { ReconcileContext } from '../../kubernetes/runtime/controller.ts';
 import { restoreRemovedEntries } from '../../migrations/record/migration-record.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import { type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import { withSummary } from '../../policy/status/status-summary.ts';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
-import {
-  createStatusRecord,
-  type RecordDependencies,
-  type StatusRecord,
-} from '../../resources/status-record.ts';
+import { createStatusRecord, type RecordServices, type StatusRecord } from '../../resources/status-record.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
 import { withSuspension } from '../../resources/suspension-status.ts';
 
 export type PolicyRecord = StatusRecord<StoredPolicy, BalancePolicyStatus> & PolicyStore;
 
-export function createPolicyRecord({
-  policy,
-  memory,
-  ...dependencies
-}: RecordDependencies & {
-  readonly policy: StoredPolicy;
-  readonly memory: Pick<ObjectMemory, 'inFlight'>;
-}): PolicyRecord {
-  const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>({
-    ...dependencies,
+/** Returns a record that restores removed migrations, and adds the derived fields to each write. */
+export function createPolicyRecord(
+  policy: StoredPolicy,
+  memory: Pick<ObjectMemory, 'inFlight'>,
+  services: RecordServices,
+  context: ReconcileContext,
+): PolicyRecord {
+  const record = createStatusRecord<StoredPolicy, BalancePolicyStatus>(services, context, {
     kind: BALANCE_POLICIES,
     object: policy,
     memory: {
@@ -39,11 +34,7 @@ export function createPolicyRecord({
       },
     },
     beforeWrite(before, current) {
-      const status = withSuspension(
-        withSummary(withInFlightCount(before)),
-        current,
-        dependencies.clock.now(),
-      );
+      const status = withSuspension(withSummary(withInFlightCount(before)), current, services.clock.now());
       if (status.suspension?.cause === before.suspension?.cause) return status;
       // A stop does not change the generation, so make an evaluation due when one starts or ends.
       const { nextEvaluationTime: _, ...due } = status;

@@ -1,4 +1,5 @@
 import { failedConditions } from '../../api/condition-updates.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
@@ -11,7 +12,7 @@ import { activeNode, rebootingNode } from '../../maintenance/state/node-entries.
 import { REBOOT_POLL_MS } from '../../maintenance/state/poll-intervals.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
-import { maintenancePeer } from '../../physical-cluster/peers.ts';
+import { peerKey } from '../../physical-cluster/peers.ts';
 import { pluginCommand } from '../../resources/suspension-status.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
 
@@ -26,7 +27,7 @@ export async function storeFailedReconcile(
 ): Promise<ReconcileResult> {
   const { record, memory, clock, announce, clusters, graceSignal } = context;
   const { spec, metadata } = record.object;
-  const own = maintenancePeer(record.object).key;
+  const own = peerKey(record.object);
   const runMemory = context.memories.of(own, metadata.uid);
   const rebooting = rebootingNode(record.status);
   dropRun({ memory: runMemory, announce }, messageOf(error));
@@ -52,24 +53,20 @@ export async function storeFailedReconcile(
     !rebooting &&
     !shouldRelease &&
     `To release the lock and any cordons meanwhile: \`${pluginCommand('suspend', record.object)}\`.`;
+  const failure = outcomeOfError(error);
+  const stalled = failure.stalled || needsUser;
+  const advice = present([releaseFailure?.message, stalled && howToStart(reboot), howToRelease]);
+  const message = advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
   return await storeFailure({ ...context, memory: runMemory }, error, {
     logMessage: 'Could not maintain nodes',
-    conditions(failure) {
-      const stalled = failure.stalled || needsUser;
-      const advice = present([releaseFailure?.message, stalled && howToStart(reboot), howToRelease]);
-      const message =
-        advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
-      return failedConditions({ ...failure, stalled, message }, ['Complete']);
-    },
-    change:
-      () =>
-      ({ node: _, ...status }) => ({
-        ...status,
-        observedGeneration: metadata.generation ?? 0,
-        // Clear `status.node` unless a node is rebooting, so that policies do not wait for a failing
-        // maintenance.
-        ...(rebooting && { node: rebooting.name }),
-      }),
+    conditions: failedConditions({ ...failure, stalled, message }, ['Complete']),
+    change: ({ node: _, ...status }) => ({
+      ...status,
+      observedGeneration: metadata.generation ?? 0,
+      // Clear `status.node` unless a node is rebooting, so that policies do not wait for a failing
+      // maintenance.
+      ...(rebooting && { node: rebooting.name }),
+    }),
     withinMs: isHolding || activeNode(record.status) ? REBOOT_POLL_MS : undefined,
   });
 }

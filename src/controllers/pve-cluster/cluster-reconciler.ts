@@ -12,7 +12,6 @@ import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { withJitter } from '../../lib/backoff.ts';
-import type { Clock } from '../../lib/clock.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
@@ -24,11 +23,10 @@ import type {
   ReachableCluster,
 } from '../../physical-cluster/cluster-directory.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
-import type { ControllerClient } from '../../resources/controller-client.ts';
 import { readConnection } from '../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { requestAnnotation } from '../../resources/request-annotation.ts';
-import { createStatusRecord, type StatusRecord } from '../../resources/status-record.ts';
+import { createStatusRecord, type RecordServices, type StatusRecord } from '../../resources/status-record.ts';
 import type { Connections } from '../shared/connections.ts';
 import { asProgress, mayDependencyArrive } from '../shared/late-dependency.ts';
 import { runReconcile } from '../shared/run-reconcile.ts';
@@ -40,11 +38,8 @@ import {
 } from './cluster-conditions.ts';
 import { olderDuplicate } from './duplicates.ts';
 
-export interface ClusterReconcilerOptions {
-  readonly client: ControllerClient;
+export interface ClusterReconcilerOptions extends RecordServices {
   readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly random: () => number;
   readonly connections: Connections;
   readonly directory: ClusterDirectory;
   /** All PveClusters in the cache. */
@@ -93,8 +88,8 @@ export async function reconcileCluster(
   options: ClusterReconcilerOptions,
 ): Promise<ReconcileResult> {
   const { namespace, name } = parseKey(key);
-  const { client, directory, clock, random } = options;
-  const { signal, stopSignal, logger } = context;
+  const { client, directory, clock } = options;
+  const { signal, logger } = context;
   const object = await client.get<StoredCluster>(PVE_CLUSTERS, namespace, name, signal);
   if (!object || object.metadata.deletionTimestamp !== undefined) {
     if (options.isNeeded(key)) return { kind: 'RequeueAfter', milliseconds: DELETION_POLL_MS };
@@ -102,11 +97,7 @@ export async function reconcileCluster(
     await options.connections.close(key);
     return { kind: 'Done' };
   }
-  const record: ClusterRecord = createStatusRecord({
-    ...{ client, clock, random, logger, signal: stopSignal, graceSignal: stopSignal },
-    kind: PVE_CLUSTERS,
-    object,
-  });
+  const record: ClusterRecord = createStatusRecord(options, context, { kind: PVE_CLUSTERS, object });
   return await runReconcile(context, record, {
     initialConditions: initialConditions(
       'The operator has not probed the cluster yet.',

@@ -86,8 +86,8 @@ interface FailureContext<S> {
 interface FailureReport<S> {
   /** The log message, such as `Could not evaluate policy`. */
   readonly logMessage: string;
-  conditions(failure: ErrorOutcome): readonly ConditionUpdate[];
-  change(failure: ErrorOutcome): StatusUpdate<S>;
+  readonly conditions: readonly ConditionUpdate[];
+  readonly change: StatusUpdate<S>;
   /** The maximum delay before the retry. If undefined, only the queue's exponential backoff applies. */
   readonly withinMs: number | undefined;
 }
@@ -108,12 +108,11 @@ export async function storeFailure<S>(
   const cluster = clusters.directory.get(clusterKeyOf(record.object));
   const lacksSecret = cluster?.kind === 'NotReady' && cluster.reason === 'CredentialsNotFound';
   const isMissing = reason === 'ClusterNotFound' || (reason === 'ClusterNotReady' && lacksSecret);
-  const failed = conditions(failure);
   // A maintenance that has listed its nodes has had its cluster, and may have guests to start by hand.
   const { object } = record;
   const hasBegun = object.kind === 'NodeMaintenance' && object.status?.nodes !== undefined;
   const isLate = isMissing && !hasBegun && mayDependencyArrive(object, clock.now());
-  await record.storeConditions(isLate ? asProgress(failed, message) : failed, change(failure));
+  await record.storeConditions(isLate ? asProgress(conditions, message) : conditions, change);
   const announced = `${reason}: ${message}`;
   if (memory.announcedFailure !== announced) {
     memory.announcedFailure = announced;

@@ -15,7 +15,7 @@ import type { Displacement, MigrationRecord } from '../../migrations/record/migr
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import { maintenancePeer, migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
+import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
@@ -44,9 +44,9 @@ export function createMaintenanceContext(
   shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
   cluster: FoundCluster,
 ): MaintenanceContext {
-  const own = maintenancePeer(shared.record.object);
+  const own = shared.record.object;
   const peers = peersOf(own, cluster, shared.clusters);
-  const context = { ...shared, ...cluster, ownKey: own.key, peers };
+  const context = { ...shared, ...cluster, ownKey: peerKey(own), peers };
   return { ...context, migrations: migrationContext(context) };
 }
 

@@ -13,7 +13,7 @@ import type { Planner } from '../../plan-worker/planner.ts';
 import { specDuration } from '../../policy/settings.ts';
 import type { ControllerClient } from '../../resources/controller-client.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import type { FinalizerRecord } from '../../resources/status-record.ts';
+import type { StatusRecord } from '../../resources/status-record.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
@@ -43,7 +43,7 @@ export interface MaintenanceServices {
   readonly nodeAccess: NodeAccess;
 }
 
-export type MaintenanceRecord = FinalizerRecord<StoredMaintenance, NodeMaintenanceStatus>;
+export type MaintenanceRecord = StatusRecord<StoredMaintenance, NodeMaintenanceStatus>;
 
 /** The part of the reconcile context that is available without a connection to Proxmox. */
 export interface BaseMaintenanceContext extends MaintenanceServices {

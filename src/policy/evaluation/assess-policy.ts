@@ -1,6 +1,5 @@
 import type { BalancePolicyStatus, FailingTarget } from '../../api/generated/balance-policy.ts';
-import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
-import { commandPlanning, type LivePlan, operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -9,16 +8,6 @@ import type { RunningMigration } from '../../proxmox/inventory/running-migration
 import { isEvaluationRequested, isRetryRequested } from '../requests.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { planPolicy, withDisplaced, withEndedMigrations } from './plan-policy.ts';
-
-/** Options for an evaluation outside Kubernetes. */
-export interface EvaluationOptions {
-  /**
-   * Whether the process evaluates once, and so has no load history and no cache of guests (see `commandPlanning`).
-   */
-  readonly isCommand?: boolean;
-  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
-  readonly terms?: SettingTerms;
-}
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
 export interface Assessment {
@@ -35,12 +24,8 @@ export interface Assessment {
 }
 
 /** Makes the plan for an evaluation or for a refresh of the status. */
-export async function assessPolicy(
-  context: EvaluationContext,
-  inventory: Inventory,
-  { isCommand = false, terms }: EvaluationOptions = {},
-): Promise<Assessment> {
-  const { record, memory, proxmox, planner, host } = context;
+export async function assessPolicy(context: EvaluationContext, inventory: Inventory): Promise<Assessment> {
+  const { record, memory, proxmox, planning, terms } = context;
   const { cluster, proxmoxTime } = inventory;
   const now = context.clock.now();
   const { policy } = record;
@@ -58,14 +43,13 @@ export async function assessPolicy(
   const failingTargets = isRetryRequested(policy)
     ? []
     : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
-  // If `cslb balance` runs as root@pam, its migrations cannot be told apart from those of admins, so treat
-  // all of them as another user's. This is harmless for the command's own migrations, which are already
-  // recorded.
-  const recordedUser = isCommand && proxmox.user === 'root@pam' ? undefined : proxmox.user;
+  // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
+  // harmless for our own migrations, which are already recorded.
+  const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
   const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
   const before = mergeHardToMigrate(withDisplaced({ spec, status: updated, inventory, others }), others, now);
   const live = await planPolicy(
-    isCommand ? commandPlanning(context, planner) : operatorPlanning(context, planner, host?.tenant ?? ''),
+    planning,
     {
       inventory,
       spec,

@@ -10,7 +10,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { handledRequests } from '../requests.ts';
 import { specDigest } from '../spec-digest.ts';
-import { assessPolicy, type EvaluationOptions } from './assess-policy.ts';
+import { assessPolicy } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
@@ -24,16 +24,13 @@ import { nextEvaluation } from './schedule.ts';
  * A new policy may find running migrations that our Proxmox user started but that no status lists. In that
  * case this function only adds ("adopts") them to the status, and planning waits until they end.
  */
-export async function evaluatePolicy(
-  context: EvaluationContext,
-  options: EvaluationOptions = {},
-): Promise<Inventory> {
+export async function evaluatePolicy(context: EvaluationContext): Promise<Inventory> {
   const { record, memory, host } = context;
   const inventory = await readQuorateInventory(context);
   const now = context.clock.now();
   if (mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory))) return inventory;
   const { policy } = record;
-  const assessment = await assessPolicy(context, inventory, options);
+  const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
   const proposal = propose(policy, live, now);
   const { id: planId, migrations } = proposal;

@@ -1,8 +1,8 @@
 import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
 import type { MigrationMemory } from '../../migrations/migration-memory.ts';
-import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { Planner } from '../../plan-worker/planner.ts';
+import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 import type { AdviceCache } from './advise-strategy.ts';
@@ -12,7 +12,11 @@ export interface EvaluationContext extends MigrationContext {
   readonly record: PolicyStore;
   readonly memory: PolicyMemory;
   readonly announce: PolicyAnnouncer;
-  readonly planner: Planner;
+  readonly planning: Planning;
+  /** Whether admins migrate guests as our Proxmox user, too, as when `cslb balance` runs as root@pam. */
+  readonly sharesUserWithAdmins: boolean;
+  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
+  readonly terms?: SettingTerms;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   /** The operator that runs the policy. It is absent in `cslb balance`. */
@@ -21,8 +25,6 @@ export interface EvaluationContext extends MigrationContext {
 
 /** The operator's services for an evaluation, such as coordination with other policies and maintenances. */
 export interface PolicyHost {
-  /** The policy's namespace. It is the key for fair queuing, so namespaces take turns in the planner. */
-  readonly tenant: string;
   /**
    * Tries to acquire the exclusive right to migrate guests in the Proxmox cluster. Returns undefined on
    * success. Otherwise returns the current holder, such as `BalancePolicy 'lab/lab'`.

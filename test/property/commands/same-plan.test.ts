@@ -5,6 +5,8 @@ import { standaloneContext } from '../../../src/commands/balance/run-balance.ts'
 import { createRunRecord } from '../../../src/commands/balance/run-record.ts';
 import { parsePolicy } from '../../../src/commands/files/policy-file.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
+import { operatorPlanning } from '../../../src/migrations/plan/plan-migrations.ts';
+import { createBlockingPlanner } from '../../../src/plan-worker/planner.ts';
 import { evaluatePolicy } from '../../../src/policy/evaluation/evaluate-policy.ts';
 import { createPolicyAnnouncer } from '../../../src/policy/policy-announcer.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
@@ -82,9 +84,16 @@ async function operatorPlan({ simulator }: LiveLab, policy: string) {
     });
     const announce = createPolicyAnnouncer(() => undefined, silentLogger);
     const { clock } = simulator;
-    await evaluatePolicy(
-      standaloneContext({ proxmox, identity, record, announce, clock, logger: silentLogger, signal }),
-    );
+    const context = standaloneContext({
+      proxmox,
+      identity,
+      record,
+      announce,
+      clock,
+      logger: silentLogger,
+      signal,
+    });
+    await evaluatePolicy({ ...context, planning: operatorPlanning(context, createBlockingPlanner(), 'lab') });
     return record.status.plan;
   } finally {
     await proxmox.close();

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { MigrationEntry } from '../../../src/api/generated/balance-policy.ts';
 import { createClusterDirectory } from '../../../src/physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../../src/physical-cluster/cluster-locks.ts';
-import { type Peer, peersOf, policyPeer } from '../../../src/physical-cluster/peers.ts';
+import { type Peer, peerKey, peersOf } from '../../../src/physical-cluster/peers.ts';
 import type { ClusterIdentity } from '../../../src/proxmox/access/identity.ts';
 import { clusterKeyOf } from '../../../src/resources/cluster-key.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
@@ -43,19 +43,12 @@ interface Claim {
 }
 
 function peer({ uid, isOlder, isMigrating, mayBegin }: Claim): Peer {
-  const { migrations = [] } = policyIn('lab', PROVEN).status ?? {};
+  const policy = policyIn('lab', isMigrating ? PROVEN : undefined);
+  const creationTimestamp = isOlder ? '2025-01-01T00:00:00Z' : '2026-01-01T00:00:00Z';
   return {
-    key: uid,
-    metadata: {
-      name: uid,
-      namespace: 'lab',
-      uid,
-      resourceVersion: '1',
-      creationTimestamp: isOlder ? '2025-01-01T00:00:00Z' : '2026-01-01T00:00:00Z',
-    },
-    clusterKey: 'lab/lab',
-    record: isMigrating ? { migrations } : {},
-    couldStart: () => mayBegin,
+    ...policy,
+    metadata: { ...policy.metadata, name: uid, uid, creationTimestamp },
+    spec: { ...policy.spec, mode: mayBegin ? 'Automatic' : 'DryRun' },
   };
 }
 
@@ -66,7 +59,8 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
 describe('the holder of a cluster', () => {
   /** Returns the lock's holder after the first claimant tries to acquire it. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
-    return own && (createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0) ?? own.uid);
+    const holder = own && createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0);
+    return (others.find((other) => peerKey(peer(other)) === holder) ?? own)?.uid;
   }
 
   const cases: readonly (readonly [string, readonly Claim[], string])[] = [
@@ -128,7 +122,7 @@ function seesPeer(own: ClusterIdentity, other: StoredPolicy, probed?: ClusterIde
       ...probed,
     });
   const source = { cluster: () => undefined, policies: () => [other], maintenances: () => [], directory };
-  const { all, entries } = peersOf(policyPeer(policyIn('lab')), own, source);
+  const { all, entries } = peersOf(policyIn('lab'), own, source);
   expect(entries).to.have.lengthOf(all.length === 0 ? 0 : (other.status?.migrations?.length ?? 0));
   return all.length > 0;
 }
@@ -154,7 +148,7 @@ describe('the policies on a physical cluster', () => {
     }
   });
 
-  it('are found without building a peer for the policies of other clusters', () => {
+  it('are found without building a key for the policies of other clusters', () => {
     const other = policyIn('tenant');
     let nameReads = 0;
     const metadata = {
@@ -174,12 +168,12 @@ describe('the policies on a physical cluster', () => {
     const { identity } = PROVEN;
     const youngPolicy = policyIn('young');
     const metadata = { ...youngPolicy.metadata, creationTimestamp: '2026-01-01T00:00:00Z' };
-    const young = policyPeer({ ...youngPolicy, metadata });
-    const old = policyPeer(policyIn('old'));
+    const young = { ...youngPolicy, metadata };
+    const old = policyIn('old');
     expect(holds.acquire(identity, young, [], 0)).to.equal(undefined);
-    expect(holds.acquire(identity, policyPeer(policyIn('tenant')), [], 0)).to.equal(undefined);
+    expect(holds.acquire(identity, policyIn('tenant'), [], 0)).to.equal(undefined);
     expect(holds.acquire(identity, old, [young], 0)).to.equal("BalancePolicy 'young/lab'");
-    holds.release(young.key);
+    holds.release(peerKey(young));
     expect(holds.acquire(identity, old, [young], 0)).to.equal(undefined);
   });
 });

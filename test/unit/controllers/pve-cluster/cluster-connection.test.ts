@@ -66,6 +66,7 @@ describe('the connection that a PveCluster asks for', () => {
       client,
       clock,
       random: () => 0.5,
+      graceSignal: new AbortController().signal,
       events: {
         record: (_object: object, event: ObjectEvent) => void events.push(event),
         stop: async () => {},

@@ -38,6 +38,7 @@ function setUp() {
     client,
     clock,
     random: () => 0.5,
+    graceSignal: new AbortController().signal,
     events: {
       record: (_object: object, event: ObjectEvent) => void events.push(event),
       stop: async () => {},
