@@ -6,7 +6,7 @@ import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
 import { compareNames } from './model/order.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
-import { SPEC_TERMS } from './model/setting-terms.ts';
+import { ignoreTiesTerm } from './model/setting-terms.ts';
 import type { TimeCheck } from './optimize/state/search-context.ts';
 import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
 
@@ -243,14 +243,13 @@ function targetTiers(guest: Guest, scope: Scope): readonly (readonly string[])[]
 
 /** Explains why the guests of a private network stay, unless a guest has a reason of its own. */
 function withStayingGroups(plan: Plan, limits: readonly Limit[], { index, settings }: Scope): Plan {
-  const { ignoredTies, terms = SPEC_TERMS } = settings;
-  const remedy = `${terms.ignoreTie.replace('KIND', 'LocalNetwork')} lets them part`;
+  const remedy = `${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part`;
   const explained = new Map<number, SkippedGuest>();
   for (const { guests } of limits.filter(({ nodes }) => nodes.length === 0)) {
     const bound = guests.filter(
       (guest) => guestBlock(guest, index, settings) !== undefined || !suitsAnotherNode(guest, index),
     );
-    const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, ignoredTies)));
+    const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
     const who = `the guests of the private network ${abbreviateList([...networks])}`;
     const reason =
       bound.length > 0

@@ -6,10 +6,10 @@ import { cpuTimeLimit, PLANNING_CPU_MS } from './planning-time.ts';
 /** Makes all plans of this process. Callers need not know which thread makes a plan. */
 export interface Planner {
   /** Makes a plan. Rejects with the signal's reason if the signal is aborted first. */
-  makePlan(cluster: Cluster, settings: BalanceSettings, request: PlanRequest): Promise<Plan>;
+  makePlan(cluster: Cluster, settings: BalanceSettings, request: PlanningTurn): Promise<Plan>;
 }
 
-export interface PlanRequest {
+export interface PlanningTurn {
   /** The key for fair queuing, such as a namespace. The least recently served tenant goes first. */
   readonly tenant: string;
   /** Aborted when the plan is not wanted any more. */

@@ -3,7 +3,7 @@ import { examined, type Guest } from '../model/cluster.ts';
 import type { FailoverProblem } from '../model/failover-verdict.ts';
 import type { FailoverModel } from './model/failover-model.ts';
 import type { Loss } from './model/loss.ts';
-import type { LossPlacement, Restart } from './model/verdict.ts';
+import type { GuestRestart, LossPlacement } from './model/verdict.ts';
 import { hiddenStorage } from './recovery/restart.ts';
 
 function unknownProblem(message: string, remedy?: string): FailoverProblem {
@@ -80,9 +80,9 @@ function offlineGuestsProblem(
 }
 
 function restartUncertainty(
-  { guest, node, by }: Restart,
+  { guest, node, by }: GuestRestart,
   model: FailoverModel,
-  all: readonly Restart[],
+  all: readonly GuestRestart[],
 ): FailoverProblem | undefined {
   const { vmid, ha } = guest;
   if (by === 'HA' && ha?.fault !== undefined)

@@ -4,7 +4,7 @@ import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
 import type { GuestExamination } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { SPEC_TERMS } from '../model/setting-terms.ts';
+import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { followerBlock } from '../rules/ha-placement.ts';
 import { tieBlockEverywhere } from './node-ties.ts';
@@ -76,7 +76,7 @@ function passingBlock(guest: Guest): GuestBlock | undefined {
 function setUpBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
   const { status, ha, examination } = guest;
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
-    return { kind: 'ContainerNeedsRestart', setting: (settings.terms ?? SPEC_TERMS).containersNever };
+    return { kind: 'ContainerNeedsRestart', setting: termsOf(settings).containersNever };
   return (
     keptTogether(guest, index) ??
     (ha && haBlock(ha, status, index)) ??

@@ -2,7 +2,7 @@ import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluste
 import { isDrained } from '../model/exclusions.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
-import { SPEC_TERMS } from '../model/setting-terms.ts';
+import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 
@@ -14,8 +14,8 @@ import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
  * tie, unless that would cause an outage (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
-  const { ignoredTies, terms = SPEC_TERMS } = index.settings;
-  const ties = tiesAgainst(guest, target, ignoredTies);
+  const { settings } = index;
+  const ties = tiesAgainst(guest, target, settings.ignoredTies);
   const isLimited = guest.onlyTargets?.includes(target) === false;
   const isAstray = guest.homeNode !== undefined && guest.homeNode !== target;
   if (ties.length === 0 && !isLimited && !isAstray) return undefined;
@@ -25,7 +25,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
     return {
       kind: 'TiedToNode',
       detail,
-      setting: terms.ignoreTie.replace('KIND', guest.homeTies?.join(', ') ?? ''),
+      setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])),
     } as const;
   }
   const tie = mayBreak ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped') : ties[0];
@@ -35,7 +35,7 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
       kind: 'TiedToNode',
       detail: tie.detail,
       ...(tie.isUncertain && { isUncertain: true }),
-      setting: terms.ignoreTie.replace('KIND', tie.kind),
+      setting: ignoreTiesTerm(settings, tie.kind),
     } as const)
   );
 }

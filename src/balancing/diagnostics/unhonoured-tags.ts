@@ -2,7 +2,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { exclusionOf, isExcludedNode } from '../model/exclusions.ts';
 import type { BoundRule } from '../model/placement.ts';
 import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
-import { SPEC_TERMS } from '../model/setting-terms.ts';
+import { termsOf } from '../model/setting-terms.ts';
 import { bindRules } from '../rules/bind-rules.ts';
 import { findTagGroups, pinnedNodes, type TagGroup } from '../rules/proxlb-tags.ts';
 import { listProblem } from './unmatched-exclusions.ts';
@@ -11,10 +11,7 @@ import { listProblem } from './unmatched-exclusions.ts';
  * Reports the ProxLB tags that a plan could violate. An explicit `proxlbTags: false` silences the warning.
  */
 export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings): readonly PlacementProblem[] {
-  const {
-    placement: { proxlbTags },
-    terms = SPEC_TERMS,
-  } = settings;
+  const { proxlbTags } = settings.placement;
   const groups = proxlbTags === false ? [] : findTagGroups(cluster, settings);
   if (groups.length === 0) return [];
   const report = (reason: string, found: readonly TagGroup[]) =>
@@ -33,7 +30,8 @@ export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings):
   }
   const rules = bindRules(cluster, settings);
   const uncovered = groups.filter((group) => !isCovered(group, rules, cluster, settings));
-  return report(`is not set, so these ProxLB tags are not honoured (${terms.honourProxlbTags})`, uncovered);
+  const { honourProxlbTags } = termsOf(settings);
+  return report(`is not set, so these ProxLB tags are not honoured (${honourProxlbTags})`, uncovered);
 }
 
 /** Whether the policy's own exclusions and rules already do what the tag asks for. */

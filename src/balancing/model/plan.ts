@@ -4,13 +4,13 @@ import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-ve
 import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
-import type { SettingTerms } from './setting-terms.ts';
+import type { HasTerms } from './setting-terms.ts';
 import type { StrategyAdvice } from './strategy-advice.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
 
 /** The settings of a policy, in the units that planning uses. */
-export interface BalanceSettings {
+export interface BalanceSettings extends HasTerms {
   readonly strategy: StrategyName;
   readonly goals: readonly Goal[];
   /** The highest acceptable imbalance, 0.2 for `20%`. */
@@ -78,8 +78,6 @@ export interface BalanceSettings {
   readonly zfsCacheBytes?: number;
   /** The relative CPU speeds of nodes. The first matching entry applies, and the default speed is 1. */
   readonly cpuSpeeds?: readonly CpuSpeed[];
-  /** The names of settings in the plan's messages. They default to the BalancePolicy's field names. */
-  readonly terms?: SettingTerms | undefined;
 }
 
 export interface CpuSpeed {

@@ -38,3 +38,17 @@ export const SPEC_TERMS: SettingTerms = {
   cooldowns: 'status.cooldowns',
   retryNodes: 'set pve-cslb.io/retry-nodes',
 };
+
+export interface HasTerms {
+  /** How messages name settings. The default is `SPEC_TERMS`. */
+  readonly terms?: SettingTerms | undefined;
+}
+
+export function termsOf({ terms = SPEC_TERMS }: HasTerms): SettingTerms {
+  return terms;
+}
+
+/** Names the setting that lets a guest migrate despite ties of these kinds. */
+export function ignoreTiesTerm(settings: HasTerms, ...kinds: readonly string[]): string {
+  return termsOf(settings).ignoreTie.replace('KIND', kinds.join(', '));
+}

@@ -3,7 +3,7 @@ import {
   describeMigration,
   describeProblem,
 } from '../../balancing/capacity/failover-summary.ts';
-import type { LossVerdict, Restart, WaitingGuest } from '../../balancing/capacity/model/verdict.ts';
+import type { GuestRestart, LossVerdict, WaitingGuest } from '../../balancing/capacity/model/verdict.ts';
 import { BOUND_REASONS } from '../../balancing/capacity/recovery/start-obstacle.ts';
 import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
@@ -59,7 +59,7 @@ function overflowLines(count: number): readonly string[] {
   return count > 0 ? [`and ${count} more, which --output json lists`] : [];
 }
 
-function restartedBy({ restarts }: LossVerdict, restartActor: Restart['by']): readonly Restart[] {
+function restartedBy({ restarts }: LossVerdict, restartActor: GuestRestart['by']): readonly GuestRestart[] {
   return restarts.filter(({ by }) => by === restartActor);
 }
 

@@ -73,12 +73,12 @@ export function planningInput(
   samples: readonly LoadSample[] | undefined,
   now: number,
 ): { readonly cluster: Cluster; readonly settings: BalanceSettings } {
-  const { loadWindowMs, maxMigrationsPerDay: limit, terms } = settings;
+  const { loadWindowMs, maxMigrationsPerDay: limit } = settings;
   const window = { now: proxmoxTime, milliseconds: loadWindowMs };
   const steps: readonly ((known: Cluster) => Cluster)[] = [
     (known) => withIncomingMemory(known, history.inFlight),
     (known) => (samples ? withAverageLoads(known, samples, window) : known),
-    (known) => withFailingTargets(known, history.failingTargets, proxmoxTime, terms),
+    (known) => withFailingTargets(known, history.failingTargets, proxmoxTime, settings),
     (known) => markHardToMigrate(known, mergeHardToMigrate({}, history, now)),
     (known) => markDepartures(known, history, now, proxmoxTime),
     (known) => markDisplaced(known, history.displaced, settings.ignoredTies),

@@ -1,7 +1,7 @@
 import type { FailingTarget } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { type HasTerms, type SettingTerms, termsOf } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -80,13 +80,13 @@ export function withFailingTargets(
   cluster: Cluster,
   targets: readonly FailingTarget[],
   proxmoxTime: number,
-  terms = SPEC_TERMS,
+  settings: HasTerms = {},
 ): Cluster {
   const failing = stillFailing(targets, cluster, proxmoxTime);
   if (failing.length === 0) return cluster;
   const nodes = cluster.nodes.map((node) => {
     const reasons = failing.flatMap((target) =>
-      target.node === node.name ? (avoidanceReason(target, proxmoxTime, terms) ?? []) : [],
+      target.node === node.name ? (avoidanceReason(target, proxmoxTime, termsOf(settings)) ?? []) : [],
     );
     const closedReason = reasons.at(-1);
     return closedReason === undefined ? node : { ...node, closedReason };

@@ -1,7 +1,7 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { describeMissingStats } from '../../balancing/diagnostics/missing-stats.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
-import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from '../migration-context.ts';
@@ -86,7 +86,7 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
     // changed object, for example one that is now suspended.
     if (context.signal.aborted || endRunIfStopped(context)) return;
     if (isCooldownListFull(context, migration)) {
-      dropRun(context, `${(settings.terms ?? SPEC_TERMS).cooldowns} is full`);
+      dropRun(context, `${termsOf(settings).cooldowns} is full`);
       return;
     }
     const state = runStateAt(memory.run ?? run, migration, allInFlightEntries(runContext), {

@@ -131,7 +131,7 @@ function currentCluster(runContext: RunContext): Cluster {
   const displaced = [...(context.record.status.displaced ?? []), ...(others.displaced ?? [])];
   const known = markDisplaced(inventory.cluster, displaced, settings.ignoredTies);
   const cluster = withIncomingMemory(known, allInFlightEntries(runContext));
-  return withFailingTargets(cluster, failing, inventory.proxmoxTime, settings.terms);
+  return withFailingTargets(cluster, failing, inventory.proxmoxTime, settings);
 }
 
 async function checkGuest(

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
-import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
 import {
   describeLopsided,
@@ -68,7 +68,7 @@ export async function withStrategyAdvice(live: LivePlan, sources: AdviceSources)
 async function adviceFor(live: LivePlan, sources: AdviceSources): Promise<StrategyAdvice | undefined> {
   const { plan, settings } = live;
   const { status, inventory } = sources.request;
-  const { chooseOptimize } = settings.terms ?? SPEC_TERMS;
+  const { chooseOptimize } = termsOf(settings);
   const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
     message: `${finding}: ${chooseOptimize}.`,
     fault: { kind, message: `${introduction}${finding}.` },

@@ -21,7 +21,7 @@ export interface LossPlacement {
   readonly answer: FailoverAnswer;
   /** The number of running guests on the lost nodes. */
   readonly guests: number;
-  readonly restarts: readonly Restart[];
+  readonly restarts: readonly GuestRestart[];
   /** The migrations that must free capacity before the guests can restart, in execution order. */
   readonly migrations: readonly PriorMigration[];
   /** The guests that should restart elsewhere but for which no node was found, largest first. */
@@ -32,7 +32,7 @@ export interface LossPlacement {
   readonly isCutShort: boolean;
 }
 
-export interface Restart {
+export interface GuestRestart {
   readonly guest: Guest;
   readonly node: string;
   readonly by: 'HA' | 'Admin';
@@ -49,10 +49,10 @@ export interface UnplacedGuest {
   /** The node on which Proxmox HA would try to start the guest. */
   readonly haNode: string | undefined;
   /** What prevents the guest from starting. Absent if the cause is a lack of memory. */
-  readonly obstacle?: Obstacle;
+  readonly obstacle?: RestartObstacle;
 }
 
-export interface Obstacle {
+export interface RestartObstacle {
   /** The cause, as a message fragment about the guest, such as "it has disks on local storage". */
   readonly why: string;
   /** The fix, as a lower-case instruction without a final period, such as "add a node". */

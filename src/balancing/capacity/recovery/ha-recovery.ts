@@ -10,18 +10,18 @@ import {
   type HaNode,
   isActiveService,
 } from '../model/ha-scheduler.ts';
-import type { Obstacle } from '../model/verdict.ts';
+import type { RestartObstacle } from '../model/verdict.ts';
 import { asRestarted, localDependency } from './restart.ts';
 import { boundObstacle, type StartObstacle, startObstacle } from './start-obstacle.ts';
 
 /** What Proxmox HA does with a guest of a lost node. */
 export type HaRecovery =
   /** HA moves the guest to the node, where it starts unless there is an obstacle. */
-  | { readonly kind: 'Moved'; readonly node: string; readonly obstacle: Obstacle | undefined }
+  | { readonly kind: 'Moved'; readonly node: string; readonly obstacle: RestartObstacle | undefined }
   /** The guest stays down, because HA anti-affinity rules forbid every remaining node. */
   | { readonly kind: 'KeptApart' }
   /** HA finds no eligible node for the guest. */
-  | { readonly kind: 'Stranded'; readonly obstacle: Obstacle };
+  | { readonly kind: 'Stranded'; readonly obstacle: RestartObstacle };
 
 /** The HA states in which HA does not recover a guest from a failed node. */
 const UNRECOVERED_STATES: readonly (string | undefined)[] = ['error', 'freeze', 'disabled', 'ignored'];

@@ -14,8 +14,8 @@ import { type FailoverModel, runningOn } from '../model/failover-model.ts';
 import type { HaCounting } from '../model/ha-scheduler.ts';
 import type { Loss } from '../model/loss.ts';
 import {
+  type GuestRestart,
   type LossPlacement,
-  type Restart,
   type UnplacedGuest,
   type WaitingGuest,
   worstAnswer,
@@ -76,7 +76,7 @@ function applyHaRecovery(model: FailoverModel, loss: Loss, scheduler: HaSchedule
   const running = new Set(runningOn(model, loss.nodes));
   const recoveries = recoverByHa(model, loss.nodes, scheduler, counting);
   const freeMemory = new Map(model.freeMemory);
-  const restarts: Restart[] = [];
+  const restarts: GuestRestart[] = [];
   const unplaced: UnplacedGuest[] = [];
   const waiting: WaitingGuest[] = [];
   const others: Guest[] = [];
@@ -152,7 +152,7 @@ function placeOthers(
 function afterHa(
   { cluster: { nodes, guests, ...cluster }, settings }: FailoverModel,
   lost: ReadonlySet<string>,
-  restarts: readonly Restart[],
+  restarts: readonly GuestRestart[],
   others: readonly Guest[],
 ): Cluster {
   const arrived = restarts.map(({ guest, node }) => ({ ...guest, node }));

@@ -7,7 +7,7 @@ import { unitGuests } from '../../optimize/problem/unit.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../../rules/rule-types.ts';
 import type { FailoverModel } from '../model/failover-model.ts';
-import type { Obstacle, Restart } from '../model/verdict.ts';
+import type { GuestRestart, RestartObstacle } from '../model/verdict.ts';
 import { joinUnits, type PlacementResult } from './search-placement.ts';
 import { startObstacle } from './start-obstacle.ts';
 
@@ -17,7 +17,11 @@ export function openNodes({ open }: FailoverModel, lost: readonly string[]): rea
 }
 
 /** Returns what prevents a guest from restarting on a node, regardless of where other guests run. */
-export function staticObstacle(guest: Guest, node: OnlineNode, index: ClusterIndex): Obstacle | undefined {
+export function staticObstacle(
+  guest: Guest,
+  node: OnlineNode,
+  index: ClusterIndex,
+): RestartObstacle | undefined {
   const pin = ruleForbidding(guest.vmid, node.name, index);
   if (pin === undefined) return startObstacle(guest, node, index);
   const why = describeTargetBlock({ kind: 'PinnedElsewhere', rule: pin.name }, node.name);
@@ -50,7 +54,7 @@ export function placeQuickly(
   const units = (hasRules ? joinUnits(guests, index).map(unitGuests) : guests.map((guest) => [guest]))
     .map((together) => ({ together, bytes: sum(together, requiredMemoryBytes) }))
     .sort((one, other) => other.bytes - one.bytes);
-  const restarts: Restart[] = [];
+  const restarts: GuestRestart[] = [];
   const unplaced: Guest[] = [];
   for (const { together, bytes } of units) {
     const isAllowed = (node: OnlineNode) =>

@@ -14,11 +14,11 @@ import { findLoadGoal } from '../../optimize/state/load-goal.ts';
 import { createSearch, type TimeCheck } from '../../optimize/state/search-context.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { isExclusive, keepsTogether } from '../../rules/rule-types.ts';
-import type { PriorMigration, Restart } from '../model/verdict.ts';
+import type { GuestRestart, PriorMigration } from '../model/verdict.ts';
 
 /** The result of searching for nodes on which the guests of failed nodes can restart. */
 export interface PlacementResult {
-  readonly restarts: readonly Restart[];
+  readonly restarts: readonly GuestRestart[];
   readonly migrations: readonly PriorMigration[];
   /** The guests for which no node was found. */
   readonly unplaced: readonly Guest[];
@@ -108,7 +108,9 @@ function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost:
   const nameOf = (node: number) => problem.nodes[node]?.name ?? '';
   const places = problem.units.flatMap((unit, position) =>
     lost.has(unit.guest.node)
-      ? unitGuests(unit).map((guest): Restart => ({ guest, node: nameOf(at(place, position)), by: 'Admin' }))
+      ? unitGuests(unit).map(
+          (guest): GuestRestart => ({ guest, node: nameOf(at(place, position)), by: 'Admin' }),
+        )
       : [],
   );
   const migrations = steps.flatMap(({ unit, source, target }) => {

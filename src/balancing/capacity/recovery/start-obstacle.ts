@@ -3,9 +3,9 @@ import { describeTargetBlock } from '../../model/block.ts';
 import { examined, type Guest, type OnlineNode } from '../../model/cluster.ts';
 import { lackRemedy } from '../../model/network-defect.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
-import type { BoundBy, Obstacle } from '../model/verdict.ts';
+import type { BoundBy, RestartObstacle } from '../model/verdict.ts';
 
-export interface StartObstacle extends Obstacle {
+export interface StartObstacle extends RestartObstacle {
   /**
    * Whether the start is certain to fail in a way that lets HA relocate the guest to another node. HA can
    * relocate a guest only from a node that has access to the guest's disks.
@@ -81,7 +81,7 @@ export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
  * Returns the obstacle for a guest that HA moves to another node although the guest needs a local resource of
  * the failed node.
  */
-export function boundObstacle({ vmid, type }: Guest, bound: BoundBy): Obstacle {
+export function boundObstacle({ vmid, type }: Guest, bound: BoundBy): RestartObstacle {
   const fixes: Readonly<Record<BoundBy, string>> = {
     LocalDisk: `replicate the disks of ${vmid}`,
     LocalImage: `move the local image or directory of ${vmid} to shared storage`,

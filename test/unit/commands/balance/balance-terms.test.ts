@@ -27,7 +27,7 @@ describe('the messages of `cslb balance`', () => {
     const now = Date.UTC(2026, 6, 1);
 
     expect(describeFailingTargets(withFailingTargets(model, failing, now)).join()).to.match(KUBERNETES);
-    expect(describeFailingTargets(withFailingTargets(model, failing, now, BALANCE_TERMS)).join())
+    expect(describeFailingTargets(withFailingTargets(model, failing, now, { terms: BALANCE_TERMS })).join())
       .to.include('you can also remove `failingTargets` from the file of --state')
       .and.not.to.match(KUBERNETES);
   });
