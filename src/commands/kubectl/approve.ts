@@ -2,33 +2,30 @@ import { APPROVE } from '../../api/resource.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { planAwaitingApproval } from '../../policy/evaluation/approval.ts';
-import type { StoredPolicy } from '../../resources/kinds.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { policyOf } from '../../resources/stored-policy.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
+import { annotate } from './shared/objects.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
+import { selectedPolicy } from './shared/selection.ts';
 
 export const approve = policyCommand({
   name: 'approve',
   about: `Approves the pending plan for one run. \`kubectl cslb plan\` shows it.`,
   options: { plan: { value: 'ID', help: 'approve only this plan; default: the pending one' } },
   examples: ['approve', 'approve lab --plan 1-31fe5a8bf287'],
-  async execute({ policies, values, io, commandFor }) {
-    const policy = await policies.one();
+  async execute(request) {
+    const { client, values, io, commandFor } = request;
+    const policy = await selectedPolicy(request);
     const { id, migrationCount } = pendingPlan(policy, io.clock.now());
     if (values.plan !== undefined && values.plan !== id) {
       const advice = `Look at it: ${commandFor('plan', policy)}`;
       throw invalidInput(`another plan waits now, ${id}. ${advice}`);
     }
-    await policies.change(policy, { metadata: { annotations: { [APPROVE]: id } } });
+    await annotate(client, BALANCE_POLICIES, policy.metadata, { [APPROVE]: id });
+    const approved = `Approved plan ${id} of ${titleOf(policy)}. Migrations: ${migrationCount}.`;
     return {
-      lines: [
-        fitTerminal(
-          io,
-          'stdout',
-          `Approved plan ${id} of ${titleOf(policy)}. Migrations: ${migrationCount}.`,
-        ),
-        `Watch it with: ${commandFor('status', policy)} --watch`,
-      ],
+      lines: [fitTerminal(io, 'stdout', approved), `Watch it with: ${commandFor('status', policy)} --watch`],
       reports: [reportOf(policy, { approved: id })],
     };
   },

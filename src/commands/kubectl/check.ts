@@ -5,6 +5,7 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 import { FAILOVER_RESULTS } from '../terminal/failover-result.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
+import { readVisibleObjects } from './shared/selection.ts';
 
 const NOT_CONFIGURED = {
   answer: 'Unknown',
@@ -16,9 +17,10 @@ export const check = policyCommand({
   about: `Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.
 Exit code: 0 yes, 3 no, 1 unknown.`,
   examples: ['check', 'check lab --output json'],
-  async execute({ clusters, style, io }) {
+  async execute(request) {
+    const { style, io } = request;
     const now = io.clock.now();
-    const objects = await clusters.forStatus(now);
+    const objects = await readVisibleObjects(request);
     const all = objects.policies;
     const verdictOn = (policy: StoredPolicy) =>
       viewFailover({ ...factsOfPolicy(policy, objects), policy }, now) ?? NOT_CONFIGURED;

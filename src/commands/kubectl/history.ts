@@ -6,8 +6,8 @@ import { clusterHistory } from '../../presentation/view-migrations.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { outcomeOf } from '../terminal/migration-table.ts';
 import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
-import { unreadableNotes } from './shared/cluster-reader.ts';
 import { joinSections, policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
+import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
 export const history = policyCommand({
   name: 'history',
@@ -17,9 +17,10 @@ Times are those of the Proxmox VE cluster, in UTC.`,
     since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
   },
   examples: ['history --since 7d', 'history lab --output json'],
-  async execute({ clusters, values, io, style }) {
+  async execute(request) {
+    const { values, io, style } = request;
     const since = values.since === undefined ? 0 : io.clock.now() - parseSince(values.since);
-    const all = await clusters.withMaintenances();
+    const all = await selectedClusters(request);
     const isWanted = ({ endTime }: PastMigration) => Date.parse(endTime) >= since;
     const report = (object: StoredPolicy | StoredMaintenance) =>
       reportOf(object, { history: (object.status?.history ?? []).filter(isWanted) });

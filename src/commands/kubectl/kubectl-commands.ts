@@ -62,7 +62,7 @@ export const KUBECTL_COMMANDS = commandEntries({
   },
   stop: {
     summary: 'suspends all policies and maintenances, and lists what still runs',
-    load: async () => (await import('./stop.ts')).stop,
+    load: async () => (await import('./suspension.ts')).stop,
   },
   undo: {
     summary: 'prints the command that migrates a guest back',

@@ -2,20 +2,13 @@ import type { MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { SettingRemedy } from '../../api/remedies.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { isLiteralGlob } from '../../lib/text/glob.ts';
-import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
+import { PVE_CLUSTERS } from '../../resources/kinds.ts';
 import type { Command, CommandIo, ExitCode } from '../command.ts';
 import { describeOptions, type OptionValues, parseOptions } from '../option-table.ts';
-import { printable } from '../terminal/table.ts';
 import { ALL_SETTINGS, SETTINGS } from './maintain/proposal.ts';
 import { type MaintenanceOrder, runMaintenance } from './maintain/run-maintenance.ts';
-import { findNamespace } from './shared/find-namespace.ts';
-import {
-  type CommandClient,
-  clusterOptionsOf,
-  KUBERNETES_OPTIONS,
-  withKubernetes,
-} from './shared/kubernetes-options.ts';
-import { createObjectClient } from './shared/objects.ts';
+import { type CommandClient, KUBERNETES_OPTIONS, withKubernetes } from './shared/kubernetes-options.ts';
+import { findNamespace, listObjects } from './shared/objects.ts';
 
 const { 'all-namespaces': _, ...ACCESS_OPTIONS } = KUBERNETES_OPTIONS;
 
@@ -101,13 +94,12 @@ async function maintain(
   io: CommandIo,
 ): Promise<ExitCode> {
   const goal = goalOf(values);
-  return await withKubernetes(values, io, async (client, preferred) => {
-    const namespace = values.namespace ?? (await findNamespace(client, preferred, undefined));
-    if (namespace !== preferred) io.stderr.write(`Using namespace ${printable(namespace)}.\n`);
-    const clusterRef = { name: await findCluster(client, namespace, values.cluster) };
+  return await withKubernetes(values, io, async (kubernetes) => {
+    const namespace = values.namespace ?? (await findNamespace(kubernetes));
+    const clusterRef = { name: await findCluster(kubernetes.client, namespace, values.cluster) };
     const spec = { clusterRef, nodes, action, ...(values.return && ({ afterwards: 'Return' } as const)) };
     const stop = io.stopSignal();
-    const session = { client, namespace, io, stop, scope: ` -n ${namespace}${clusterOptionsOf(values)}` };
+    const session = { ...kubernetes, namespace, stop };
     try {
       return await runMaintenance(session, { spec, goal, accepted: acceptedBy(values), asks: !values.yes });
     } catch (error) {
@@ -137,9 +129,7 @@ async function findCluster(
   namespace: string,
   wanted: string | undefined,
 ): Promise<string> {
-  const names = (await createObjectClient<StoredCluster>(client, PVE_CLUSTERS, namespace).list()).map(
-    ({ metadata }) => metadata.name,
-  );
+  const names = (await listObjects(client, PVE_CLUSTERS, namespace)).map(({ metadata }) => metadata.name);
   const [found, ...more] = names.filter((name) => wanted === undefined || name === wanted);
   if (found !== undefined && more.length === 0) return found;
   if (names.length === 0)

@@ -9,10 +9,10 @@ import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
-import type { OptionTable } from '../option-table.ts';
 import { movabilityLines, planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
+import { selectedClusters, selectedPolicies } from './shared/selection.ts';
 
 const MAX_MIGRATIONS = 12;
 
@@ -21,10 +21,7 @@ export const currentPlan = policyCommand({
   about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
-    const [policies, clusters] = await Promise.all([
-      request.policies.all(),
-      request.clusters.withMaintenances(),
-    ]);
+    const [policies, clusters] = await Promise.all([selectedPolicies(request), selectedClusters(request)]);
     return outputPerPolicy(policies, request.style, (policy) => ({
       lines: [
         ...clusters
@@ -51,7 +48,7 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
 function withMovability(
   lines: readonly string[],
   { status }: StoredPolicy,
-  { io, style }: PolicyRequest<OptionTable>,
+  { io, style }: PolicyRequest,
 ): readonly string[] {
   const summary = summarizeMovability(status?.movability);
   if (summary === undefined) return lines;
@@ -61,7 +58,7 @@ function withMovability(
 
 function policyLines(
   policy: StoredPolicy,
-  { io, style, wrap, commandFor }: PolicyRequest<OptionTable>,
+  { io, style, wrap, commandFor }: PolicyRequest,
 ): readonly string[] {
   const { plan, activity, conditions } = policy.status ?? {};
   if (!plan) {

@@ -1,25 +1,24 @@
 import { REQUESTED_AT, RETRY_NODES } from '../../api/resource.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { present } from '../../lib/text/listing.ts';
-import type { StoredPolicy } from '../../resources/kinds.ts';
+import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
+import { annotate } from './shared/objects.ts';
 import { policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
+import { selectedPolicy } from './shared/selection.ts';
 
 export const run = policyCommand({
   name: 'run',
   about: `Asks the operator to evaluate the cluster immediately, and migrate what the policy then allows. Mode, windows, cooldowns and \`suspend\` still apply.`,
-  options: {
-    'retry-nodes': {
-      help: 'retry the nodes to which migrations failed, once they are fixed',
-    },
-  },
+  options: { 'retry-nodes': { help: 'retry the nodes to which migrations failed, once they are fixed' } },
   examples: ['run', 'run lab --retry-nodes'],
-  async execute({ policies, values, io, commandFor }) {
-    const policy = await policies.one();
+  async execute(request) {
+    const { client, values, io, commandFor } = request;
+    const policy = await selectedPolicy(request);
     const requestedAt = new Date(io.clock.now()).toISOString();
     const retry = values['retry-nodes'] === true;
     const annotations = { [REQUESTED_AT]: requestedAt, ...(retry ? { [RETRY_NODES]: requestedAt } : {}) };
-    await policies.change(policy, { metadata: { annotations } });
+    await annotate(client, BALANCE_POLICIES, policy.metadata, annotations);
     const failing = retry ? [] : (policy.status?.failingTargets ?? []).map(({ node }) => node);
     return {
       lines: present([

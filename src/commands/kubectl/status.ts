@@ -28,23 +28,19 @@ import {
   reportOf,
   titleOf,
 } from './shared/policy-command.ts';
-
-const OPTIONS = {
-  watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' },
-} as const;
-type StatusRequest = PolicyRequest<typeof OPTIONS>;
+import { readVisibleObjects } from './shared/selection.ts';
 
 const REFRESH_MS = 2_000;
 
 export const status = policyCommand({
   name: 'status',
   about: `Shows a cluster's problems, what its policy is doing, the node loads and the latest migrations. Several policies get a line each.`,
-  options: OPTIONS,
+  options: { watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' } },
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
   execute: (request) => (request.values.watch ? watch(request) : read(request)),
 });
 
-async function read(request: StatusRequest): Promise<CommandOutput> {
+async function read(request: PolicyRequest): Promise<CommandOutput> {
   const objects = await readObjects(request);
   const size = request.io.screenSize();
   const lines = render(objects, undefined, request, size);
@@ -55,15 +51,15 @@ async function read(request: StatusRequest): Promise<CommandOutput> {
   };
 }
 
-function readObjects({ clusters, io }: StatusRequest): Promise<VisibleObjects> {
-  return clusters.forStatus(io.clock.now(), { orMaintenances: true });
+function readObjects(request: PolicyRequest): Promise<VisibleObjects> {
+  return readVisibleObjects(request, { orMaintenances: true });
 }
 
 /**
  * Returns the JSON report for each policy. If there is no policy, prints an error and returns exit code 2,
  * which scripts rely on.
  */
-function finish(objects: VisibleObjects, { io }: StatusRequest): Omit<CommandOutput, 'lines'> {
+function finish(objects: VisibleObjects, { io }: PolicyRequest): Omit<CommandOutput, 'lines'> {
   const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
   if (reports.length > 0) return { reports };
   io.stderr.write('kubectl cslb: there is no BalancePolicy, only NodeMaintenances.\n');
@@ -74,13 +70,13 @@ function finish(objects: VisibleObjects, { io }: StatusRequest): Omit<CommandOut
  * Returns the problem lines to print again at the end of long output, where they stay visible. Returns no
  * lines unless exactly one policy is shown.
  */
-function repeatedProblems(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+function repeatedProblems(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
   const [policy, ...others] = objects.policies;
   if (!policy || others.length > 0) return [];
   return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
 }
 
-async function watch(request: StatusRequest): Promise<CommandOutput> {
+async function watch(request: PolicyRequest): Promise<CommandOutput> {
   const { io } = request;
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');
@@ -112,16 +108,13 @@ async function watch(request: StatusRequest): Promise<CommandOutput> {
   } finally {
     screen.end();
   }
-  return {
-    lines: [],
-    ...finish(objects, request),
-  };
+  return { lines: [], ...finish(objects, request) };
 }
 
 function render(
   objects: VisibleObjects,
   observation: Observation | undefined,
-  request: StatusRequest,
+  request: PolicyRequest,
   size: ScreenSize,
 ): readonly string[] {
   const [policy] = objects.policies;
@@ -153,7 +146,7 @@ function withAllMigrations(policy: StoredPolicy, objects: VisibleObjects): Store
  * Lists the problems and maintenances of clusters that have no policy. Returns no lines if the command line
  * names a policy.
  */
-function clustersWithoutPolicy(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
     if (facts.policy) return [];
@@ -168,7 +161,7 @@ function clustersWithoutPolicy(objects: VisibleObjects, request: StatusRequest):
 function onePolicy(
   facts: ClusterFacts,
   observation: Observation,
-  request: StatusRequest,
+  request: PolicyRequest,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
   const { io, style, wrap, commandFor } = request;
@@ -205,7 +198,7 @@ function onePolicy(
     : [...above, ...caption, ...dashboard(observation, view, currentNodes(facts))];
 }
 
-function problemLines(problems: readonly Problem[], { io, style, wrap }: StatusRequest): readonly string[] {
+function problemLines(problems: readonly Problem[], { io, style, wrap }: PolicyRequest): readonly string[] {
   return problems.flatMap(({ severity, title, message, since }) => {
     const age = since === undefined ? '' : ` (${relativeTime(since, io.clock.now(), 'starts', 'since')})`;
     return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
@@ -214,7 +207,7 @@ function problemLines(problems: readonly Problem[], { io, style, wrap }: StatusR
   });
 }
 
-function policyTable(objects: VisibleObjects, request: StatusRequest): readonly string[] {
+function policyTable(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
   const { io, style } = request;
   const { policies } = objects;
   const problems = new Map(
@@ -243,11 +236,7 @@ function policyTable(objects: VisibleObjects, request: StatusRequest): readonly 
   ];
 }
 
-function statusReport(
-  policy: StoredPolicy,
-  objects: VisibleObjects,
-  now: number,
-): ReturnType<typeof reportOf> {
+function statusReport(policy: StoredPolicy, objects: VisibleObjects, now: number) {
   const { spec, status = {} } = policy;
   const { status: ready, message } = readyOf(policy);
   return reportOf(policy, {

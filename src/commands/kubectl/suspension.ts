@@ -1,23 +1,31 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
-import { describeProgress } from '../../migrations/record/downtime.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance, type StoredPolicy } from '../../resources/kinds.ts';
-import { GUEST, MIGRATION, NAME } from '../terminal/guest-columns.ts';
-import { type ItemColumn, tableOf } from '../terminal/table.ts';
-import { awaitConfirmation, confirmationOf, suspensionOutcome } from './shared/confirmation.ts';
-import type { ObjectClient } from './shared/objects.ts';
-import { type OutputLine, withLevel } from './shared/output-lines.ts';
+import { BALANCE_POLICIES, NODE_MAINTENANCES, type StoredPolicy } from '../../resources/kinds.ts';
+import { listObjects } from './shared/objects.ts';
 import {
   type CommandOutput,
+  type OutputLine,
   type PolicyRequest,
   policyCommand,
-  reportOf,
   titleOf,
 } from './shared/policy-command.ts';
-import { setSuspendOnAll, whyNotAsRequested } from './shared/suspend-all.ts';
-import { confirmationLines, resumeInGitLines } from './shared/suspension-advice.ts';
-import { type Pausable, resumePatch, suspendPatch } from './shared/suspension-patch.ts';
+import { selectedClusters, selectedPolicy } from './shared/selection.ts';
+import {
+  awaitConfirmation,
+  type Pausable,
+  setSuspend,
+  suspensionOutcome,
+  whyNotAsRequested,
+} from './suspension/set-suspend.ts';
+import { setSuspendOnAll } from './suspension/suspend-all.ts';
+import {
+  confirmationLines,
+  continuingLines,
+  resumeInGitLines,
+  suspensionReport,
+  withLevel,
+} from './suspension/suspension-output.ts';
 
 const OPTIONS = {
   maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },
@@ -32,10 +40,9 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
   options: OPTIONS,
   examples: ['suspend', 'suspend lab --namespace proxmox', 'suspend --maintenance kernel'],
   async execute(request) {
-    const { clock } = request.io;
-    const { found, client } = await select(request);
-    const patched = await client.override(found, suspendPatch(found, clock.now()));
-    const [object = patched] = await awaitConfirmation([patched], client.list, clock);
+    const { found, list } = await select(request);
+    const patched = await setSuspend(request, found, true);
+    const [object = patched] = await awaitConfirmation([patched], list, request.io.clock);
     const error = whyNotAsRequested(object, true);
     if (error) {
       const lines = withLevel('error', [`${titleOf(object)} is NOT suspended: ${error}`]);
@@ -44,7 +51,7 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
     const remaining =
       object.kind === 'BalancePolicy'
         ? await remainingWork(object, request)
-        : [...inFlightLines([object]), ...rebootLines(object).flatMap(request.wrap)];
+        : continuingLines([object], request.wrap);
     const lines = [
       `${titleOf(object)} is suspended.`,
       ...confirmationLines([object], request.wrap),
@@ -68,8 +75,8 @@ Exit code: 1 if anything stays suspended.`,
   spansNamespaces: ({ all }) => all === true,
   async execute(request) {
     if (request.values.all) return resumeAll(request);
-    const { found, client } = await select(request);
-    const object = await client.override(found, resumePatch(found));
+    const { found } = await select(request);
+    const object = await setSuspend(request, found, false);
     const error = whyNotAsRequested(object, false);
     const result: OutputLine = error
       ? { level: 'error', text: `${titleOf(object)} is NOT resumed: ${error}` }
@@ -78,33 +85,42 @@ Exit code: 1 if anything stays suspended.`,
   },
 });
 
+export const stop = policyCommand({
+  name: 'stop',
+  words: [],
+  about: `Suspends every policy and every NodeMaintenance that you may change, in all namespaces or the one that --namespace names, and lists the
+migrations and reboots that still run. The stop holds until you resume it, whatever Flux, Argo CD or Helm apply.
+It waits ten seconds for the operator to confirm. If the API server does not respond, it retries for five minutes.
+Exit code: 1 when something could not be suspended.`,
+  options: { all: { help: 'required, to prevent stopping everything by mistake' } },
+  examples: ['stop --all'],
+  spansNamespaces: () => true,
+  async execute(request) {
+    if (request.values.all) return setSuspendOnAll(request, true);
+    throw usageError('give --all to suspend everything, or use `kubectl cslb suspend POLICY`.');
+  },
+});
+
 async function resumeAll(request: Request): Promise<CommandOutput> {
   if (request.policyName !== undefined || request.values.maintenance !== undefined) {
     throw usageError('give either --all or a name, not both.');
   }
-  const { policies, maintenances, lines, exitCode, outcome } = await setSuspendOnAll(request, false);
-  return {
-    lines: lines.length === 0 ? ['Nothing is suspended.'] : lines,
-    reports: policies.map(({ object, error }) => suspensionReport(object, { error })),
-    maintenances: maintenances.map(({ object, error }) => suspensionReport(object, { error })),
-    exitCode,
-    outcome,
-  };
+  const output = await setSuspendOnAll(request, false);
+  return output.lines.length === 0 ? { ...output, lines: ['Nothing is suspended.'] } : output;
 }
 
-/** Finds the one policy or maintenance that the command line selects, and the client for its kind. */
-async function select({
-  policies,
-  policyName,
-  objects,
-  values,
-}: Request): Promise<{ readonly found: Pausable; readonly client: ObjectClient<Pausable> }> {
-  const name = values.maintenance;
-  if (name === undefined) return { found: await policies.one(), client: policies };
+/** Finds the one policy or maintenance that the command line selects. `list` reads the objects of its kind again. */
+async function select(request: Request) {
+  const { client, namespace, scope, policyName } = request;
+  const name = request.values.maintenance;
+  if (name === undefined) {
+    const list = () => listObjects<Pausable>(client, BALANCE_POLICIES, scope);
+    return { found: await selectedPolicy(request), list };
+  }
   if (policyName !== undefined) throw usageError('give either a policy or --maintenance, not both.');
-  const client = objects<StoredMaintenance>(NODE_MAINTENANCES, 'Here');
-  const found = (await client.list()).find(({ metadata }) => metadata.name === name);
-  if (found) return { found, client };
+  const list = () => listObjects<Pausable>(client, NODE_MAINTENANCES, namespace);
+  const found = (await list()).find(({ metadata }) => metadata.name === name);
+  if (found) return { found, list };
   throw invalidInput(
     `there is no NodeMaintenance '${name}' in this namespace: check the name, or give --namespace.`,
   );
@@ -119,76 +135,28 @@ function outputFor(object: Pausable, lines: readonly OutputLine[]): CommandOutpu
  * Describes the migrations, reboots and NodeMaintenances that continue after a policy is suspended.
  * Suspending a policy does not suspend the NodeMaintenances on its cluster.
  */
-async function remainingWork(
-  policy: StoredPolicy,
-  { clusters, commandFor, wrap }: Request,
-): Promise<readonly OutputLine[]> {
+async function remainingWork(policy: StoredPolicy, request: Request): Promise<readonly OutputLine[]> {
+  const { commandFor, wrap } = request;
   // The policy is already suspended, so a failed read must not fail the command.
-  const [facts] = await clusters.withMaintenances().catch((error: unknown) => {
+  const [facts] = await selectedClusters(request).catch((error: unknown) => {
     if (!isOperatorError(error)) throw error;
     return [];
   });
+  const warn = (text: string) => withLevel('warning', wrap(text));
   if (!facts || facts.unreadableKinds?.length) {
     return [
-      ...withLevel(
-        'warning',
-        wrap('The NodeMaintenances could not be read. They may still migrate guests and reboot nodes.'),
-      ),
-      ...(policy.status?.migrations?.length ? inFlightLines([policy]) : []),
+      ...warn('The NodeMaintenances could not be read. They may still migrate guests and reboot nodes.'),
+      ...(policy.status?.migrations?.length ? continuingLines([policy], wrap) : []),
     ];
   }
   const warnings = facts.maintenances
     .filter((maintenance) => !isSuspended(maintenance))
     .flatMap((maintenance) => {
-      const isComplete = findCondition(maintenance.status?.conditions, 'Complete')?.status === 'True';
+      const { metadata, spec, status } = maintenance;
+      const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
       const outlook = isComplete ? 'may start again' : 'goes on';
-      return [
-        ...withLevel(
-          'warning',
-          wrap(
-            `NodeMaintenance ${maintenance.metadata.name} (${maintenance.spec.action}) is NOT suspended, and ${outlook}. To suspend it too:`,
-          ),
-        ),
-        `  ${commandFor('suspend', maintenance)}`,
-      ];
+      const warning = `NodeMaintenance ${metadata.name} (${spec.action}) is NOT suspended, and ${outlook}.`;
+      return [...warn(`${warning} To suspend it too:`), `  ${commandFor('suspend', maintenance)}`];
     });
-  return [
-    ...warnings,
-    ...inFlightLines([policy, ...facts.maintenances]),
-    ...facts.maintenances.flatMap(rebootLines).flatMap(wrap),
-  ];
-}
-
-export function rebootLines({ metadata, status }: StoredMaintenance): readonly string[] {
-  if (status?.reboot === undefined) return [];
-  const { node, guests = [] } = status.reboot;
-  const restartClause = guests.length === 0 ? '' : `, and then starts the guests ${guests.join(', ')} again`;
-  return [
-    `${node} is being rebooted for ${metadata.namespace}/${metadata.name}. The operator waits for it${restartClause}.`,
-  ];
-}
-
-export function suspensionReport(object: Pausable, more: object = {}) {
-  const suspend = isSuspended(object);
-  return reportOf(object, {
-    suspend,
-    ...(suspend && { confirmed: confirmationOf(object) === 'Obeyed' }),
-    migrations: object.status?.migrations ?? [],
-    ...more,
-  });
-}
-
-export function inFlightLines(objects: readonly Pausable[]): readonly string[] {
-  const entries = objects.flatMap(({ metadata: { namespace, name }, status }) =>
-    (status?.migrations ?? []).map((entry) => ({ ...entry, owner: `${namespace}/${name}` })),
-  );
-  if (entries.length === 0) return ['No migration is in flight.'];
-  const columns: readonly ItemColumn<(typeof entries)[number]>[] = [
-    { title: 'FOR', cell: ({ owner }) => owner },
-    GUEST,
-    NAME,
-    MIGRATION,
-    { title: 'STATE', cell: (entry) => `${entry.state} ${describeProgress(entry) ?? ''}` },
-  ];
-  return ['These migrations continue until they finish:', ...tableOf(entries, columns)];
+  return [...warnings, ...continuingLines([policy, ...facts.maintenances], wrap)];
 }

@@ -14,10 +14,8 @@ import {
   type KubernetesValues,
   withKubernetes,
 } from './shared/kubernetes-options.ts';
-import { leveled } from './shared/output-lines.ts';
-import type { PolicyCommand } from './shared/policy-command.ts';
-import { stop } from './stop.ts';
-import { resume, suspend } from './suspension.ts';
+import { leveled, type PolicyCommand } from './shared/policy-command.ts';
+import { resume, stop, suspend } from './suspension.ts';
 
 const OPTIONS = { ...UI_OPTIONS, ...KUBERNETES_OPTIONS } as const;
 
@@ -38,7 +36,7 @@ Examples:
   async run(args, io) {
     const { values } = parseOptions(args, OPTIONS);
     const port = portOf(values);
-    await withKubernetes(values, io, async (client, namespace) => {
+    await withKubernetes(values, io, async ({ client, namespace }) => {
       const lifetime = new AbortController();
       try {
         const feed = await createKubernetesFeed(client, namespace, values, io.clock, lifetime.signal);

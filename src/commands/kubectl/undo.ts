@@ -6,10 +6,9 @@ import type { PastMigration } from '../../presentation/cluster-view.ts';
 import { movesGuest, undoCommand } from '../../presentation/guest-migrations.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
-import type { OptionTable } from '../option-table.ts';
-import { unreadableNotes } from './shared/cluster-reader.ts';
-import { findVmid, hasGuestReports } from './shared/find-guest.ts';
+import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
 import { type PolicyRequest, policyCommand, reportOf } from './shared/policy-command.ts';
+import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
 export const undo = policyCommand({
   name: 'undo',
@@ -51,10 +50,11 @@ GUEST is a VMID or a name.`,
  * Resolves the GUEST argument to a VMID and the clusters whose history to search. VMIDs are only unique
  * within a cluster, so a guest name limits the search to the clusters that have a guest of that name.
  */
-async function resolveGuest({ clusters, guestsOf, guest = '' }: PolicyRequest<OptionTable>) {
+async function resolveGuest(request: PolicyRequest) {
+  const { guest = '' } = request;
   const all = await Promise.all(
-    (await clusters.withMaintenances()).map(async (facts) => {
-      const reported = facts.policy && (await guestsOf(facts.policy));
+    (await selectedClusters(request)).map(async (facts) => {
+      const reported = facts.policy && (await guestsOf(request, facts.policy));
       if (reported && hasGuestReports(reported)) return { facts, guests: reported.guests, isComplete: true };
       const guests = clusterHistory(facts).flatMap((entry) => [entry, ...(entry.companions ?? [])]);
       return { facts, guests, isComplete: false };

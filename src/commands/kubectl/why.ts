@@ -21,18 +21,20 @@ import { relativeTime } from '../../presentation/relative-time.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
-import { findVmid, hasGuestReports } from './shared/find-guest.ts';
+import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
+import { selectedPolicies } from './shared/selection.ts';
 
 export const why = policyCommand({
   name: 'why',
   words: ['GUEST', '[POLICY]'],
   about: `Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
-  async execute({ policies, guestsOf, guest = '', io, style, wrap }) {
-    const selected = await policies.all();
+  async execute(request) {
+    const { guest = '', io, style, wrap } = request;
+    const selected = await selectedPolicies(request);
     const explained = new Map(
-      await Promise.all(selected.map(async (policy) => [policy, await guestsOf(policy)] as const)),
+      await Promise.all(selected.map(async (policy) => [policy, await guestsOf(request, policy)] as const)),
     );
     const reports = [...explained.values()];
     const isComplete = reports.every(hasGuestReports);

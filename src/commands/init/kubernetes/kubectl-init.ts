@@ -1,9 +1,12 @@
 import { parseDuration } from '../../../lib/duration.ts';
 import { usageError } from '../../../lib/errors.ts';
 import type { Command } from '../../command.ts';
-import { explainAuthError } from '../../kubectl/shared/auth-errors.ts';
-import { KUBERNETES_OPTIONS, withKubernetes } from '../../kubectl/shared/kubernetes-options.ts';
-import { describeOptions, parseOptions } from '../../option-table.ts';
+import {
+  KUBERNETES_OPTIONS,
+  repeatedFlags,
+  withKubernetes,
+} from '../../kubectl/shared/kubernetes-options.ts';
+import { describeOptions, parseOptions, patternFormat } from '../../option-table.ts';
 import { printDryRun } from '../dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from '../init-options.ts';
 import { runInit } from '../run-init.ts';
@@ -13,10 +16,10 @@ import { checkKubernetes, OPERATOR_NAMESPACE } from './preflight.ts';
 
 const DEFAULT_TIMEOUT_MS = 300_000;
 
-const DNS_LABEL = {
-  name: 'a name of lower-case letters, digits and dashes',
-  matches: (text: string) => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(text),
-};
+const DNS_LABEL = patternFormat(
+  'a name of lower-case letters, digits and dashes',
+  /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/,
+);
 
 const OPTIONS = {
   ...INIT_OPTIONS,
@@ -44,6 +47,8 @@ const OPTIONS = {
   kubeconfig: KUBERNETES_OPTIONS.kubeconfig,
 } as const;
 
+const ALL_OPTIONS = { ...OPTIONS, ...LOGIN_OPTIONS };
+
 export const kubectlInit: Command = {
   help: `Usage: kubectl cslb init HOST [OPTIONS]
 
@@ -61,57 +66,37 @@ Examples:
   kubectl cslb init pve1.example --proxmox-backend ssh --maintenance --yes
   kubectl cslb init pve1.example --export > lab.yaml
 `,
-  options: { ...OPTIONS, ...LOGIN_OPTIONS },
+  options: ALL_OPTIONS,
   async run(args, io) {
-    const { values, positionals } = parseOptions(
-      args,
-      { ...OPTIONS, ...LOGIN_OPTIONS },
-      { allowPositionals: true },
-    );
+    const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });
     const options = readInitOptions(values, positionals, io);
     const { name, 'secret-file': secretFile } = values;
     if (secretFile !== undefined && !values.export) throw usageError('--secret-file needs --export.');
-    const flagsOf = (...names: readonly (keyof typeof OPTIONS)[]) =>
-      names.flatMap((flag) => {
-        const value = values[flag];
-        if (value === undefined) return [];
-        return value === true ? [`--${flag}`] : [`--${flag}`, String(value)];
-      });
-    const contextFlags = flagsOf('context', 'kubeconfig');
-
     if (values['dry-run']) {
-      printDryRun(options, io, 'kubectl cslb', [
-        ...flagsOf('name', 'namespace', 'export', 'secret-file'),
-        ...contextFlags,
-      ]);
-      return 0;
-    }
-    if (values.export) {
+      const flags = repeatedFlags(
+        values,
+        'name',
+        'namespace',
+        'export',
+        'secret-file',
+        'context',
+        'kubeconfig',
+      );
+      printDryRun(options, io, 'kubectl cslb', flags);
+    } else if (values.export) {
       const { namespace = OPERATOR_NAMESPACE } = values;
       await runInit(options, io, (cluster) => openExport(cluster, { name, namespace, secretFile }, io));
-      return 0;
-    }
-    const timeoutMs = parseDuration(values.timeout ?? '') ?? DEFAULT_TIMEOUT_MS;
-    const replacesEndpoints = options.endpoints !== undefined;
-    const findsEarlier = name === undefined && values.namespace === undefined;
-    try {
-      await withKubernetes(values, io, async (client, namespace) => {
-        const target = {
-          client,
-          namespace,
-          contextFlags,
-          timeoutMs,
-          io,
-          signal: new AbortController().signal,
-        };
+    } else {
+      await withKubernetes(values, io, async (session) => {
+        const target = { ...session, timeoutMs: parseDuration(values.timeout ?? '') ?? DEFAULT_TIMEOUT_MS };
+        const replacesEndpoints = options.endpoints !== undefined;
+        const findsEarlier = name === undefined && values.namespace === undefined;
         await checkKubernetes(target, values['skip-operator-check'] === true);
         await runInit(options, io, (cluster) =>
           openKubernetes(cluster, { ...target, name, replacesEndpoints, findsEarlier }),
         );
       });
-      return 0;
-    } catch (error) {
-      throw explainAuthError(error);
     }
+    return 0;
   },
 };

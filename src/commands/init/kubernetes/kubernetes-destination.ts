@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
@@ -26,13 +27,14 @@ interface KubernetesOptions extends KubernetesTarget {
  * BalancePolicy. An existing BalancePolicy is never changed.
  */
 export async function openKubernetes(cluster: ClusterName, options: KubernetesOptions): Promise<Destination> {
-  const { client, namespace, io, signal } = options;
+  const { client, namespace, io } = options;
   const manifests = manifestsFor(cluster, options);
   const { name, secretName } = manifests;
   const flags = ['--namespace', namespace, ...options.contextFlags];
+  const scope = commandLine(...flags);
 
   async function readOwn<T extends KubernetesObject>(kind: ResourceKind, objectName: string) {
-    const object = await client.get<T>(kind, namespace, objectName, signal);
+    const object = await client.get<T>(kind, namespace, objectName, NEVER_ABORTED);
     if (object?.metadata.deletionTimestamp !== undefined) {
       throw invalidInput(
         `${kind.kind} ${namespace}/${objectName} is being deleted: run the command again once it is gone.`,
@@ -46,16 +48,11 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
 
   const duplicate = await findDuplicate(cluster, name, options);
   if (duplicate) {
-    const { metadata } = duplicate;
+    const earlier = { name: duplicate.metadata.name, namespace: duplicate.metadata.namespace };
     const isOwn = isCreatedFor(duplicate, cluster);
     if (isOwn && options.findsEarlier)
-      return openKubernetes(cluster, {
-        ...options,
-        name: metadata.name,
-        namespace: metadata.namespace,
-        findsEarlier: false,
-      });
-    const place = `--name ${metadata.name}${metadata.namespace === namespace ? '' : ` --namespace ${metadata.namespace}`}`;
+      return openKubernetes(cluster, { ...options, ...earlier, findsEarlier: false });
+    const place = `--name ${earlier.name}${earlier.namespace === namespace ? '' : ` --namespace ${earlier.namespace}`}`;
     const advice = isOwn ? `add ${place}` : 'use it, or delete it first';
     throw invalidInput(`PveCluster ${objectKey(duplicate)} already connects this cluster: ${advice}.`);
   }
@@ -85,7 +82,7 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
     async save(access) {
       const manifest = manifests.secret(access);
       if (!secret) {
-        secret = await client.create(SECRETS, manifest, signal);
+        secret = await client.create(SECRETS, manifest, NEVER_ABORTED);
         return;
       }
       // Send unset keys as null, so that the merge patch removes them. With `resourceVersion`, the patch
@@ -95,49 +92,28 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       );
       const { annotations } = manifest.metadata;
       const metadata = { resourceVersion: secret.metadata.resourceVersion, annotations };
-      secret = await client.patch(SECRETS, secret.metadata, { metadata, data }, signal);
+      secret = await client.patch(SECRETS, secret.metadata, { metadata, data }, NEVER_ABORTED);
     },
     async finish(access) {
-      if (!pveCluster) await client.create(PVE_CLUSTERS, manifests.pveCluster(access), signal);
+      if (!pveCluster) await client.create(PVE_CLUSTERS, manifests.pveCluster(access), NEVER_ABORTED);
       if (hasOtherEndpoints(access)) {
-        await client.patch(
-          PVE_CLUSTERS,
-          { namespace, name },
-          { spec: { endpoints: access.endpoints } },
-          signal,
-        );
+        const spec = { endpoints: access.endpoints };
+        await client.patch(PVE_CLUSTERS, { namespace, name }, { spec }, NEVER_ABORTED);
       }
       report(io, 'waiting', `waiting for PveCluster ${namespace}/${name}`);
       report(io, 'done', `Ready: ${await waitForCluster({ ...options, name })}`);
-      if (!policy) await client.create(BALANCE_POLICIES, manifests.policy, signal);
+      if (!policy) await client.create(BALANCE_POLICIES, manifests.policy, NEVER_ABORTED);
       report(io, 'waiting', `waiting for BalancePolicy ${namespace}/${name}`);
       const { spec } = await waitForPlan({ ...options, name });
       io.stderr.write('\n');
       await currentPlan.run([name, ...flags], io);
       if (spec.mode !== 'DryRun') return;
       printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
-        commandLine(
-          'kubectl',
-          'patch',
-          'balancepolicy',
-          name,
-          ...flags,
-          '--type',
-          'merge',
-          '--patch',
-          '{"spec":{"mode":"Approve"}}',
-        ),
-        commandLine('kubectl', 'cslb', 'status', name, ...flags),
+        `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
+        `kubectl cslb status ${name} ${scope}`,
       ]);
     },
-    undo: commandLine(
-      'kubectl',
-      'delete',
-      `balancepolicy/${name}`,
-      `pvecluster/${name}`,
-      `secret/${secretName}`,
-      ...flags,
-    ),
+    undo: `kubectl delete balancepolicy/${name} pvecluster/${name} secret/${secretName} ${scope}`,
   };
 }
 
@@ -152,11 +128,11 @@ function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boo
 async function findDuplicate(
   cluster: ClusterName,
   name: string,
-  { client, namespace, signal }: KubernetesTarget,
+  { client, namespace }: KubernetesTarget,
 ): Promise<StoredCluster | undefined> {
-  const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, signal));
+  const all = await orForbidden(client.list<StoredCluster>(PVE_CLUSTERS, {}, NEVER_ABORTED));
   const { items } =
-    all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, signal) : all;
+    all === 'Forbidden' ? await client.list<StoredCluster>(PVE_CLUSTERS, { namespace }, NEVER_ABORTED) : all;
   const { identity } = cluster;
   const isOwn = (item: StoredCluster) => isCreatedFor(item, cluster);
   if (items.some((item) => isOwn(item) && objectKey(item) === `${namespace}/${name}`)) return undefined;

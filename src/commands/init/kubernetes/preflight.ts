@@ -1,11 +1,12 @@
 import { API_VERSION } from '../../../api/resource.ts';
+import { PODS } from '../../../kubernetes/client/api-client.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../../resources/kinds.ts';
-import type { CommandIo } from '../../command.ts';
-import type { CommandClient } from '../../kubectl/shared/kubernetes-options.ts';
+import { inContext, type KubernetesSession } from '../../kubectl/shared/kubernetes-options.ts';
 import { printSection, report } from '../progress.ts';
 import { type Deployment, operatorState, type Pod } from './operator-pods.ts';
 
@@ -13,19 +14,12 @@ export const OPERATOR_NAMESPACE = 'pve-cslb-system';
 export const OPERATOR_SELECTOR =
   'app.kubernetes.io/part-of=pve-cslb-operator,app.kubernetes.io/component=operator';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
-const PODS = { apiVersion: 'v1', plural: 'pods', kind: 'Pod' };
 export const POLL_INTERVAL_MS = 500;
 const WATCH_FLAG = '--watch-namespaces=';
 
-export interface KubernetesTarget {
-  readonly client: CommandClient;
-  readonly namespace: string;
-  /** The `--context` and `--kubeconfig` arguments to repeat in printed commands. */
-  readonly contextFlags: readonly string[];
+export interface KubernetesTarget extends KubernetesSession {
   /** How long to wait for the operator, and for each object. */
   readonly timeoutMs: number;
-  readonly io: CommandIo;
-  readonly signal: AbortSignal;
 }
 
 /**
@@ -34,21 +28,16 @@ export interface KubernetesTarget {
  *   Helm chart. The CRDs are still required.
  */
 export async function checkKubernetes(target: KubernetesTarget, skipsOperator: boolean): Promise<void> {
-  const { client, namespace, contextFlags, io, signal } = target;
-  report(
-    io,
-    'waiting',
-    `checking namespace ${namespace} in Kubernetes context ${client.context ?? client.server}`,
-  );
-  if ((await client.getDocument(`/apis/${API_VERSION}`, signal)) === undefined) {
+  const { client, namespace, contextFlags, io } = target;
+  const context = client.context ?? client.server;
+  report(io, 'waiting', `checking namespace ${namespace} in Kubernetes context ${context}`);
+  if ((await client.getDocument(`/apis/${API_VERSION}`, NEVER_ABORTED)) === undefined) {
     printInstallCommands(target);
     throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
   }
   if (!skipsOperator) await checkOperator(target);
-  if (
-    (await orForbidden(client.getDocument(`/api/v1/namespaces/${encodeURIComponent(namespace)}`, signal))) ===
-    undefined
-  ) {
+  const namespacePath = `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
+  if ((await orForbidden(client.getDocument(namespacePath, NEVER_ABORTED))) === undefined) {
     const command = commandLine('kubectl', 'create', 'namespace', namespace, ...contextFlags);
     throw invalidInput(`The namespace '${namespace}' does not exist: create it with \`${command}\`.`);
   }
@@ -57,13 +46,13 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
     [PVE_CLUSTERS, ['get', 'list', 'create', 'patch']],
     [BALANCE_POLICIES, ['get', 'list', 'create']],
   ] as const;
-  const missing = await Promise.all(
-    required.flatMap(([kind, verbs]) =>
-      verbs.map(
-        async (verb) => !(await client.may({ verb, kind, namespace }, signal)) && `${verb} ${kind.plural}`,
-      ),
-    ),
-  ).then(present);
+  const answers = required.flatMap(([kind, verbs]) =>
+    verbs.map(async (verb) => {
+      const isAllowed = await client.may({ verb, kind, namespace }, NEVER_ABORTED);
+      return !isAllowed && `${verb} ${kind.plural}`;
+    }),
+  );
+  const missing = present(await Promise.all(answers));
   if (missing.length === 0) return;
   throw new OperatorError(
     'Forbidden',
@@ -72,9 +61,9 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
 }
 
 async function checkOperator(target: KubernetesTarget): Promise<void> {
-  const { client, namespace, io, signal } = target;
+  const { client, namespace, io } = target;
   const deployments = await orForbidden(
-    client.list<Deployment>(DEPLOYMENTS, { labelSelector: OPERATOR_SELECTOR }, signal),
+    client.list<Deployment>(DEPLOYMENTS, { labelSelector: OPERATOR_SELECTOR }, NEVER_ABORTED),
   );
   if (deployments === 'Forbidden') {
     report(io, 'warning', 'cannot check that the operator runs, because you may not list Deployments');
@@ -113,33 +102,24 @@ function watchedBy({ spec }: Deployment): readonly string[] | undefined {
  * @throws OperatorError at once if Kubernetes reports why no pod becomes ready, or else at the timeout
  */
 async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<void> {
-  const { client, contextFlags, timeoutMs, io, signal } = target;
+  const { client, timeoutMs, io } = target;
   const { namespace, name } = first.metadata;
   const scope = { namespace, labelSelector: OPERATOR_SELECTOR };
   const deadline = io.clock.monotonic() + timeoutMs;
   for (let deployment = first; ; ) {
-    const pods = await orForbidden(client.list<Pod>(PODS, scope, signal));
+    const pods = await orForbidden(client.list<Pod>(PODS, scope, NEVER_ABORTED));
     const state = operatorState(deployment, pods === 'Forbidden' ? [] : pods.items);
     if (state.kind === 'Ready') return;
     if (state.kind === 'Failing' || io.clock.monotonic() >= deadline) {
-      const command = commandLine(
-        'kubectl',
-        'describe',
-        'deployments,pods',
-        '--namespace',
-        namespace,
-        '--selector',
-        OPERATOR_SELECTOR,
-        ...contextFlags,
-      );
-      printSection(io, 'For details, run:', [command]);
+      const command = `kubectl describe deployments,pods --namespace ${namespace} --selector ${OPERATOR_SELECTOR}`;
+      printSection(io, 'For details, run:', [inContext(target, command)]);
       throw invalidInput(
         `The operator does not run (${state.description}): fix that, and run the command again.`,
       );
     }
     if (deployment === first) report(io, 'waiting', `waiting for the operator: ${state.description}`);
-    await io.clock.sleep(POLL_INTERVAL_MS, signal);
-    const { items } = await client.list<Deployment>(DEPLOYMENTS, scope, signal);
+    await io.clock.sleep(POLL_INTERVAL_MS);
+    const { items } = await client.list<Deployment>(DEPLOYMENTS, scope, NEVER_ABORTED);
     const latest = items.find(({ metadata }) => metadata.name === name);
     if (!latest)
       throw invalidInput(`Deployment ${namespace}/${name} was deleted: install the operator again.`);
@@ -165,9 +145,7 @@ function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
   );
 }
 
-/**
- * Returns `Forbidden` instead of throwing on a 403, because the user may only have access to one namespace.
- */
+/** Returns `Forbidden` instead of throwing on a 403, because the user may have access to only one namespace. */
 export async function orForbidden<T>(request: Promise<T>): Promise<T | 'Forbidden'> {
   try {
     return await request;

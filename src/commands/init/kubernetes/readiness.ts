@@ -2,15 +2,17 @@ import { findCondition } from '../../../api/condition-updates.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
 import { isSuspended } from '../../../api/suspension.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
-import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,
   type StoredCluster,
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
+import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
+import { annotate } from '../../kubectl/shared/objects.ts';
 import { type KubernetesTarget, OPERATOR_SELECTOR, POLL_INTERVAL_MS } from './preflight.ts';
 
 interface WaitOptions extends KubernetesTarget {
@@ -23,14 +25,9 @@ interface WaitOptions extends KubernetesTarget {
  * @throws OperatorError if the PveCluster is not Ready after the reconcile, or if the wait times out
  */
 export async function waitForCluster(options: WaitOptions): Promise<string> {
-  const { client, namespace, name, io, signal } = options;
+  const { client, namespace, name, io } = options;
   const request = new Date(io.clock.now()).toISOString();
-  await client.patch(
-    PVE_CLUSTERS,
-    { namespace, name },
-    { metadata: { annotations: { [REQUESTED_AT]: request } } },
-    signal,
-  );
+  await annotate(client, PVE_CLUSTERS, { namespace, name }, { [REQUESTED_AT]: request });
   const cluster = await poll<StoredCluster>(
     options,
     PVE_CLUSTERS,
@@ -38,10 +35,8 @@ export async function waitForCluster(options: WaitOptions): Promise<string> {
   );
   const { status, reason, message = '' } = readyCondition(cluster) ?? {};
   if (status === 'True') return message;
-  if (
-    findCondition(cluster.status?.conditions, 'Reachable')?.status === 'False' &&
-    reason !== 'CertificateUntrusted'
-  ) {
+  const isUnreachable = findCondition(cluster.status?.conditions, 'Reachable')?.status === 'False';
+  if (isUnreachable && reason !== 'CertificateUntrusted') {
     throw invalidInput(
       `The operator's pod cannot reach ${cluster.spec.endpoints.join(', ')}: allow that traffic, or run the command again with an --endpoint that pods can reach.`,
     );
@@ -61,27 +56,20 @@ export function waitForPlan(options: WaitOptions): Promise<StoredPolicy> {
 }
 
 async function poll<T extends StoredCluster | StoredPolicy>(
-  { client, namespace, name, contextFlags, timeoutMs, io, signal }: WaitOptions,
+  options: WaitOptions,
   kind: ResourceKind,
   isDone: (object: T) => boolean,
 ): Promise<T> {
+  const { client, namespace, name, timeoutMs, io } = options;
   const deadline = io.clock.monotonic() + timeoutMs;
   const title = `${kind.kind} ${namespace}/${name}`;
   for (;;) {
-    const object = await client.get<T>(kind, namespace, name, signal);
+    const object = await client.get<T>(kind, namespace, name, NEVER_ABORTED);
     if (!object) throw new OperatorError('ObjectGone', `${title} was deleted: run the command again.`);
     if (isDone(object)) return object;
     if (io.clock.monotonic() >= deadline) {
       const ready = readyCondition(object);
-      const pods = commandLine(
-        'kubectl',
-        'get',
-        'pods',
-        '--all-namespaces',
-        '--selector',
-        OPERATOR_SELECTOR,
-        ...contextFlags,
-      );
+      const pods = inContext(options, `kubectl get pods --all-namespaces --selector ${OPERATOR_SELECTOR}`);
       const advice =
         ready?.status === 'False'
           ? ready.message
@@ -91,7 +79,7 @@ async function poll<T extends StoredCluster | StoredPolicy>(
         `Timed out after ${formatDuration(timeoutMs)} waiting for ${title}: ${advice}`,
       );
     }
-    await io.clock.sleep(POLL_INTERVAL_MS, signal);
+    await io.clock.sleep(POLL_INTERVAL_MS);
   }
 }
 

@@ -3,9 +3,9 @@ import { findCondition } from '../../../api/condition-updates.ts';
 import type { PreviewStatus } from '../../../api/generated/node-maintenance.ts';
 import { DRAFT } from '../../../api/resource.ts';
 import { isDraft } from '../../../api/suspension.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { explainAuthError } from '../shared/auth-errors.ts';
 import { createMaintenance, type MaintenanceSession, type NewSpec } from './session.ts';
 
 /**
@@ -46,7 +46,7 @@ export async function deleteAbandonedDrafts(
 /** A failure is only reported, because a draft never starts. */
 async function deleteDraft({ client, namespace, io }: MaintenanceSession, name: string): Promise<void> {
   try {
-    await client.delete(NODE_MAINTENANCES, { namespace, name }, new AbortController().signal);
+    await client.delete(NODE_MAINTENANCES, { namespace, name }, NEVER_ABORTED);
   } catch (error) {
     if (!isOperatorError(error)) throw error;
     if (error.code !== 'ObjectGone')
@@ -60,12 +60,7 @@ async function awaitPreview(
 ): Promise<PreviewStatus> {
   const endsAt = io.clock.monotonic() + TIMEOUT_MS;
   for (;;) {
-    const { status } =
-      (await client
-        .get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop)
-        .catch((error: unknown) => {
-          throw explainAuthError(error);
-        })) ?? {};
+    const { status } = (await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop)) ?? {};
     if (status?.preview) return status.preview;
     // The operator stores the preview before the first condition that says anything.
     const ready = findCondition(status?.conditions, 'Ready');

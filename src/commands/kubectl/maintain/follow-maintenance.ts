@@ -6,7 +6,6 @@ import { viewMaintenance } from '../../../presentation/view-maintenance.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
 import { canRedraw, createLiveScreen } from '../../terminal/live-screen.ts';
 import { printable, wrapWithPrefix } from '../../terminal/table.ts';
-import { explainAuthError } from '../shared/auth-errors.ts';
 import type { MaintenanceSession } from './session.ts';
 
 /** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
@@ -46,7 +45,7 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
     }
   } catch (error) {
     if (stop.aborted) return { kind: 'Interrupted' };
-    throw explainAuthError(error);
+    throw error;
   } finally {
     screen?.end(() => []);
   }
@@ -107,8 +106,5 @@ function endOf(maintenance: StoredMaintenance): WatchEnd | undefined {
   if (isTrue(maintenance, 'Complete') && (!displaced || harm !== undefined))
     return { kind: 'Complete', harm };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
-  return {
-    kind: 'Stalled',
-    message: findCondition(conditions, 'Stalled')?.message ?? '',
-  };
+  return { kind: 'Stalled', message: findCondition(conditions, 'Stalled')?.message ?? '' };
 }

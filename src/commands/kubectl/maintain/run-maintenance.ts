@@ -5,18 +5,24 @@ import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
 import { isDraft } from '../../../api/suspension.ts';
 import { orAborted } from '../../../lib/abort.ts';
-import { isOperatorError, usageError } from '../../../lib/errors.ts';
+import { usageError } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { viewPreview } from '../../../presentation/view-preview.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../../proxmox/proxmox-cluster.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../resources/kinds.ts';
 import type { ExitCode, TextSink } from '../../command.ts';
 import { confirm } from '../../init/progress.ts';
 import { previewLines } from '../../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../../terminal/table.ts';
-import { createObjectClient, createPolicies } from '../shared/objects.ts';
+import { inContext } from '../shared/kubernetes-options.ts';
+import { listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { followMaintenance } from './follow-maintenance.ts';
 import { describeCost, hasBlockedGuests, type Proposal, propose, SETTINGS } from './proposal.ts';
@@ -38,7 +44,7 @@ export async function runMaintenance(
 ): Promise<ExitCode> {
   const { io, client, namespace } = session;
   const { spec, goal } = order;
-  const all = await createObjectClient<StoredMaintenance>(client, NODE_MAINTENANCES, namespace).list();
+  const all = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
   const begun = all.find((each) => isUnderWay(each, spec));
   if (begun && (goal === 'Start' || goal === 'Watch')) {
     const { name } = begun.metadata;
@@ -89,13 +95,8 @@ export async function runMaintenance(
 
 /** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
 async function mayInheritRestarts({ client, namespace }: MaintenanceSession): Promise<boolean> {
-  try {
-    const policies = await createPolicies(client, namespace).list();
-    return policies.some(({ spec }) => spec.migration.containers === 'Restart');
-  } catch (error) {
-    if (isOperatorError(error, 'Forbidden')) return true;
-    throw error;
-  }
+  const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
+  return policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true;
 }
 
 /** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
@@ -191,11 +192,12 @@ async function finish(
   name: string,
   { spec, goal }: MaintenanceOrder,
 ): Promise<ExitCode> {
-  const { io, scope } = session;
+  const { io, namespace } = session;
   const reboots = rebootsNodes(spec.action);
   const end = goal === 'Watch' ? await followMaintenance(session, name) : ({ kind: 'Started' } as const);
   const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
-  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  kubectl delete nmaint ${name}${scope}`]]);
+  const deletion = inContext(session, `kubectl delete nmaint ${name} -n ${namespace}`);
+  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${deletion}`]]);
   const ending = reboots
     ? 'To end it after the node that is rebooting:'
     : 'To end the drain, so that guests may return:';

@@ -1,19 +1,13 @@
 import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
 import { API_VERSION } from '../../../api/resource.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { NODE_MAINTENANCES } from '../../../resources/kinds.ts';
-import type { CommandIo } from '../../command.ts';
-import { explainAuthError } from '../shared/auth-errors.ts';
-import type { CommandClient } from '../shared/kubernetes-options.ts';
+import type { KubernetesSession } from '../shared/kubernetes-options.ts';
 
 /** What the steps of `kubectl cslb drain` and `reboot` share. */
-export interface MaintenanceSession {
-  readonly client: CommandClient;
-  readonly namespace: string;
-  readonly io: CommandIo;
+export interface MaintenanceSession extends KubernetesSession {
   /** Aborted by Ctrl-C. */
   readonly stop: AbortSignal;
-  /** The options that select the namespace and the Kubernetes cluster, for commands that are printed. */
-  readonly scope: string;
 }
 
 /** A spec without the fields that have defaults. */
@@ -40,13 +34,5 @@ export async function createMaintenance(
   metadata: NewMetadata,
   spec: NewSpec,
 ): Promise<void> {
-  try {
-    await session.client.create(
-      NODE_MAINTENANCES,
-      manifestOf(session, metadata, spec),
-      new AbortController().signal,
-    );
-  } catch (error) {
-    throw explainAuthError(error);
-  }
+  await session.client.create(NODE_MAINTENANCES, manifestOf(session, metadata, spec), NEVER_ABORTED);
 }

@@ -13,6 +13,7 @@ import type { CommandIo } from '../../command.ts';
 import type { OptionValues } from '../../option-table.ts';
 import { printable } from '../../terminal/table.ts';
 import { loggerFor } from '../../terminal/terminal-logger.ts';
+import { explainAuthError } from './auth-errors.ts';
 
 /** The connection options, which match kubectl's. */
 export const KUBERNETES_OPTIONS = {
@@ -43,11 +44,30 @@ export interface CommandClient extends ApiClient {
 
 export type KubernetesValues = OptionValues<typeof KUBERNETES_OPTIONS>;
 
-/** Returns the `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
-export function clusterOptionsOf(values: KubernetesValues): string {
-  return (['context', 'kubeconfig'] as const)
-    .flatMap((option) => (values[option] === undefined ? [] : ` --${option} ${shellQuote(values[option])}`))
-    .join('');
+/** What every step of a `kubectl cslb` command works with. */
+export interface KubernetesSession {
+  readonly client: CommandClient;
+  readonly namespace: string;
+  /** The `--context` and `--kubeconfig` arguments to repeat in printed commands. */
+  readonly contextFlags: readonly string[];
+  readonly io: CommandIo;
+}
+
+/** Returns the arguments that repeat the named options, as far as they were given. */
+export function repeatedFlags<K extends string>(
+  values: { readonly [Name in NoInfer<K>]?: string | boolean | undefined },
+  ...names: readonly K[]
+): readonly string[] {
+  return names.flatMap((name) => {
+    const value = values[name];
+    if (value === undefined) return [];
+    return value === true ? [`--${name}`] : [`--${name}`, String(value)];
+  });
+}
+
+/** Completes a printed command, so that it reaches the session's Kubernetes cluster. */
+export function inContext({ contextFlags }: KubernetesSession, command: string): string {
+  return [command, ...contextFlags.map(shellQuote)].join(' ');
 }
 
 const REQUEST_TIMEOUT_MS = 15_000;
@@ -57,15 +77,15 @@ const MAX_RETRIES = 10;
 const LOGIN_TIMEOUT_MS = 600_000;
 
 /**
- * Runs `use` with a Kubernetes client, and then closes the connection.
- * @param use Receives the namespace from `--namespace`, or else from the context.
- * @throws OperatorError
+ * Runs `use` in the namespace of `--namespace`, or else of the context, and then closes the connection.
+ * @throws OperatorError `Forbidden` with advice if Kubernetes rejects the login or a request
  */
 export async function withKubernetes<T>(
-  { kubeconfig, context, namespace }: KubernetesValues,
+  values: KubernetesValues,
   io: CommandIo,
-  use: (client: CommandClient, namespace: string) => Promise<T>,
+  use: (session: KubernetesSession) => Promise<T>,
 ): Promise<T> {
+  const { kubeconfig, context } = values;
   const kubeConfig = loadKubeConfig({
     ...(kubeconfig === undefined ? {} : { kubeconfig }),
     ...(context === undefined ? {} : { context }),
@@ -93,7 +113,10 @@ export async function withKubernetes<T>(
   };
   try {
     await logIn(kubeConfig);
-    return await use(client, namespace ?? kubeConfig.namespace ?? 'default');
+    const namespace = values.namespace ?? kubeConfig.namespace ?? 'default';
+    return await use({ client, namespace, contextFlags: repeatedFlags(values, 'context', 'kubeconfig'), io });
+  } catch (error) {
+    throw explainAuthError(error);
   } finally {
     await kubeConfig.close();
   }

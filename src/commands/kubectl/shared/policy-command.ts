@@ -1,10 +1,7 @@
-import type { ExplainedGuests } from '../../../balancing/diagnostics/explained-guests.ts';
 import type { KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
-import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { usageError } from '../../../lib/errors.ts';
-import type { ActionResult } from '../../../presentation/ui-data.ts';
+import type { ActionLine, ActionResult } from '../../../presentation/ui-data.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
-import { readReports } from '../../../resources/report-contents.ts';
 import { pluginCommand } from '../../../resources/suspension-status.ts';
 import type { Command, CommandIo, ExitCode } from '../../command.ts';
 import {
@@ -16,17 +13,14 @@ import {
 } from '../../option-table.ts';
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
-import { type ClusterReader, createClusterReader } from './cluster-reader.ts';
-import { findNamespace } from './find-namespace.ts';
-import { clusterOptionsOf, KUBERNETES_OPTIONS, withKubernetes } from './kubernetes-options.ts';
 import {
-  createObjectClient,
-  createPolicies,
-  listGuestReports,
-  type ObjectClient,
-  type Policies,
-} from './objects.ts';
-import { leveled, type OutputLine } from './output-lines.ts';
+  inContext,
+  KUBERNETES_OPTIONS,
+  type KubernetesValues,
+  withKubernetes,
+} from './kubernetes-options.ts';
+import { findNamespace } from './objects.ts';
+import type { Selection } from './selection.ts';
 
 /** The options of every subcommand. */
 export const SHARED_OPTIONS = {
@@ -35,34 +29,19 @@ export const SHARED_OPTIONS = {
 } as const;
 
 /** The input of a subcommand of `kubectl cslb`. */
-export interface PolicyRequest<T extends OptionTable> {
+export interface PolicyRequest<T extends OptionTable = OptionTable> extends Selection {
   /** The GUEST argument, if the subcommand takes one. */
   readonly guest: string | undefined;
-  readonly values: OptionValues<T>;
-  /** The policies that the command line selects. */
-  readonly policies: Policies;
-  /** The POLICY argument, if it was given. */
-  readonly policyName: string | undefined;
-  readonly clusters: ClusterReader;
-  /**
-   * Accesses the objects of a kind. `Here` is the namespace of the policies and `Everywhere` is all namespaces.
-   * `--namespace` overrides both.
-   */
-  objects<O extends KubernetesObject>(kind: ResourceKind, where: 'Here' | 'Everywhere'): ObjectClient<O>;
-  /**
-   * Reads the policy's GuestReports, which explain why each guest stays on its node. The result is empty if
-   * there are no GuestReports.
-   */
-  guestsOf(policy: StoredPolicy): Promise<ExplainedGuests>;
-  readonly io: CommandIo;
+  readonly values: OptionValues<T> & KubernetesValues;
   readonly style: Style;
   /** Sanitizes untrusted text and wraps it to the terminal's width. */
   wrap(text: string): readonly string[];
   /** Returns a command that can be pasted, such as `kubectl cslb approve lab --namespace proxmox`. */
   commandFor(subcommand: string, object: StoredPolicy | StoredMaintenance): string;
-  /** The `--context` and `--kubeconfig` options to repeat in printed commands, each with a leading space. */
-  readonly clusterOptions: string;
 }
+
+/** A line of a command's output. Plain text has the level `info`. */
+export type OutputLine = string | ActionLine;
 
 /** The output of a subcommand. */
 export interface CommandOutput {
@@ -106,37 +85,28 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
 
   async function perform(args: readonly string[], io: CommandIo) {
     const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
-    const values = parsed.values as OptionValues<T>;
-    const { output, ...access } = parsed.values as OptionValues<typeof SHARED_OPTIONS>;
-    const format = outputFormat(output, ['text', 'json']);
-    const clusterOptions = clusterOptionsOf(access);
+    const values = parsed.values as OptionValues<T> & OptionValues<typeof SHARED_OPTIONS>;
+    const format = outputFormat(values.output, ['text', 'json']);
     const given = parsed.positionals;
     const needed = words.filter((word) => !word.startsWith('['));
     if (given.length < needed.length || given.length > words.length) {
       throw usageError(`the usage is: ${usage}`);
     }
     const policyName = given[words.indexOf('[POLICY]')];
-    const result = await withKubernetes(access, io, async (client, preferred) => {
+    const result = await withKubernetes(values, io, async (session) => {
       const isSettled =
-        access.namespace !== undefined || access['all-namespaces'] || definition.spansNamespaces?.(values);
-      const namespace = isSettled ? preferred : await findNamespace(client, preferred, policyName);
-      if (namespace !== preferred) io.stderr.write(`Using namespace ${printable(namespace)}.\n`);
-      const { signal } = new AbortController();
-      const scope = access['all-namespaces'] ? undefined : namespace;
+        values.namespace !== undefined || values['all-namespaces'] || definition.spansNamespaces?.(values);
+      const namespace = isSettled ? session.namespace : await findNamespace(session, policyName);
       return definition.execute({
+        ...session,
+        namespace,
+        scope: values['all-namespaces'] ? undefined : namespace,
+        policyName,
         guest: given[words.indexOf('GUEST')],
         values,
-        policies: createPolicies(client, scope, policyName),
-        policyName,
-        clusters: createClusterReader(client, scope, policyName),
-        objects: (kind, where) =>
-          createObjectClient(client, kind, where === 'Here' ? namespace : access.namespace),
-        guestsOf: async ({ metadata }) => readReports(await listGuestReports(client, metadata, signal)),
-        io,
         style: styleFor(io),
         wrap: (text) => wrapText(printable(text), io.screenSize().columns - 1),
-        commandFor: (subcommand, object) => `${pluginCommand(subcommand, object)}${clusterOptions}`,
-        clusterOptions,
+        commandFor: (subcommand, object) => inContext(session, pluginCommand(subcommand, object)),
       });
     });
     return { ...result, format };
@@ -165,6 +135,10 @@ ${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
       return exitCode;
     },
   };
+}
+
+export function leveled(line: OutputLine): ActionLine {
+  return typeof line === 'string' ? { level: 'info', text: line } : line;
 }
 
 /** Renders each policy and combines the output. If there are several policies, each gets a title. */

@@ -1,0 +1,121 @@
+import { findCondition } from '../../../api/condition-updates.ts';
+import { STOPPED } from '../../../api/resource.ts';
+import { isStopped, isSuspended } from '../../../api/suspension.ts';
+import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
+import type { Clock } from '../../../lib/clock.ts';
+import { isOperatorError } from '../../../lib/errors.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import { isManagedByTool, isSuspendedByTool } from '../../../resources/deployment-tools.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../resources/kinds.ts';
+import { suspensionCause } from '../../../resources/suspension-status.ts';
+import type { KubernetesSession } from '../shared/kubernetes-options.ts';
+
+/** Suspends or resumes an object, and checks the result (docs/development/decisions/emergency-stop.md). */
+
+export type Pausable = StoredPolicy | StoredMaintenance;
+
+/**
+ * What the status says about a suspension:
+ * - `Obeyed`: the operator starts nothing more until a person resumes the object.
+ * - `SpecOnly`: it obeys `spec.suspend`, but it or its CRDs are too old to confirm the stop annotation.
+ * - `Unconfirmed`: it has not answered.
+ */
+export type Confirmation = 'Obeyed' | 'SpecOnly' | 'Unconfirmed';
+
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 250;
+
+/** Patches the object, and leaves `spec.suspend` without an owner, so that any tool can set it again. */
+export async function setSuspend(
+  { client, io }: KubernetesSession,
+  object: Pausable,
+  suspend: boolean,
+): Promise<Pausable> {
+  const kind = object.kind === 'BalancePolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES;
+  const patch = suspend ? suspendPatch(object, io.clock.now()) : resumePatch(object);
+  const changed = await client.patch<Pausable>(kind, object.metadata, patch, NEVER_ABORTED);
+  // If the command kept its ownership, a Helm 4 upgrade that sets the field would fail with a conflict. Errors
+  // are ignored, because the patch has already succeeded.
+  await client.disown(kind, changed.metadata, NEVER_ABORTED).catch(() => undefined);
+  return changed;
+}
+
+/**
+ * Sets `spec.suspend`, which operators of every version obey. A tool would revert that field, so its objects
+ * also get the stop annotation. A repeated stop keeps its time.
+ *
+ * Values that the object already has are sent too, because another client may have changed them since.
+ */
+function suspendPatch(object: Pausable, now: number): object {
+  const spec = { suspend: true };
+  if (!isManagedByTool(object)) return { spec };
+  const since = object.metadata.annotations?.[STOPPED] ?? formatTime(now);
+  return { spec, metadata: { annotations: { [STOPPED]: since } } };
+}
+
+/**
+ * Ends a stop and clears `spec.suspend`. A stopped object that Git suspends too keeps that field. Otherwise
+ * ending an emergency would start work that was paused before it, until the next sync.
+ */
+function resumePatch(object: Pausable): object {
+  const spec = { suspend: false };
+  if (!isStopped(object)) return { spec };
+  const metadata = { annotations: { [STOPPED]: null } };
+  return isSuspendedByTool(object) ? { metadata } : { metadata, spec };
+}
+
+/** Explains why an object is not as requested, although the API server has accepted the patch. */
+export function whyNotAsRequested(object: Pausable, suspend: boolean): string | undefined {
+  if (isSuspended(object) === suspend) return undefined;
+  return suspend ? 'another client has resumed it at once.' : 'its stop has ended, but Git suspends it too.';
+}
+
+export function confirmationOf(object: Pausable): Confirmation {
+  const { metadata, status = {} } = object;
+  if (!isSuspended(object)) return 'Unconfirmed';
+  if (status.suspension) {
+    return status.suspension.cause === suspensionCause(object) ? 'Obeyed' : 'Unconfirmed';
+  }
+  // During a migration, older operators advance the generation of `Ready`, but not that of the status.
+  const seen = findCondition(status.conditions, 'Ready')?.observedGeneration;
+  if (!object.spec.suspend || seen === undefined || seen !== metadata.generation) return 'Unconfirmed';
+  return isStopped(object) ? 'SpecOnly' : 'Obeyed';
+}
+
+/** A suspension is done only once the operator has confirmed it for every object. */
+export function suspensionOutcome(suspended: readonly Pausable[]): 'Done' | 'Unconfirmed' {
+  return suspended.every((object) => confirmationOf(object) === 'Obeyed') ? 'Done' : 'Unconfirmed';
+}
+
+/**
+ * Waits up to ten seconds for the operator's answer, and returns the objects as they were read last. It does
+ * not wait for objects that no operator has ever handled. A failed read only leaves them unconfirmed.
+ *
+ * @param list Reads the objects again, and possibly others of their kind.
+ */
+export async function awaitConfirmation(
+  suspended: readonly Pausable[],
+  list: () => Promise<readonly Pausable[]>,
+  clock: Clock,
+): Promise<readonly Pausable[]> {
+  const isAwaited = (object: Pausable) =>
+    object.status?.conditions !== undefined && confirmationOf(object) === 'Unconfirmed';
+  const endsAt = clock.monotonic() + TIMEOUT_MS;
+  let objects = suspended;
+  while (objects.some(isAwaited) && clock.monotonic() < endsAt) {
+    await clock.sleep(POLL_MS);
+    const listed = await list().catch((error: unknown) => {
+      if (!isOperatorError(error)) throw error;
+      return [];
+    });
+    const latest = new Map(listed.map((object) => [objectKey(object), object]));
+    objects = objects.map((object) => latest.get(objectKey(object)) ?? object);
+  }
+  return objects;
+}
