@@ -1,4 +1,4 @@
-import { type Observation, observe } from '../../src/commands/terminal/observation.ts';
+import { type Observation, observe } from '../../src/commands/terminal/dashboard.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { isTrue, throwIfStalled } from './condition.ts';
@@ -43,8 +43,8 @@ export async function balance(
   const screen = createScreen(output, style, clock);
   let observation: Observation | undefined;
   function show(policy: StoredPolicy): void {
-    observation = observe(observation, policy, clock.now());
-    screen.show(observation);
+    observation = observe(observation, policy.status ?? {}, clock.now());
+    screen.show(policy, observation);
   }
   lab.policy.onChange(show);
   const known = lab.policy.current();

@@ -1,4 +1,4 @@
-import { type Observation, observe } from '../../src/commands/terminal/observation.ts';
+import { type Observation, observe } from '../../src/commands/terminal/dashboard.ts';
 import type { Style } from '../../src/commands/terminal/style.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
@@ -29,10 +29,11 @@ export function recordScreens(
   let observation: Observation | undefined;
   let best: { readonly score: number; readonly screen: Promise<RecordedScreen> } | undefined;
   policy.onChange((current) => {
-    observation = observe(observation, current, clock.now());
+    observation = observe(observation, current.status ?? {}, clock.now());
     const score = scoreOf(current);
     if (score <= (best?.score ?? 0)) return;
     const lines = screenLines(
+      current,
       observation,
       { elapsedMs: performance.now() - start, now: clock.now() },
       SIZE,

@@ -1,5 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 
 /** A node of `status.nodes`. It has no numbers if it has changed since they were read. */
@@ -11,18 +13,14 @@ export interface CurrentNode extends Omit<NodeEntry, 'guests'> {
  * Returns the policy's nodes, corrected by what the probe and the maintenances have found since. The policy's
  * status lags behind them while guests migrate, and until the statistics have settled.
  */
-export function currentNodes(facts: Partial<ClusterFacts>): readonly CurrentNode[] {
+export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
   const { nodes = [], lastEvaluationTime = '' } = facts.policy?.status ?? {};
   const offline = offlineAtNewerProbe(facts);
-  const changed = (facts.maintenances ?? []).flatMap(({ status }) =>
-    (status?.nodes ?? [])
-      .filter(({ name, state, since = '' }) => {
-        if (state === 'Waiting' || state === 'Done') return false;
-        const movesGuests = name === status?.node && (state === 'Draining' || state === 'Returning');
-        return movesGuests || Date.parse(since) > Date.parse(lastEvaluationTime);
-      })
-      .map(({ name }) => name),
-  );
+  const changed = maintainedNames(facts, (node, { status }) => {
+    const { name, state, since = '' } = node;
+    const movesGuests = name === status?.node && (state === 'Draining' || state === 'Returning');
+    return isInMaintenance(node) && (movesGuests || Date.parse(since) > Date.parse(lastEvaluationTime));
+  });
   return nodes.map((node): CurrentNode => {
     const { name, role } = node;
     if (offline?.includes(name)) return { name, role: 'Offline' };
@@ -33,10 +31,7 @@ export function currentNodes(facts: Partial<ClusterFacts>): readonly CurrentNode
 }
 
 /** Returns the offline nodes if a probe has named them since the policy last read the cluster. */
-export function offlineAtNewerProbe({
-  policy,
-  cluster,
-}: Partial<ClusterFacts>): readonly string[] | undefined {
+export function offlineAtNewerProbe({ policy, cluster }: ClusterFacts): readonly string[] | undefined {
   const { nodes, lastProbeTime = '', conditions } = cluster?.status ?? {};
   // A failed probe leaves the old nodes in place.
   if (!nodes || findCondition(conditions, 'Ready')?.status !== 'True') return undefined;
@@ -44,4 +39,27 @@ export function offlineAtNewerProbe({
   if (readTime !== undefined && !(Date.parse(lastProbeTime) > Date.parse(readTime))) return undefined;
   // An older operator only counts the nodes.
   return nodes.online === nodes.total ? [] : nodes.offline;
+}
+
+export function offlineNames(nodes: readonly CurrentNode[] = []): readonly string[] {
+  return nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
+}
+
+/** Returns the names of the nodes whose entry in the status of any maintenance matches. */
+export function maintainedNames(
+  { maintenances }: ClusterFacts,
+  matches: (node: MaintainedNode, maintenance: StoredMaintenance) => boolean,
+): readonly string[] {
+  return maintenances.flatMap((maintenance) =>
+    (maintenance.status?.nodes ?? []).filter((node) => matches(node, maintenance)).map(({ name }) => name),
+  );
+}
+
+export function isRebooting({ state }: MaintainedNode): boolean {
+  return state === 'Rebooting';
+}
+
+/** Whether the node's maintenance has started and has not finished, which includes a failed one. */
+export function isInMaintenance({ state }: MaintainedNode): boolean {
+  return state !== 'Waiting' && state !== 'Done';
 }

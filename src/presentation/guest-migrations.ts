@@ -19,17 +19,23 @@ export function movesGuest(
 }
 
 /**
- * Returns the command that migrates a guest back. It must run as root on the guest's current node, because
- * `qm` and `pct` only find local guests. For an HA guest, both tools hand the migration to Proxmox HA, which
- * also moves the rest of the guest's affinity group.
+ * Returns the command that migrates a guest. It must run as root on the guest's current node, because `qm` and
+ * `pct` only find local guests. For an HA guest, both tools hand the migration to Proxmox HA, which also moves
+ * the rest of the guest's affinity group.
  */
-export function undoCommand(
-  { type, vmid, source }: HistoryEntry,
-  policy: Pick<StoredPolicy, 'spec'> | undefined,
+export function migrateCommand(
+  { type, vmid }: Pick<HistoryEntry, 'type' | 'vmid'>,
+  target: string,
+  { isRunning, copiesDisks }: Readonly<Record<'isRunning' | 'copiesDisks', boolean>>,
 ): string {
-  if (type === 'lxc') return `pct migrate ${vmid} ${source} --restart`;
-  const { localDisks, replicatedDisks } = policy?.spec.migration ?? {};
-  return `qm migrate ${vmid} ${source} --online${localDisks || replicatedDisks ? ' --with-local-disks' : ''}`;
+  if (type === 'lxc') return `pct migrate ${vmid} ${target}${isRunning ? ' --restart' : ''}`;
+  return `qm migrate ${vmid} ${target}${isRunning ? ' --online' : ''}${copiesDisks ? ' --with-local-disks' : ''}`;
+}
+
+/** Returns the command that migrates a guest back. */
+export function undoCommand(entry: HistoryEntry, policy: Pick<StoredPolicy, 'spec'> | undefined): string {
+  const { localDisks = false, replicatedDisks = false } = policy?.spec.migration ?? {};
+  return migrateCommand(entry, entry.source, { isRunning: true, copiesDisks: localDisks || replicatedDisks });
 }
 
 /**

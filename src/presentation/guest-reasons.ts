@@ -43,8 +43,8 @@ export interface GuestExplanation {
 export function explainGuest(
   guest: ExplainedGuest,
   nodes: ExplainedGuests['nodes'],
-  maxNamed = nodes.length,
   strategyAdvice?: StrategyAdviceView,
+  maxNamed = nodes.length,
 ): GuestExplanation {
   const { rules, haRules } = guest;
   const isStranded = nodes.some(({ name, offline }) => name === guest.node && offline);
@@ -53,11 +53,9 @@ export function explainGuest(
     closed === undefined ? [] : { nodes: [name], why: `${name} ${closed}` },
   );
   const obstacleAt = (name: string) => guest.obstacles.find((each) => each.nodes.includes(name))?.detail;
-  const accepting = others.filter((node) => node.closed === undefined);
-  const found = [...Map.groupBy(accepting, ({ name }) => obstacleAt(name))].map(
-    ([detail, alike]) => [detail, alike.map(({ name }) => name)] as const,
-  );
-  const open = found.flatMap(([detail, names]) => (detail === undefined ? names : []));
+  const accepting = others.filter((node) => node.closed === undefined).map(({ name }) => name);
+  const byObstacle = Map.groupBy(accepting, obstacleAt);
+  const open = byObstacle.get(undefined) ?? [];
   const isUncertain = guest.unexamined === true && open.length > 0;
   return {
     why: describeReason(guest, strategyAdvice),
@@ -69,7 +67,7 @@ export function explainGuest(
     }),
     ...(isStranded && { uncertainty: `It cannot migrate until ${guest.node} is back online.` }),
     obstacles: [
-      ...found.flatMap(([detail, names]) =>
+      ...[...byObstacle].flatMap(([detail, names]) =>
         detail === undefined ? [] : { nodes: names, why: `${detail} (${abbreviateList(names, maxNamed)})` },
       ),
       ...closed,

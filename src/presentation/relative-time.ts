@@ -1,7 +1,5 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
-import { formatDuration } from '../lib/duration.ts';
-
-export const DAY_MS = 86_400_000;
+import { DAY_MS, formatDuration } from '../lib/duration.ts';
 
 /** Formats an RFC 3339 time relative to now, such as `is in 4m30s` or `was due 3d ago`. */
 export function relativeTime(time: string, now: number, future: string, past: string): string {

@@ -15,7 +15,7 @@ import {
 } from './cluster-facts.ts';
 import { summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
-import { currentNodes } from './current-nodes.ts';
+import { currentNodes, offlineNames } from './current-nodes.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { viewMaintenance } from './view-maintenance.ts';
@@ -55,11 +55,12 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   return {
     ...view,
     strategyAdvice: viewStrategyAdvice(policy),
-    next: dueEvaluation(policy),
-    failover: viewFailover({ ...facts, policy }, now),
+    // Migrations postpone evaluations.
+    next: status.activity === 'Migrating' ? undefined : status.nextEvaluationTime,
+    failover: viewFailover(facts, now),
     policy: viewSettings(policy, name),
     evaluated: status.lastEvaluationTime,
-    ...viewNodes({ ...facts, policy }, now),
+    ...viewNodes(facts, now),
     loadSeries: viewLoadSeries(status, parseDuration(policy.spec.interval) ?? 0),
     blocked: status.plan?.blocked ?? [],
   };
@@ -67,21 +68,14 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
 
 /** Marks the waiting migrations that need an offline node. A plan that runs or awaits approval keeps them. */
 function withOfflineNodes(plan: PlanView | undefined, facts: ClusterFacts): PlanView | undefined {
-  const offline = currentNodes(facts).filter(({ role }) => role === 'Offline');
+  const offline = offlineNames(currentNodes(facts));
   const steps = (plan?.steps ?? []).map((step) => {
-    const node = offline.find(({ name }) => name === step.source || name === step.target);
+    const node = offline.find((name) => name === step.source || name === step.target);
     return node && step.state === 'Waiting'
-      ? { ...step, error: `It is skipped while ${node.name} is offline.` }
+      ? { ...step, error: `It is skipped while ${node} is offline.` }
       : step;
   });
   return plan && { ...plan, steps };
-}
-
-/**
- * Returns the time of the next evaluation. Returns undefined during migrations, which postpone evaluations.
- */
-function dueEvaluation({ status }: PolicyFacts): string | undefined {
-  return status?.activity === 'Migrating' ? undefined : status?.nextEvaluationTime;
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {

@@ -51,14 +51,6 @@ function isQuotedByReady(node: MaintainedNode, maintenance: StoredMaintenance): 
     : reason === node.reason;
 }
 
-/** Returns the nodes whose maintenance has started and has not finished, including failed ones. */
-export function nodesInMaintenance(maintenances: readonly StoredMaintenance[]): readonly string[] {
-  return maintenances
-    .flatMap(({ status }) => status?.nodes ?? [])
-    .filter(({ state }) => state !== 'Waiting' && state !== 'Done')
-    .map(({ name }) => name);
-}
-
 function indicatorOf(maintenance: StoredMaintenance): Indicator {
   const { status = {} } = maintenance;
   const [problem] = maintenanceProblems(maintenance);

@@ -1,11 +1,19 @@
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
 import { parseBytes } from '../lib/bytes.ts';
+import { maxBy, sum, sumBy } from '../lib/collections.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
-import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './charts/node-view.ts';
-import { type CurrentNode, currentNodes } from './current-nodes.ts';
-import { type FailoverSources, viewNodeFailover } from './view-failover.ts';
-import { nodesInMaintenance } from './view-maintenance.ts';
+import type { ClusterFacts } from './cluster-facts.ts';
+import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './cluster-view.ts';
+import {
+  type CurrentNode,
+  currentNodes,
+  isInMaintenance,
+  isRebooting,
+  maintainedNames,
+  offlineNames,
+} from './current-nodes.ts';
+import { viewNodeFailover } from './view-failover.ts';
 
 /**
  * For each load metric, its chart title and the `status.nodes` fields with the measured and planned values.
@@ -23,21 +31,17 @@ const ROUNDING = 0.0006;
 type NodeInPlan = CurrentNode & ReturnType<typeof planProgress> & { readonly state: NodeState };
 
 /** Returns a policy's nodes with their loads and failover verdicts, and the scales for drawing them. */
-export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
-  const { spec, status = {} } = sources.policy;
-  const maintained = nodesInMaintenance(sources.maintenances ?? []);
-  const current = currentNodes(sources);
-  const offline = current.filter(({ role }) => role === 'Offline').map(({ name }) => name);
-  const statuses = (sources.maintenances ?? []).flatMap((each) => each.status ?? []);
-  const rebooting = statuses.flatMap(({ nodes = [] }) => nodes.filter(({ state }) => state === 'Rebooting'));
+export function viewNodes(facts: ClusterFacts, nowMs: number): NodesView {
+  const { status = {} } = facts.policy ?? {};
+  const current = currentNodes(facts);
+  const offline = offlineNames(current);
   // The policy's plan cannot run during a maintenance, and the maintenance's migrations are shown instead.
-  const showsForecast = statuses.every(({ node }) => node === undefined);
-  const nodes = current.map((node) => {
-    const isRebooting = rebooting.some(({ name }) => name === node.name);
-    const isReadable = node.role !== 'Offline' && node.role !== 'Unknown';
-    const state = isRebooting ? 'Maintenance' : stateOf(node, spec.placement.drainNodes, maintained);
-    return { ...node, ...planProgress(node.name, status, offline), state, isReadable };
-  });
+  const showsForecast = facts.maintenances.every((each) => each.status?.node === undefined);
+  const nodes = current.map((node) => ({
+    ...node,
+    ...planProgress(node.name, status, offline),
+    state: stateOf(node, facts),
+  }));
   // Node weights (load scores) indicate the Cslb strategy. Unlike Optimize, Cslb includes draining nodes when
   // it compares loads.
   const hasWeights = nodes.some(({ weight }) => weight !== undefined);
@@ -49,7 +53,8 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
   return {
     scales,
     nodes: nodes.map((node) => {
-      const { name, guests, state, done, isReadable } = node;
+      const { name, guests, role, state, done } = node;
+      const isReadable = role !== 'Offline' && role !== 'Unknown';
       const loads = scales.flatMap((scale) => {
         const { now, after } = loadOf(node, scale.name);
         if (now === undefined || !isReadable) return [];
@@ -66,20 +71,17 @@ export function viewNodes(sources: FailoverSources, nowMs: number): NodesView {
         state,
         loads: Object.fromEntries(loads),
         isEstimated: done > 0,
-        failover: viewNodeFailover(sources, node, nowMs),
+        failover: viewNodeFailover(facts, node, nowMs),
       };
     }),
   };
 }
 
-function stateOf(
-  { name, role }: CurrentNode,
-  drainNodes: readonly string[],
-  maintained: readonly string[],
-): NodeState {
+function stateOf({ name, role }: CurrentNode, facts: ClusterFacts): NodeState {
+  if (maintainedNames(facts, isRebooting).includes(name)) return 'Maintenance';
   if (role === 'Excluded' || role === 'Maintenance' || role === 'Offline' || role === 'Unknown') return role;
-  if (maintained.includes(name)) return 'Maintenance';
-  if (matchesAnyGlob(drainNodes, name)) return 'Draining';
+  if (maintainedNames(facts, isInMaintenance).includes(name)) return 'Maintenance';
+  if (matchesAnyGlob(facts.policy?.spec.placement.drainNodes ?? [], name)) return 'Draining';
   return role === 'Overloaded' ? role : 'Active';
 }
 
@@ -121,17 +123,17 @@ function middleBand(loads: readonly number[], width: number, end: number): reado
   const sorted = loads.toSorted((a, b) => a - b);
   const [lower = 0, upper = 0] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
   const middle = meanOf(loads) > (lower + upper) / 2 + ROUNDING ? upper : lower;
-  const group = sorted
+  const groups = sorted
     .map((lowest) => loads.filter((load) => load >= lowest && load <= lowest + width + 2 * ROUNDING))
-    .filter((some) => some.includes(middle))
-    .reduce((best, some) => (some.length > best.length ? some : best));
+    .filter((some) => some.includes(middle));
+  const group = maxBy(groups, ({ length }) => length) ?? [middle];
   const [lowest, highest] = [Math.min(...group), Math.max(...group)];
   const start = Math.max(0, Math.min(Math.max(end, highest) - width, (lowest + highest - width) / 2));
   return [start, start + width];
 }
 
 function meanOf(loads: readonly number[]): number {
-  return loads.reduce((sum, load) => sum + load, 0) / loads.length;
+  return sum(loads) / loads.length;
 }
 
 function isOutlier(load: number, { name, band }: Scale, compared: readonly NodeInPlan[]): boolean {
@@ -171,7 +173,7 @@ function planProgress(node: string, { plan, history = [] }: BalancePolicyStatus,
       bytes: Math.max(1, parseBytes(memory) ?? 0),
       outcome: plan && history.find((entry) => entry.vmid === vmid && belongsToPlan(entry, plan.id))?.outcome,
     }));
-  const bytesOf = (some: typeof migrations) => some.reduce((sum, { bytes }) => sum + bytes, 0);
+  const bytesOf = (some: typeof migrations) => sumBy(some, ({ bytes }) => bytes);
   return {
     done:
       bytesOf(migrations.filter(({ outcome }) => outcome === 'Succeeded')) / Math.max(1, bytesOf(migrations)),

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { type ClusterView, isOutdated } from '../presentation/cluster-view.ts';
 import type { UiState } from '../presentation/ui-data.ts';
 import { ClusterPage } from './cluster-page.tsx';
-import { QuotedCode } from './components/quoted-code.tsx';
+import { Message } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
 import type { Source } from './data/source.ts';
 import { Overview, overviewHeadline } from './overview.tsx';
@@ -29,9 +29,7 @@ export function App({ source }: { readonly source: Source }) {
     return (
       <main class="empty">
         <h1>Not connected.</h1>
-        <p>
-          <QuotedCode text={outage.message} />
-        </p>
+        <Message text={outage.message} />
       </main>
     );
   }

@@ -1,9 +1,9 @@
 import type { ClusterView } from '../presentation/cluster-view.ts';
+import type { StrategyAdviceView } from '../presentation/strategy-advice.ts';
 import { LoadHistory } from './charts/load-history.tsx';
 import { Nodes } from './charts/nodes.tsx';
-import { QuotedCode } from './components/quoted-code.tsx';
+import { Message, QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
-import { StrategyAdvice } from './components/strategy-advice.tsx';
 import { Countdown } from './components/times.tsx';
 import type { Source } from './data/source.ts';
 import type { Actions } from './sections/actions.tsx';
@@ -35,11 +35,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
-      {cluster.movability && (
-        <p class="why">
-          <QuotedCode text={cluster.movability} />
-        </p>
-      )}
+      {cluster.movability && <Message class="why" text={cluster.movability} />}
       <p class="why">
         <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
       </p>
@@ -51,9 +47,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         </p>
       )}
       {notes?.map((note) => (
-        <p class="note" key={note}>
-          <QuotedCode text={note} />
-        </p>
+        <Message class="note" key={note} text={note} />
       ))}
       {actions && (
         <div class="buttons">
@@ -89,5 +83,16 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         </details>
       )}
     </>
+  );
+}
+
+/** Says what the strategy Optimize would do better, and how to switch to it. */
+function StrategyAdvice({ message, instruction, change }: StrategyAdviceView) {
+  return (
+    <p class="why">
+      <QuotedCode text={`${message} ${instruction}`} />
+      <br />
+      <code>{change}</code>
+    </p>
   );
 }

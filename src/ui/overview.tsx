@@ -1,3 +1,4 @@
+import { rankNodes } from '../presentation/charts/node-summaries.ts';
 import type { ClusterView, Indicator } from '../presentation/cluster-view.ts';
 import { QuotedCode } from './components/quoted-code.tsx';
 import { StatusIcon } from './components/status-icon.tsx';
@@ -69,17 +70,15 @@ export function Overview({ clusters }: { readonly clusters: readonly ClusterView
 function Sparkline({ cluster: { nodes, scales } }: { readonly cluster: ClusterView }) {
   const [scale] = scales;
   if (scale === undefined) return null;
-  const loads = nodes
-    .flatMap(({ loads: { [scale.name]: load } }) => (load ? [load] : []))
-    .toSorted((a, b) => b.now - a.now);
+  const loads = rankNodes(scale, nodes);
   const width = 100 / Math.max(1, loads.length);
   return (
     <svg class="sparkline" width={Math.min(120, 11 * loads.length)} height="28" aria-hidden="true">
-      {loads.map(({ now, isOut }, index) => {
+      {loads.map(({ name, now, isOut }, index) => {
         const height = Math.max(4, (now / scale.end) * 100);
         return (
           <rect
-            key={`${index}`}
+            key={name}
             fill={isOut ? 'var(--out)' : 'var(--now)'}
             opacity={isOut ? 1 : 0.7}
             x={`${index * width + width * 0.15}%`}

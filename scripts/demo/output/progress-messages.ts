@@ -4,14 +4,14 @@ import type {
   HistoryEntry,
   MigrationEntry,
 } from '../../../src/api/generated/balance-policy.ts';
-import type { Observation } from '../../../src/commands/terminal/observation.ts';
+import type { Observation } from '../../../src/commands/terminal/dashboard.ts';
 import { printable } from '../../../src/commands/terminal/table.ts';
 import { durationOf } from '../../../src/presentation/relative-time.ts';
 
 /** Describes what changed between two observations, one line for each change. */
 export function progressMessages(before: Observation | undefined, after: Observation): string[] {
-  const old = before?.policy.status ?? {};
-  const status = after.policy.status ?? {};
+  const old = before?.status ?? {};
+  const { status } = after;
   return [
     ...trouble(old, status),
     ...ended(old, status),
@@ -30,7 +30,7 @@ function trouble(old: BalancePolicyStatus, { conditions }: BalancePolicyStatus):
 
 function evaluation(before: Observation | undefined, after: Observation): string[] {
   if (after.imbalances.length === (before?.imbalances.length ?? 0)) return [];
-  const { nodes = [], imbalance } = after.policy.status ?? {};
+  const { nodes = [], imbalance } = after.status;
   const loads = nodes.map(({ name, memory }) => `${printable(name)} ${memory ?? '-'}`).join(', ');
   return [`Imbalance ${imbalance?.value}, tolerated ${imbalance?.tolerance}; memory: ${loads}`];
 }

@@ -1,18 +1,18 @@
 import type { TextSink } from '../../../src/commands/command.ts';
-import { dashboard } from '../../../src/commands/terminal/dashboard.ts';
+import { dashboard, type Observation } from '../../../src/commands/terminal/dashboard.ts';
 import {
   createLiveScreen,
   type ScreenSize,
   screenSizeOf,
 } from '../../../src/commands/terminal/live-screen.ts';
-import type { Observation } from '../../../src/commands/terminal/observation.ts';
 import type { Style } from '../../../src/commands/terminal/style.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { progressMessages } from './progress-messages.ts';
 
 /** Shows the policy's status while it changes. */
 export interface Screen {
-  show(observation: Observation): void;
+  show(policy: StoredPolicy, observation: Observation): void;
   /** Stops updating. The last output stays on the terminal. */
   end(): void;
 }
@@ -38,9 +38,15 @@ function createDashboardScreen(output: NodeJS.WriteStream, style: Style, clock: 
   output.write('\n');
   const live = createLiveScreen({ stdout: output, screenSize: () => screenSizeOf(output) });
   return {
-    show: (observation) =>
+    show: (policy, observation) =>
       live.show((size) =>
-        screenLines(observation, { elapsedMs: performance.now() - start, now: clock.now() }, size, style),
+        screenLines(
+          policy,
+          observation,
+          { elapsedMs: performance.now() - start, now: clock.now() },
+          size,
+          style,
+        ),
       ),
     end: () => live.end(),
   };
@@ -55,12 +61,13 @@ export interface Moment {
 
 /** The dashboard with a title above it. */
 export function screenLines(
+  policy: StoredPolicy,
   observation: Observation,
   { elapsedMs, now }: Moment,
   { columns, rows }: ScreenSize,
   style: Style,
 ): readonly string[] {
-  const { namespace, name } = observation.policy.metadata;
+  const { namespace, name } = policy.metadata;
   const title = `BalancePolicy ${name} in namespace ${namespace}`;
   const elapsed = minutes(elapsedMs);
   const gap = ' '.repeat(Math.max(1, columns - 1 - title.length - elapsed.length));
@@ -79,7 +86,7 @@ function createPlainScreen(output: TextSink): Screen {
   let before: Observation | undefined;
   let ended = false;
   return {
-    show(observation) {
+    show(_, observation) {
       if (ended) return;
       const elapsed = `${((performance.now() - start) / 1000).toFixed(1)} s`.padStart(8);
       for (const line of progressMessages(before, observation)) output.write(`${elapsed}  ${line}\n`);

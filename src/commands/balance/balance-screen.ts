@@ -3,12 +3,10 @@ import type { PolicyStore } from '../../policy/policy.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
 import { plannedSteps } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
-import { nodeTable } from '../terminal/dashboard.ts';
+import { migrationTable, nodeTable, type Observation, observe } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';
-import { migrationTable } from '../terminal/migration-table.ts';
-import { observe, type StatusObservation } from '../terminal/observation.ts';
 import type { Style } from '../terminal/style.ts';
-import { fitsWidth } from '../terminal/table.ts';
+import { widest } from '../terminal/table.ts';
 
 /** Creates the live table that shows a run's migrations on a terminal. */
 export function createBalanceScreen(
@@ -18,14 +16,13 @@ export function createBalanceScreen(
 ) {
   const screen = createLiveScreen(io);
   const earlierIds = new Set(record.status.history?.map(({ id }) => id));
-  let observation = observe(undefined, record.policy, io.clock.now());
+  let observation = observe(undefined, record.status, io.clock.now());
   const now = () => io.clock.now();
 
   function refresh(): void {
     const { status } = record;
     const history = (status.history ?? []).filter(({ id }) => !earlierIds.has(id));
-    const policy = { ...record.policy, status: { ...status, history } };
-    observation = observe(observation, policy, now());
+    observation = observe(observation, { ...status, history }, now());
   }
 
   return {
@@ -56,20 +53,15 @@ function withGap(lines: readonly string[]): readonly string[] {
  * Renders the migration table. If the screen is large enough, the loads of the source and target nodes are
  * shown above the table.
  */
-function renderScreen(
-  observation: StatusObservation,
-  waiting: readonly StepView[],
-  view: View,
-): readonly string[] {
-  const { policy, maxWeight } = observation;
-  const { status = {} } = policy;
+function renderScreen(observation: Observation, waiting: readonly StepView[], view: View): readonly string[] {
+  const { status } = observation;
   const moves = [...(status.migrations ?? []), ...waiting, ...(status.history ?? [])];
   const nodes = (status.nodes ?? []).filter(({ name }) =>
     moves.some(({ source, target }) => name === source || name === target),
   );
   const migrations = migrationTable(observation, waiting, { ...view, rows: view.rows - 2 });
-  const loads = nodeTable({ ...status, nodes }, maxWeight, view);
+  const loads = nodeTable(observation, nodes, view);
   const loadsFit =
-    nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && fitsWidth(loads, view.columns);
+    nodes.length > 0 && loads.length + migrations.length + 3 < view.rows && widest(loads) < view.columns;
   return withGap(loadsFit && migrations.length > 0 ? [...loads, '', ...migrations] : migrations);
 }

@@ -23,7 +23,7 @@ Exit code: 0 yes, 3 no, 1 unknown.`,
     const objects = await readVisibleObjects(request);
     const all = objects.policies;
     const verdictOn = (policy: StoredPolicy) =>
-      viewFailover({ ...factsOfPolicy(policy, objects), policy }, now) ?? NOT_CONFIGURED;
+      viewFailover(factsOfPolicy(policy, objects), now) ?? NOT_CONFIGURED;
     const answers = outputPerPolicy(all, style, (policy) => {
       const verdict = verdictOn(policy);
       const { answer, message } = verdict;

@@ -1,10 +1,10 @@
-import { parseDuration } from '../../lib/duration.ts';
+import { DAY_MS, parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
-import { DAY_MS, durationOf } from '../../presentation/relative-time.ts';
+import { durationOf } from '../../presentation/relative-time.ts';
 import { clusterHistory } from '../../presentation/view-migrations.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import { outcomeOf } from '../terminal/migration-table.ts';
+import { outcomeOf } from '../terminal/guest-columns.ts';
 import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { joinSections, policyCommand, reportOf, titleOf } from './shared/policy-command.ts';
 import { selectedClusters, unreadableNotes } from './shared/selection.ts';

@@ -16,9 +16,8 @@ import { nextEvaluation, relativeTime } from '../../presentation/relative-time.t
 import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
-import { dashboard } from '../terminal/dashboard.ts';
+import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
-import { type Observation, observe } from '../terminal/observation.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
 import {
@@ -93,7 +92,7 @@ async function watch(request: PolicyRequest): Promise<CommandOutput> {
   try {
     while (!signal.aborted) {
       const [policy] = objects.policies;
-      before = policy && observe(before, withAllMigrations(policy, objects), io.clock.now());
+      before = policy && observe(before, statusWithAllMigrations(policy, objects), io.clock.now());
       screen.show(draw);
       try {
         await io.clock.sleep(REFRESH_MS, signal);
@@ -123,8 +122,9 @@ function render(
   const lines =
     objects.policies.length === 1
       ? onePolicy(
+          policy,
           factsOfPolicy(policy, objects),
-          observation ?? observe(undefined, withAllMigrations(policy, objects), request.io.clock.now()),
+          observation ?? observe(undefined, statusWithAllMigrations(policy, objects), request.io.clock.now()),
           request,
           { ...size, rows: size.rows - others.length },
         )
@@ -132,14 +132,11 @@ function render(
   return [...lines, ...others];
 }
 
-/**
- * Returns a copy of the policy whose status also lists the migrations of NodeMaintenances on the same
- * cluster, so that the tables show all migrations.
- */
-function withAllMigrations(policy: StoredPolicy, objects: VisibleObjects): StoredPolicy {
+/** Adds the migrations of the cluster's NodeMaintenances to the policy's status, so that the tables show all. */
+function statusWithAllMigrations(policy: StoredPolicy, objects: VisibleObjects) {
   const facts = factsOfPolicy(policy, objects);
   const migrations = statusesOf(facts).flatMap((each) => each.migrations ?? []);
-  return { ...policy, status: { ...policy.status, migrations, history: clusterHistory(facts) } };
+  return { ...policy.status, migrations, history: clusterHistory(facts) };
 }
 
 /**
@@ -159,13 +156,13 @@ function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyRequest):
 }
 
 function onePolicy(
+  policy: StoredPolicy,
   facts: ClusterFacts,
   observation: Observation,
   request: PolicyRequest,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
   const { io, style, wrap, commandFor } = request;
-  const { policy } = observation;
   const now = io.clock.now();
   const { headline, why, movability, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
@@ -225,7 +222,7 @@ function policyTable(objects: VisibleObjects, request: PolicyRequest): readonly 
     {
       title: 'MIGRATING',
       align: 'right',
-      cell: (policy) => String(withAllMigrations(policy, objects).status?.migrations?.length ?? 0),
+      cell: (policy) => String(statusWithAllMigrations(policy, objects).migrations.length),
     },
   ];
   return [

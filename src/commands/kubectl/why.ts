@@ -137,7 +137,7 @@ function reportedFacts(
   nodes: ExplainedGuests['nodes'],
   advice: StrategyAdviceView | undefined,
 ): readonly GuestFact[] {
-  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, MAX_NODES, advice);
+  const { why, rules, possible, uncertainty, obstacles } = explainGuest(guest, nodes, advice, MAX_NODES);
   const rulesNote = rules.length === 0 ? '' : ` Rules that apply to it: ${rules.join(', ')}.`;
   const where =
     possible.length === 0

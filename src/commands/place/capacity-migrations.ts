@@ -5,17 +5,16 @@ import type { CapacityForGuest, CapacityMigration } from '../../balancing/new-gu
 import { unitGuests } from '../../balancing/optimize/problem/unit.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { migrateCommand } from '../../presentation/guest-migrations.ts';
 import type { Style } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf, wrapText } from '../terminal/table.ts';
 
 export type CapacityMigrations = ReturnType<typeof withCommands>;
 
-/**
- * Adds a shell command to each migration that frees capacity for a new guest. The command must run as root on
- * the source node, because `qm` and `pct` only find local guests.
- */
+/** Adds a shell command to each migration that frees capacity for a new guest. */
 export function withCommands(capacity: CapacityForGuest, index: ClusterIndex) {
   const migrations = capacity.migrations.map((each) => ({ ...each, command: commandFor(each, index) }));
   return { ...capacity, migrations };
@@ -34,19 +33,12 @@ export function migrationsReport({ node, migrations }: CapacityMigrations): obje
   };
 }
 
-function memoryOf(migration: CapacityMigration): number {
-  return unitGuests(migration).reduce((sum, guest) => sum + memoryDemandBytes(guest), 0);
-}
-
 function commandFor({ guest, target }: CapacityMigration, index: ClusterIndex): string {
-  const { type, vmid, status, examination } = guest;
-  const isStopped = status === 'stopped';
-  if (type === 'lxc') return `pct migrate ${vmid} ${target}${isStopped ? '' : ' --restart'}`;
-  const copies = examination?.kind === 'Examined' && localDisks(examination, index).length > 0;
-  return `qm migrate ${vmid} ${target}${isStopped ? '' : ' --online'}${copies ? ' --with-local-disks' : ''}`;
+  const { status, examination } = guest;
+  const copiesDisks = examination?.kind === 'Examined' && localDisks(examination, index).length > 0;
+  return migrateCommand(guest, target, { isRunning: status !== 'stopped', copiesDisks });
 }
 
-/** Formats the table of migrations. */
 export function formatMigrations(capacity: CapacityMigrations, style: Style): readonly string[] {
   const { node, migrations } = capacity;
   const columns: readonly ItemColumn<CapacityMigrations['migrations'][number]>[] = [
@@ -54,23 +46,20 @@ export function formatMigrations(capacity: CapacityMigrations, style: Style): re
     { title: 'RUN ON', cell: ({ source }) => printable(source, 63) },
     { title: 'COMMAND', cell: ({ command }) => command },
     { title: 'GUEST', cell: ({ guest }) => printable(guest.name, 20) },
-    { title: 'MEMORY', align: 'right', cell: (migration) => formatBytes(memoryOf(migration)) },
+    {
+      title: 'MEMORY',
+      align: 'right',
+      cell: (each) => formatBytes(sumBy(unitGuests(each), memoryDemandBytes)),
+    },
   ];
   const queued = migrations.flatMap(({ guest }) => (guest.ha ? [String(guest.vmid)] : []));
+  const intro = `These migrations make room on ${printable(node, 63)}. With the guest it then uses ${describeLoads(capacity)}. Run one command after the other; nothing has been migrated.`;
+  const aboutHa = `Proxmox HA executes the migration of ${abbreviateList(queued)}, and its command returns immediately. Wait until the guest has arrived.`;
   return [
-    ...wrapText(
-      `These migrations make room on ${printable(node, 63)}. With the guest it then uses ${describeLoads(capacity)}. Run one command after the other; nothing has been migrated.`,
-    ),
+    ...wrapText(intro),
     '',
     ...tableOf(migrations, columns, style),
-    ...(queued.length === 0
-      ? []
-      : [
-          '',
-          ...wrapText(
-            `Proxmox HA executes the migration of ${abbreviateList(queued)}, and its command returns immediately. Wait until the guest has arrived.`,
-          ),
-        ]),
+    ...(queued.length === 0 ? [] : ['', ...wrapText(aboutHa)]),
   ];
 }
 

@@ -1,5 +1,7 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import type { Utilization } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
+import type { Style } from './style.ts';
 import { type ItemColumn, printable } from './table.ts';
 
 /** Columns shared by the guest and migration tables. */
@@ -20,4 +22,8 @@ export const LOADS: readonly ItemColumn<Utilization>[] = [
 
 export function nameColumn(maxLength: number) {
   return { title: 'NAME', cell: ({ name }: { readonly name: string }) => printable(name, maxLength) };
+}
+
+export function outcomeOf({ outcome }: HistoryEntry, style: Style): string {
+  return style(outcome === 'Succeeded' ? 'green' : 'red', outcome);
 }

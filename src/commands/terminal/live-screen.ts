@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import type { CommandIo, TextSink } from '../command.ts';
 import type { Style } from './style.ts';
 import { visibleLength } from './table.ts';
@@ -106,6 +107,5 @@ function firstRows(lines: readonly string[], { columns, rows }: ScreenSize): rea
 }
 
 function rowsOf(lines: readonly string[], columns: number): number {
-  const rows = lines.map((line) => Math.ceil(visibleLength(line) / columns));
-  return rows.reduce((sum, count) => sum + Math.max(1, count), 0);
+  return sumBy(lines, (line) => Math.max(1, Math.ceil(visibleLength(line) / columns)));
 }

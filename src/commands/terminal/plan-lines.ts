@@ -5,7 +5,7 @@ import { type MovabilitySummary, movabilityText } from '../../presentation/movab
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
 import type { Style } from './style.ts';
-import { type ItemColumn, printable, tableOf, visibleLength, wrapText } from './table.ts';
+import { type ItemColumn, printable, tableOf, widest, wrapText } from './table.ts';
 
 export interface TableView {
   /** The width that the table should fit. */
@@ -80,7 +80,7 @@ export function explainedLines<T extends Listed>(
       .flatMap((text) => wrapText(printable(text), columns - 1, INDENT))
       .map((line) => style('dim', line));
   const details = ({ purpose, reason, error }: T) => [isVerbose && purpose !== undefined && reason, error];
-  const start = widthOf(items, fitted) + 2;
+  const start = widest(tableOf(items, fitted)) + 2;
   const room = columns - 1 - start;
   if (room < MIN_REASON_WIDTH || items.every((item) => reasonOf(item) === ''))
     return tableOf(items, fitted, style, (item) => under([reasonOf(item), ...details(item)]));
@@ -124,9 +124,5 @@ export function fittedColumns<T extends Listed>(
     ...optional.map((_, index) => layout(short, index + 1)),
     layout(shortest, optional.length),
   ];
-  return layouts.find((each) => widthOf(items, each) < width) ?? layout(0, optional.length);
-}
-
-export function widthOf<T>(items: readonly T[], columns: readonly ItemColumn<T>[]): number {
-  return Math.max(...tableOf(items, columns).map(visibleLength));
+  return layouts.find((each) => widest(tableOf(items, each)) < width) ?? layout(0, optional.length);
 }

@@ -36,9 +36,7 @@ export function tableOf<T>(
 /** Renders an aligned table, titles first. Terminal styles in cells do not count towards the width. */
 export function formatTable(columns: readonly Column[], rows: readonly (readonly string[])[]): string[] {
   const titles = columns.map(({ title }) => title);
-  const widths = columns.map((_, index) =>
-    Math.max(...[titles, ...rows].map((cells) => visibleLength(cells[index] ?? ''))),
-  );
+  const widths = columns.map((_, index) => widest([titles, ...rows].map((cells) => cells[index] ?? '')));
   return [titles, ...rows].map((cells) =>
     columns
       .map(({ align }, index) => pad(cells[index] ?? '', widths[index] ?? 0, align ?? 'left'))
@@ -108,9 +106,9 @@ function pad(cell: string, width: number, align: 'left' | 'right'): string {
   return align === 'right' ? padding + cell : cell + padding;
 }
 
-/** Whether every line is shorter than the terminal's width. */
-export function fitsWidth(lines: readonly string[], columns: number): boolean {
-  return lines.every((line) => visibleLength(line) < columns);
+/** Returns the visible length of the longest line. */
+export function widest(lines: readonly string[]): number {
+  return Math.max(...lines.map(visibleLength));
 }
 
 export function visibleLength(text: string): number {

@@ -16,14 +16,12 @@ import {
   SHOWN_SEPARATELY,
   summarize,
 } from '../../policy/status/policy-conditions.ts';
-import type { NodeView } from '../../presentation/charts/node-view.ts';
 import { viewLoadSeries } from '../../presentation/charts/view-load-series.ts';
-import type { ClusterView, FailoverView } from '../../presentation/cluster-view.ts';
+import type { ClusterView, FailoverView, NodeView } from '../../presentation/cluster-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
-import type { PlanOptions } from '../plan/cluster-source.ts';
-import { type LoadedCluster, settingsFor } from '../plan/cluster-source.ts';
+import { type LoadedCluster, type PlanOptions, settingsFor } from '../plan/cluster-source.ts';
 import { type ExplainedPlan, explainPlan } from '../plan/explained-plan.ts';
 import { pageAssets } from './assets.ts';
 import { savedDocument } from './document.ts';

@@ -1,5 +1,5 @@
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import type { NodeView, Scale } from './node-view.ts';
+import type { NodeView, Scale } from '../cluster-view.ts';
 
 const MAX_NAMED = 3;
 

@@ -1,3 +1,5 @@
+import { sumBy } from '../../lib/collections.ts';
+
 export interface Rectangle {
   readonly x: number;
   readonly y: number;
@@ -16,7 +18,7 @@ export function layOutTreemap<T extends { readonly bytes: number }>(
   area: Rectangle,
 ): readonly (Rectangle & { readonly item: T })[] {
   if (items.length <= 1) return items.map((item) => ({ ...area, item }));
-  const total = items.reduce((sum, { bytes }) => sum + bytes, 0);
+  const total = sumBy(items, ({ bytes }) => bytes);
   let count = 0;
   let taken = 0;
   for (const { bytes } of items) {

@@ -6,6 +6,7 @@ import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
+import { isRebooting } from '../current-nodes.ts';
 import { severityOf } from './severity.ts';
 
 /** The problem titles for specific Ready reasons. Other reasons get a default title. */
@@ -37,9 +38,9 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
       ? fromCondition(authorized, 'TokenExpiring', 'The token expires soon')
       : []),
     ...maintenances.filter((each) => !isConsequence(each)).flatMap(maintenanceProblems),
-    ...[...maintenances, ...(policy ? [policy] : [])].flatMap(({ status }) =>
+    ...[...maintenances, policy].flatMap((owner) =>
       fromCondition(
-        findCondition(status?.conditions, 'GuestsDisplaced'),
+        findCondition(owner?.status?.conditions, 'GuestsDisplaced'),
         'GuestsDisplaced',
         'Guests are away from the node they depend on',
       ),
@@ -56,7 +57,7 @@ function withRebootNote(problem: Problem, maintenances: readonly StoredMaintenan
   if (problem.kind !== 'NoFailover') return problem;
   const notes = maintenances.flatMap(({ metadata, status }) =>
     (status?.nodes ?? [])
-      .filter(({ state }) => state === 'Rebooting')
+      .filter(isRebooting)
       .map(({ name }) => `Maintenance ${metadata.name} is rebooting ${name}, which should return by itself.`),
   );
   return { ...problem, message: [...notes, problem.message].join(' ') };
@@ -120,12 +121,8 @@ function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
   const count = countViolations(status);
   if (count <= 0 || isRunning(status)) return [];
   const outlook = status.plan?.migrationCount ? 'The plan has not run yet.' : 'No migration is planned.';
-  return [
-    {
-      ...broken,
-      message: `The last evaluation found ${countOf(count, 'violation')} of required rules. ${outlook}`,
-    },
-  ];
+  const message = `The last evaluation found ${countOf(count, 'violation')} of required rules. ${outlook}`;
+  return [{ ...broken, message }];
 }
 
 /**

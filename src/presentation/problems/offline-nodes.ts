@@ -3,9 +3,10 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { offlineAtNewerProbe } from '../current-nodes.ts';
+import { maintainedNames, offlineAtNewerProbe, offlineNames } from '../current-nodes.ts';
 import { guestLabel } from '../guest-migrations.ts';
 import { reportedGuests } from '../guest-reasons.ts';
 
@@ -17,7 +18,7 @@ const ADVICE = 'Run `pvecm status` on another node.';
  */
 export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
   const offline = namedOffline(facts);
-  const maintained = maintainedNodes(facts);
+  const maintained = maintainedNames(facts, mayBeOff);
   const down = offline.filter((name) => !maintained.includes(name) && !isDrained(name, facts));
   const named = down.length === 0 ? [] : [describeNodes(down, facts)];
   const { total = 0, online = 0 } = facts.cluster?.status?.nodes ?? {};
@@ -31,29 +32,21 @@ export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
 
 /** Returns the nodes that were offline when last read, except those whose reboot has ended since. */
 function namedOffline(facts: ClusterFacts): readonly string[] {
-  const { nodes = [], lastEvaluationTime } = facts.policy?.status ?? {};
+  const { nodes, lastEvaluationTime } = facts.policy?.status ?? {};
   const probed = offlineAtNewerProbe(facts);
   const rebooted = rebootedSince(probed ? facts.cluster?.status?.lastProbeTime : lastEvaluationTime, facts);
-  const offline = probed ?? nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
-  return offline.filter((name) => !rebooted.includes(name));
+  return (probed ?? offlineNames(nodes)).filter((name) => !rebooted.includes(name));
 }
 
 /** Returns the nodes that came back from a maintenance's reboot after the given time. */
-function rebootedSince(time: string | undefined, { maintenances }: ClusterFacts): readonly string[] {
-  return maintenances
-    .flatMap(({ status }) => status?.nodes ?? [])
-    .filter(({ doneTime = '' }) => Date.parse(doneTime) > Date.parse(time ?? ''))
-    .map(({ name }) => name);
+function rebootedSince(time: string | undefined, facts: ClusterFacts): readonly string[] {
+  return maintainedNames(facts, ({ doneTime = '' }) => Date.parse(doneTime) > Date.parse(time ?? ''));
 }
 
-/** Returns the nodes that a maintenance is rebooting, or has drained so that they can be switched off. */
-function maintainedNodes({ maintenances }: ClusterFacts): readonly string[] {
-  return maintenances.flatMap(({ spec, status }) => {
-    const states: readonly MaintainedNode['state'][] = rebootsNodes(spec.action)
-      ? ['Rebooting', 'Settling', 'Returning']
-      : ['Drained'];
-    return (status?.nodes ?? []).filter(({ state }) => states.includes(state)).map(({ name }) => name);
-  });
+/** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off. */
+function mayBeOff({ state }: MaintainedNode, { spec }: StoredMaintenance): boolean {
+  if (!rebootsNodes(spec.action)) return state === 'Drained';
+  return state === 'Rebooting' || state === 'Settling' || state === 'Returning';
 }
 
 function isDrained(node: string, { policy }: ClusterFacts): boolean {

@@ -30,10 +30,7 @@ export function stalenessProblems(facts: ClusterFacts, now: number): readonly Pr
  * Appends a caveat to a message if the Lease's state is unknown, because a dead operator then goes unnoticed
  * until an evaluation is overdue. Without a policy nothing becomes overdue, so a missing Lease counts too.
  */
-export function withLeaseCaveat(
-  message: string,
-  { policy, lease }: Pick<ClusterFacts, 'policy' | 'lease'>,
-): string {
+export function withLeaseCaveat(message: string, { policy, lease }: ClusterFacts): string {
   const isUnknown = lease === undefined ? policy === undefined : lease.kind === 'Unknown';
   if (!isUnknown) return message;
   return `${message} It is unknown whether the operator is running, so this may be stale.`.trimStart();

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { minBy, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import {
   type LoadSample,
@@ -7,7 +8,7 @@ import {
   timeTicks,
 } from '../../presentation/charts/load-chart.ts';
 import { shortTime } from '../components/times.tsx';
-import { percent, ValueAxis } from './axis.tsx';
+import { percent, ValueAxis } from './parts.tsx';
 
 /** One or more migrations that ended at one time. */
 export interface MigrationMark {
@@ -134,7 +135,7 @@ function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (
           <svg y={isFailed ? '-100%' : 0} aria-hidden="true">
             <rect x="-10" y="-8" width="20" height="16" rx={isFailed ? 1 : 8} />
             <text y="4" text-anchor="middle">
-              {members.reduce((sum, { count }) => sum + count, 0)}
+              {sumBy(members, ({ count }) => count)}
             </text>
           </svg>
         </svg>
@@ -145,10 +146,8 @@ function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (
 
 /** Returns the sample nearest to a time, or undefined if the time is in a gap. */
 function sampleAt(periods: readonly Period[], timeMs: number): LoadSample | undefined {
-  const distance = (sample: LoadSample) => Math.abs(sample.timeMs - timeMs);
-  return periods
-    .findLast(({ fromMs }) => fromMs <= timeMs)
-    ?.samples.toSorted((a, b) => distance(a) - distance(b))[0];
+  const { samples = [] } = periods.findLast(({ fromMs }) => fromMs <= timeMs) ?? {};
+  return minBy(samples, (sample) => Math.abs(sample.timeMs - timeMs));
 }
 
 function describeSample(sample: LoadSample | undefined, resource: LoadPlotProps['resource']): string {

@@ -1,5 +1,4 @@
-import type { NodeView } from '../../presentation/charts/node-view.ts';
-import type { StepView } from '../../presentation/cluster-view.ts';
+import type { NodeView, StepView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 
 /** The height of a row in the node table. It must match charts.css. */

@@ -1,16 +1,15 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { countOf, present } from '../../lib/text/listing.ts';
-import type { NodeView } from '../../presentation/charts/node-view.ts';
 import { layOutTreemap } from '../../presentation/charts/treemap.ts';
-import type { ClusterView } from '../../presentation/cluster-view.ts';
+import type { ClusterView, NodeView } from '../../presentation/cluster-view.ts';
 import { explainGuest, type ReportedGuests } from '../../presentation/guest-reasons.ts';
 import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
 import { QuotedCode } from '../components/quoted-code.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
 import { GuestExplanationPanel } from '../sections/guest-search.tsx';
-import { percent } from './axis.tsx';
 import { StateBadge, Verdict } from './node-labels.tsx';
+import { percent } from './parts.tsx';
 
 interface NodeDetailsProps {
   readonly node: NodeView;
@@ -121,11 +120,7 @@ function Guests({
           );
         })}
       </ul>
-      {guest && (
-        <GuestExplanationPanel
-          {...explainGuest(guest, reports.nodes, reports.nodes.length, strategyAdvice)}
-        />
-      )}
+      {guest && <GuestExplanationPanel {...explainGuest(guest, reports.nodes, strategyAdvice)} />}
     </>
   );
 }

@@ -1,14 +1,12 @@
 import { useState } from 'preact/hooks';
 import { formatLoad, rankNodes, summarizeScale } from '../../presentation/charts/node-summaries.ts';
-import type { NodeView, Scale } from '../../presentation/charts/node-view.ts';
-import { percent, ValueAxis } from './axis.tsx';
-import { MarkShape } from './mark.tsx';
+import type { NodeView, Scale } from '../../presentation/cluster-view.ts';
+import type { NodeSelection } from './node-rows.tsx';
+import { Mark, percent, ValueAxis } from './parts.tsx';
 
-interface RankedNodesChartProps {
+interface RankedNodesChartProps extends NodeSelection {
   readonly scale: Scale;
   readonly nodes: readonly NodeView[];
-  readonly selected: string | undefined;
-  readonly select: (node: string) => void;
 }
 
 /**
@@ -56,8 +54,8 @@ export function RankedNodesChart({ scale, nodes, selected, select }: RankedNodes
           >
             <rect width="100%" height="100%" />
             <line class={isOut ? 'stem out' : 'stem'} x1="50%" x2="50%" y1="100%" y2={y(now)} />
-            {after !== undefined && <Point y={y(after)} kind="after" size={size + 0.1} />}
-            <Point y={y(now)} kind={isOut ? 'out' : 'now'} size={isOut ? size + 0.15 : size} />
+            {after !== undefined && <Mark y={y(after)} kind="after" size={size + 0.1} />}
+            <Mark y={y(now)} kind={isOut ? 'out' : 'now'} size={isOut ? size + 0.15 : size} />
           </svg>
         ))}
       </svg>
@@ -66,17 +64,5 @@ export function RankedNodesChart({ scale, nodes, selected, select }: RankedNodes
         {active?.after !== undefined && `, ${format(active.after)} after the plan`}
       </p>
     </figure>
-  );
-}
-
-type PointProps = Parameters<typeof MarkShape>[0] & { readonly y: string; readonly size: number };
-
-function Point({ y, kind, size }: PointProps) {
-  return (
-    <svg x="50%" y={y} aria-hidden="true">
-      <g transform={`scale(${size})`}>
-        <MarkShape kind={kind} />
-      </g>
-    </svg>
   );
 }

@@ -1,5 +1,5 @@
 import { countOf } from '../../lib/text/listing.ts';
-import type { NodeFailoverView, NodeState } from '../../presentation/charts/node-view.ts';
+import type { FailoverView, NodeState } from '../../presentation/cluster-view.ts';
 
 const STATES: Readonly<Record<Exclude<NodeState, 'Active'>, readonly [label: string, tone: string]>> = {
   Overloaded: ['overloaded', 'tone-bad'],
@@ -21,7 +21,7 @@ export function StateBadge({ state }: { readonly state: NodeState }) {
  * A badge that shows whether the cluster survives the loss of a node. It is green only if all of the node's
  * guests can restart elsewhere.
  */
-export function Verdict({ answer, guestsDown }: NodeFailoverView) {
+export function Verdict({ answer, guestsDown }: FailoverView) {
   if (answer === 'Unknown') return <span class="node-badge">Unknown</span>;
   if (answer === 'No') return <span class="node-badge tone-bad">No</span>;
   if (guestsDown) return <span class="node-badge tone-warn">Yes, except {countOf(guestsDown, 'guest')}</span>;

@@ -1,17 +1,18 @@
 import { formatLoad } from '../../presentation/charts/node-summaries.ts';
-import type { NodesView, NodeView, Scale } from '../../presentation/charts/node-view.ts';
-import type { StepView } from '../../presentation/cluster-view.ts';
+import type { NodesView, NodeView, Scale, StepView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
-import { percent } from './axis.tsx';
-import { MarkShape } from './mark.tsx';
 import { MigrationCell, ROW_PX } from './migration-arrows.tsx';
 import { StateBadge, Verdict } from './node-labels.tsx';
+import { Mark, percent } from './parts.tsx';
 
-interface NodeRowsProps extends NodesView {
-  /** The migrations to draw as arrows. */
-  readonly steps: readonly StepView[];
+export interface NodeSelection {
   readonly selected: string | undefined;
   readonly select: (node: string) => void;
+}
+
+interface NodeRowsProps extends NodesView, NodeSelection {
+  /** The migrations to draw as arrows. */
+  readonly steps: readonly StepView[];
 }
 
 /** A table with each node's arriving guests, loads and failover verdict. */
@@ -88,14 +89,8 @@ function Track({ scale, node }: { readonly scale: Scale; readonly node: NodeView
           )}
           <line class="axis" x2="100%" y1="50%" y2="50%" />
           <line class={isOut ? 'stem out' : 'stem'} x2={x(now)} y1="50%" y2="50%" />
-          {changes && (
-            <svg x={x(after)} y="50%" aria-hidden="true">
-              <MarkShape kind="after" />
-            </svg>
-          )}
-          <svg x={x(now)} y="50%" aria-hidden="true">
-            <MarkShape kind={isOut ? 'out' : 'now'} />
-          </svg>
+          {changes && <Mark kind="after" x={x(after)} />}
+          <Mark kind={isOut ? 'out' : 'now'} x={x(now)} />
         </svg>
         <span class={isOut ? 'figure is-out' : 'figure'}>
           {node.isEstimated && '≈'}

@@ -4,15 +4,14 @@ import {
   summarizeNodeFailover,
   summarizeScale,
 } from '../../presentation/charts/node-summaries.ts';
-import type { NodesView } from '../../presentation/charts/node-view.ts';
-import type { ClusterView } from '../../presentation/cluster-view.ts';
+import type { ClusterView, NodesView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { Ago } from '../components/times.tsx';
 import type { Source } from '../data/source.ts';
-import { Mark } from './mark.tsx';
 import { NodeDetails } from './node-details.tsx';
 import { RankedNodesChart } from './node-field.tsx';
 import { NodeRows } from './node-rows.tsx';
+import { Mark } from './parts.tsx';
 
 /**
  * The maximum number of nodes that get a table row each. A larger cluster gets one chart per load metric, and
@@ -142,22 +141,17 @@ function FailoverNote({ nodes }: Pick<NodesView, 'nodes'>) {
 
 function Legend({ nodes, scales }: NodesView) {
   const loads = nodes.flatMap((node) => Object.values(node.loads));
+  const icon = (kind: 'now' | 'out' | 'after') => (
+    <svg width="14" height="14" aria-hidden="true">
+      <Mark kind={kind} />
+    </svg>
+  );
   return (
     <>
       <ul class="legend" aria-label="Legend of the nodes">
-        <li>
-          <Mark kind="now" /> load
-        </li>
-        {loads.some(({ isOut }) => isOut) && (
-          <li>
-            <Mark kind="out" /> outlier
-          </li>
-        )}
-        {loads.some(({ after }) => after !== undefined) && (
-          <li>
-            <Mark kind="after" /> after the plan
-          </li>
-        )}
+        <li>{icon('now')} load</li>
+        {loads.some(({ isOut }) => isOut) && <li>{icon('out')} outlier</li>}
+        {loads.some(({ after }) => after !== undefined) && <li>{icon('after')} after the plan</li>}
         {scales.some(({ band }) => band) && (
           <li>
             <i class="band" /> as wide as the tolerance, around the middle node

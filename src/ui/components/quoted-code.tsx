@@ -8,3 +8,18 @@ export function QuotedCode({ text }: { readonly text: string }) {
     </>
   );
 }
+
+interface MessageProps {
+  readonly as?: 'p' | 'li' | 'dt' | 'dd';
+  readonly class?: string;
+  readonly text: string;
+}
+
+/** An element that holds only a message. It is a paragraph by default. */
+export function Message({ as: Element = 'p', text, ...attributes }: MessageProps) {
+  return (
+    <Element {...attributes}>
+      <QuotedCode text={text} />
+    </Element>
+  );
+}

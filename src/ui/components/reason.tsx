@@ -1,4 +1,4 @@
-import { QuotedCode } from './quoted-code.tsx';
+import { Message } from './quoted-code.tsx';
 
 interface ReasonProps {
   readonly purpose: string | undefined;
@@ -10,20 +10,13 @@ interface ReasonProps {
  * so its reason is shown whole.
  */
 export function Reason({ purpose, reason }: ReasonProps) {
-  if (purpose === undefined)
-    return (
-      <p>
-        <QuotedCode text={reason} />
-      </p>
-    );
+  if (purpose === undefined) return <Message text={reason} />;
   return (
     <details class="reason">
       <summary>
         {purpose} <u>Numbers</u>
       </summary>
-      <p>
-        <QuotedCode text={reason} />
-      </p>
+      <Message text={reason} />
     </details>
   );
 }

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { DAY_MS, nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import { DAY_MS } from '../../lib/duration.ts';
+import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
 
 /** Returns the current time, and re-renders every second while the tab is visible. */
 export function useNow(): number {
@@ -32,7 +33,8 @@ const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' })
 const WEEKDAY = new Intl.DateTimeFormat('en-GB', { weekday: 'short' });
 
 /** Formats a local time as `14:32` today, `Mon 14:32` within a week, and `14 Dec 14:32` otherwise. */
-export function shortTime(time: string | number, now = Date.now()): string {
+export function shortTime(time: string | number): string {
+  const now = Date.now();
   const date = new Date(time);
   const clock = CLOCK.format(date);
   if (date.toDateString() === new Date(now).toDateString()) return clock;

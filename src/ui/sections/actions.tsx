@@ -25,7 +25,7 @@ export interface Actions {
 
 interface Notice {
   readonly action: UiAction;
-  readonly state: 'Pending' | 'Unknown' | ActionResult['outcome'];
+  readonly outcome: 'Pending' | 'Unknown' | ActionResult['outcome'];
   readonly lines: readonly ActionLine[];
   /** When the action ended, in milliseconds since the epoch. It shows the user how old the notice is. */
   readonly endedAt?: number;
@@ -41,7 +41,7 @@ const LABELS: Readonly<Record<UiAction['kind'], string>> = {
   StopEverything: 'Stop everything',
 };
 
-const STATE_LABELS: Readonly<Record<Notice['state'], string>> = {
+const OUTCOME_LABELS: Readonly<Record<Notice['outcome'], string>> = {
   Pending: 'pending',
   Done: 'done',
   Unconfirmed: 'not confirmed',
@@ -49,8 +49,12 @@ const STATE_LABELS: Readonly<Record<Notice['state'], string>> = {
   Unknown: 'outcome unknown',
 };
 
-const CONNECTION_LOST =
-  'The connection to `kubectl cslb ui` failed. Use `kubectl cslb` in a terminal to check the state and try again.';
+const CONNECTION_LOST = {
+  ...failedAction(
+    'The connection to `kubectl cslb ui` failed. Use `kubectl cslb` in a terminal to check the state and try again.',
+  ),
+  outcome: 'Unknown',
+} as const;
 
 /**
  * A hook that returns `actions` for the buttons, and `notices` that show each action's progress and result.
@@ -60,21 +64,19 @@ export function useActions(source: Source, page: UiState | undefined) {
   const [notices, setNotices] = useState<readonly Notice[]>([]);
   const permissions = page?.denials;
   const isPending = (action: UiAction) =>
-    notices.some((each) => each.state === 'Pending' && keyOf(each.action) === keyOf(action));
+    notices.some((each) => each.outcome === 'Pending' && keyOf(each.action) === keyOf(action));
   const denial = (action: UiAction) => denialOf(action, permissions ?? {});
 
   async function execute(action: UiAction): Promise<Notice> {
     const denied = denial(action);
-    return await (denied ? Promise.resolve(failedAction(denied)) : source.act(action)).then(
-      ({ outcome, lines }): Notice => ({ action, state: outcome, lines }),
-      (): Notice => ({ action, state: 'Unknown', lines: [{ level: 'error', text: CONNECTION_LOST }] }),
-    );
+    const result = denied ? failedAction(denied) : await source.act(action).catch(() => CONNECTION_LOST);
+    return { action, ...result };
   }
 
   async function run(action: UiAction): Promise<void> {
     if (isPending(action)) return;
-    const pending: Notice = { action, state: 'Pending', lines: [] };
-    setNotices((all) => [...all.filter(({ state }) => state === 'Pending'), pending]);
+    const pending: Notice = { action, outcome: 'Pending', lines: [] };
+    setNotices((all) => [...all.filter(({ outcome }) => outcome === 'Pending'), pending]);
     const result = { ...(await execute(action)), endedAt: Date.now() };
     setNotices((all) => all.map((each) => (each === pending ? result : each)));
   }
@@ -117,23 +119,23 @@ function denialOf(action: UiAction, permissions: NonNullable<UiState['denials']>
 /** How long an action may be pending before the notice explains the delay. */
 const SLOW_ACTION_MS = 2_000;
 
-function NoticeBox({ action, state, lines, endedAt, close }: Notice & { readonly close: () => void }) {
+function NoticeBox({ action, outcome, lines, endedAt, close }: Notice & { readonly close: () => void }) {
   const [isSlow, setSlow] = useState(false);
   useEffect(() => {
     setSlow(false);
-    if (state !== 'Pending') return undefined;
+    if (outcome !== 'Pending') return undefined;
     const timer = setTimeout(() => setSlow(true), SLOW_ACTION_MS);
     return () => clearTimeout(timer);
-  }, [state]);
+  }, [outcome]);
   const isStop = action.kind === 'StopEverything';
   const delay = isStop
     ? 'Not confirmed yet, trying again for up to five minutes.'
     : 'Waiting for a response.';
   return (
-    <div class="notice" data-state={STATE_LABELS[state]}>
-      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${STATE_LABELS[state]}`}</b>
+    <div class="notice" data-state={OUTCOME_LABELS[outcome]}>
+      <b>{`${LABELS[action.kind]}${isStop ? '' : ` ${action.name}`}: ${OUTCOME_LABELS[outcome]}`}</b>
       {endedAt !== undefined && ` at ${shortTime(endedAt)}`}
-      {state === 'Pending' ? (
+      {outcome === 'Pending' ? (
         isSlow && <p>{delay}</p>
       ) : (
         <>

@@ -8,7 +8,7 @@ import {
   type GuestExplanation,
   meaningOf,
 } from '../../presentation/guest-reasons.ts';
-import { QuotedCode } from '../components/quoted-code.tsx';
+import { Message, QuotedCode } from '../components/quoted-code.tsx';
 import { VirtualList } from '../components/virtual-list.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
@@ -79,7 +79,7 @@ export function GuestSearch({ source, blocked = [], ...cluster }: GuestSearchPro
         </p>
       )}
       {guest && !migration && (
-        <GuestExplanationPanel {...explainGuest(guest, nodes, nodes.length, cluster.strategyAdvice)} />
+        <GuestExplanationPanel {...explainGuest(guest, nodes, cluster.strategyAdvice)} />
       )}
       {guest && chosen !== undefined && matching.length > 1 && (
         <button type="button" class="more" onClick={() => setChosen(undefined)}>
@@ -100,23 +100,15 @@ export function GuestExplanationPanel(explanation: GuestExplanation) {
   const { why, strategyAdvice, rules, possible, uncertainty, obstacles } = explanation;
   return (
     <div class="answer" role="status">
-      <p class="said">
-        <QuotedCode text={why} />
-      </p>
-      {strategyAdvice && (
-        <p>
-          <QuotedCode text={strategyAdvice.message} />
-        </p>
-      )}
+      <Message class="said" text={why} />
+      {strategyAdvice && <Message text={strategyAdvice.message} />}
       {rules.length > 0 && (
         <p>
           Held by <b>{rules.join(', ')}</b>.
         </p>
       )}
       {possible.length === 0 ? (
-        <p>
-          <QuotedCode text={uncertainty ?? 'It could go to no other node.'} />
-        </p>
+        <Message text={uncertainty ?? 'It could go to no other node.'} />
       ) : (
         <p>
           If enough memory is free, it could go to <b>{abbreviateList(possible)}</b>.
@@ -127,9 +119,7 @@ export function GuestExplanationPanel(explanation: GuestExplanation) {
           <summary>Why not to {abbreviateList(obstacles.flatMap(({ nodes }) => nodes))}</summary>
           <ul>
             {obstacles.map(({ why: obstacle }) => (
-              <li key={obstacle}>
-                <QuotedCode text={obstacle} />
-              </li>
+              <Message as="li" key={obstacle} text={obstacle} />
             ))}
           </ul>
         </details>

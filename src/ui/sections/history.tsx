@@ -2,7 +2,7 @@ import { countOf } from '../../lib/text/listing.ts';
 import type { HistoryView, PastMigration } from '../../presentation/cluster-view.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
 import { FirstItems } from '../components/first-items.tsx';
-import { QuotedCode } from '../components/quoted-code.tsx';
+import { Message } from '../components/quoted-code.tsx';
 import { Reason } from '../components/reason.tsx';
 import { shortTime } from '../components/times.tsx';
 
@@ -60,11 +60,7 @@ function HistoryItem(entry: PastMigration) {
         </summary>
         <div class="more-of-it">
           {reason && <Reason purpose={entry.purpose} reason={reason} />}
-          {!hasSucceeded && message && (
-            <p>
-              <QuotedCode text={message} />
-            </p>
-          )}
+          {!hasSucceeded && message && <Message text={message} />}
           {entry.downtime && <p>Downtime: {entry.downtime}</p>}
           {undo && (
             <>

@@ -1,7 +1,7 @@
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
-import { QuotedCode } from '../components/quoted-code.tsx';
+import { Message } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
 import { Ago } from '../components/times.tsx';
 
@@ -18,9 +18,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
             <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
             {suspended && ', suspended'}
           </p>
-          <p class="quiet">
-            <QuotedCode text={message} />
-          </p>
+          <Message class="quiet" text={message} />
           <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
             {(node) => (
               <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
@@ -63,11 +61,7 @@ function Node({ name, state, done, steps, isActive, isFailed, since, message }: 
           </>
         )}
       </span>
-      {message && (
-        <p>
-          <QuotedCode text={message} />
-        </p>
-      )}
+      {message && <Message text={message} />}
     </li>
   );
 }
@@ -89,21 +83,15 @@ function Preview({ turns, remedies }: PreviewView) {
             ))}
             {isEmpty && <dd class="quiet">no guest has to leave</dd>}
             {notes.map((note) => (
-              <dd key={note} class="quiet">
-                <QuotedCode text={note} />
-              </dd>
+              <Message as="dd" key={note} class="quiet" text={note} />
             ))}
           </div>
         ))}
         {remedies.map(({ advice, blockers }) => (
           <div key={advice}>
-            <dt>
-              <QuotedCode text={advice} />
-            </dt>
+            <Message as="dt" text={advice} />
             {blockers.map((blocker) => (
-              <dd key={blocker}>
-                <QuotedCode text={blocker} />
-              </dd>
+              <Message as="dd" key={blocker} text={blocker} />
             ))}
           </div>
         ))}

@@ -1,7 +1,7 @@
 import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { FirstItems } from '../components/first-items.tsx';
-import { QuotedCode } from '../components/quoted-code.tsx';
+import { Message } from '../components/quoted-code.tsx';
 import { Reason } from '../components/reason.tsx';
 
 interface Freshness {
@@ -65,11 +65,7 @@ function Step(step: StepView & Freshness) {
           {progress}
         </progress>
       )}
-      {step.error && (
-        <p class="failed">
-          <QuotedCode text={step.error} />
-        </p>
-      )}
+      {step.error && <Message class="failed" text={step.error} />}
       {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
       {reason && <Reason purpose={step.purpose} reason={reason} />}
       {companions.length > 0 && (

@@ -1,4 +1,9 @@
-import { type ClusterView, type Problem, SEVERITY_INDICATORS } from '../../presentation/cluster-view.ts';
+import {
+  type ClusterView,
+  type FailoverView,
+  type Problem,
+  SEVERITY_INDICATORS,
+} from '../../presentation/cluster-view.ts';
 import type { ConnectionProblem } from '../../presentation/ui-data.ts';
 import { QuotedCode } from '../components/quoted-code.tsx';
 import { StatusIcon } from '../components/status-icon.tsx';
@@ -53,29 +58,22 @@ export function StaleBanner({ since, message }: ConnectionProblem) {
   );
 }
 
-/** Marks a view as outdated, so that it does not claim that the cluster is healthy or making progress. */
+/**
+ * Marks a view as outdated, so that it does not claim that the cluster is healthy or making progress, or that
+ * losing a node is safe.
+ */
 export function asLastKnown(cluster: ClusterView): ClusterView {
-  const { problems, indicator, headline } = cluster;
+  const { problems, indicator, headline, nodes, failover } = cluster;
+  const withoutYes = (verdict: FailoverView | undefined): FailoverView | undefined =>
+    verdict?.answer === 'Yes'
+      ? { answer: 'Unknown', message: 'The cluster may have changed since the last check.' }
+      : verdict;
   return {
-    ...withoutPositiveVerdicts(cluster),
+    ...cluster,
     indicator: problems.length > 0 ? indicator : 'Unknown',
     headline: `Last known: ${headline}`,
     next: undefined,
-  };
-}
-
-/**
- * Changes `Yes` failover verdicts to `Unknown`. Outdated data must never suggest that losing a node is safe.
- */
-function withoutPositiveVerdicts(cluster: ClusterView): ClusterView {
-  const { nodes, failover } = cluster;
-  const unknown = {
-    answer: 'Unknown',
-    message: 'The cluster may have changed since the last check.',
-  } as const;
-  return {
-    ...cluster,
-    failover: failover?.answer === 'Yes' ? unknown : failover,
-    nodes: nodes.map((node) => (node.failover?.answer === 'Yes' ? { ...node, failover: unknown } : node)),
+    failover: withoutYes(failover),
+    nodes: nodes.map((node) => ({ ...node, failover: withoutYes(node.failover) })),
   };
 }

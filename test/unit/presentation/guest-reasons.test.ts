@@ -56,7 +56,12 @@ describe('the explanation of why a guest stays', () => {
     const { possible, obstacles } = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes);
     expect(possible).to.deep.equal(['pve4']);
     expect(obstacles).to.deep.equal([{ nodes: away, why: `${detail} (pve2, pve3, pve5)` }]);
-    const [short] = explainGuest({ ...GUEST, obstacles: [{ detail, nodes: away }] }, nodes, 2).obstacles;
+    const [short] = explainGuest(
+      { ...GUEST, obstacles: [{ detail, nodes: away }] },
+      nodes,
+      undefined,
+      2,
+    ).obstacles;
     expect(short?.why).to.equal(`${detail} (pve2, pve3 and 1 more)`);
   });
 });

@@ -31,7 +31,7 @@ function viewOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory')
     mean,
     resources: [{ name: 'memory', spread: '' }],
   };
-  return viewNodes({ policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
+  return viewNodes({ name: 'lab', maintenances: [], policy: demoPolicy({ nodes: entries, imbalance }) }, 0);
 }
 
 function summaryOf(loads: readonly number[], scale: 'memory' | 'weight' = 'memory') {
@@ -97,7 +97,10 @@ describe('the failover verdict of each node', () => {
   const UNKNOWN = ['Unknown', 'Unknown', 'Unknown'];
   let world: ReturnType<typeof createPolicyWorld>;
   const verdicts = (laterMs = 0) =>
-    viewNodes({ policy: world.policy() }, world.clock.now() + laterMs).nodes.map(({ failover }) => failover);
+    viewNodes(
+      { name: 'lab', maintenances: [], policy: world.policy() },
+      world.clock.now() + laterMs,
+    ).nodes.map(({ failover }) => failover);
   const answers = (laterMs = 0) => verdicts(laterMs).map((verdict) => verdict?.answer);
 
   beforeEach(async () => {
@@ -146,7 +149,10 @@ describe('the failover verdict of each node', () => {
       demoMaintenance({ nodes: [{ name: 'pve2', state: 'Rebooting', since: '2026-01-01T00:00:00Z' }] }),
     ];
     for (const newer of [{ cluster }, { maintenances }]) {
-      const { nodes } = viewNodes({ policy: world.policy(), ...newer }, world.clock.now());
+      const { nodes } = viewNodes(
+        { name: 'lab', maintenances: [], policy: world.policy(), ...newer },
+        world.clock.now(),
+      );
       expect(nodes.map(({ failover }) => failover?.answer)).to.deep.equal(UNKNOWN);
     }
   });
@@ -162,7 +168,10 @@ describe('the failover verdict of each node', () => {
 
 describe('the state of each node', () => {
   it('marks the node that a maintenance is working on', () => {
-    const { nodes } = viewNodes({ policy: policyWith(), maintenances: [drainingMaintenance()] }, NOW);
+    const { nodes } = viewNodes(
+      { name: 'lab', policy: policyWith(), maintenances: [drainingMaintenance()] },
+      NOW,
+    );
     expect(nodes.map(({ state }) => state)).to.deep.equal(['Maintenance', 'Active', 'Active']);
   });
 });

@@ -2,10 +2,9 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import { dashboard } from '../../../../src/commands/terminal/dashboard.ts';
-import { observe } from '../../../../src/commands/terminal/observation.ts';
+import { dashboard, observe } from '../../../../src/commands/terminal/dashboard.ts';
 import { styleFor } from '../../../../src/commands/terminal/style.ts';
-import { demoPolicy, endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
+import { endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
 
 const plain = styleFor({ env: {}, isTerminal: false });
 const colored = styleFor({ env: {}, isTerminal: true });
@@ -22,7 +21,7 @@ function screenOf(
   size = { columns: 80, rows: 24 },
   style = plain,
 ): readonly string[] {
-  return dashboard(observe(undefined, demoPolicy(status), NOW), { ...size, now: NOW, style });
+  return dashboard(observe(undefined, status, NOW), { ...size, now: NOW, style });
 }
 
 /** Any code point. fast-check's own 'binary' unit would first build a table of all of them. */
@@ -91,17 +90,17 @@ describe('the dashboard of a policy', () => {
     } as const;
     const first = observe(
       undefined,
-      demoPolicy({ lastEvaluationTime: '2026-01-01T00:00:00Z', imbalance: IMBALANCE, nodes: NODES }),
+      { lastEvaluationTime: '2026-01-01T00:00:00Z', imbalance: IMBALANCE, nodes: NODES },
       NOW,
     );
     const second = observe(
       first,
-      demoPolicy({
+      {
         lastEvaluationTime: '2026-01-01T00:00:10Z',
         imbalance: { ...IMBALANCE, value: '48.0%' },
         nodes: NODES,
         conditions: [balanced],
-      }),
+      },
       NOW,
     );
     const text = dashboard(second, { columns: 80, rows: 24, now: NOW, style: plain }).join('\n');

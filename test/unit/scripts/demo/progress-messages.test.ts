@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { progressMessages } from '../../../../scripts/demo/output/progress-messages.ts';
 import type { BalancePolicyStatus } from '../../../../src/api/generated/balance-policy.ts';
-import { type Observation, observe } from '../../../../src/commands/terminal/observation.ts';
-import { demoPolicy, endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
+import { type Observation, observe } from '../../../../src/commands/terminal/dashboard.ts';
+import { endedEntry, runningEntry } from '../../../support/policies/demo-policy.ts';
 
 /** The lines for each status of a policy, one after the other. */
 function told(...statuses: readonly BalancePolicyStatus[]): string[][] {
   let before: Observation | undefined;
   return statuses.map((status) => {
-    const after = observe(before, demoPolicy(status), 0);
+    const after = observe(before, status, 0);
     const lines = progressMessages(before, after);
     before = after;
     return lines;

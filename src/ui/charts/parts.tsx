@@ -23,3 +23,26 @@ export function ValueAxis({ end, format }: ValueAxisProps) {
     </>
   );
 }
+
+/** A dot for a load, a diamond for an outlier, and a ring for a forecast, so that no chart relies on colour. */
+const MARKS = {
+  now: () => <circle fill="var(--now)" r="5.5" />,
+  out: () => <path fill="var(--out)" d="M0-7 7 0 0 7-7 0Z" />,
+  after: () => <circle fill="var(--card)" stroke="var(--after)" stroke-width="2" r="4.5" />,
+};
+
+interface MarkProps {
+  readonly kind: keyof typeof MARKS;
+  readonly x?: string;
+  readonly y?: string;
+  readonly size?: number;
+}
+
+/** Draws a data point, by default in the middle of the surrounding `svg`. */
+export function Mark({ kind, x = '50%', y = '50%', size = 1 }: MarkProps) {
+  return (
+    <svg x={x} y={y} aria-hidden="true">
+      <g transform={`scale(${size})`}>{MARKS[kind]()}</g>
+    </svg>
+  );
+}
