@@ -21,7 +21,7 @@ import {
 import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
 import { readTokenExpiry, readTokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
-import { type ClusterStatusEntry, isQuorate, readClusterStatus } from '../../proxmox/responses/cluster.ts';
+import { type ClusterMember, readClusterStatus } from '../../proxmox/responses/cluster.ts';
 import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
@@ -46,11 +46,11 @@ interface InitContext extends Session {
 export async function runInit(options: InitOptions, io: CommandIo, open: OpenDestination): Promise<void> {
   const session = await logIn(options, io);
   try {
-    const { status, ...cluster } = await readCluster(session.reader);
+    const { nodes, ...cluster } = await readCluster(session.reader);
     const destination = await open(cluster);
     const context = { ...session, options, io, destination };
     const { changes, undo, replaced, ...token } = await planCredentials(context);
-    const planned = { ...token, ...(await chooseEndpoints(context, status)) };
+    const planned = { ...token, ...(await chooseEndpoints(context, nodes)) };
     if (options.endpoints) await verifyNewEndpoints(planned, destination, io);
     report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
     const hasChanges = await confirmChanges(context, changes, planned);
@@ -70,19 +70,17 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
 }
 
 async function readCluster(reader: BoundReader) {
-  const { data: status } = await readClusterStatus(reader);
-  const { name = '' } = status.find(({ type }) => type === 'cluster') ?? status[0] ?? {};
-  if (!isQuorate(status)) {
+  const { corosync, quorate } = await readClusterStatus(reader);
+  const { name, nodes } = corosync;
+  if (!quorate) {
     throw new OperatorError(
       'NotQuorate',
       `The cluster ${name} has no quorum: bring its nodes back (see \`pvecm status\`), and run the command again.`,
     );
   }
   const { identity } = await readIdentity(reader, name, []);
-  const formerIdentities = status
-    .filter(({ type }) => type === 'node')
-    .map((node) => `${node.name}${identity.slice(name.length)}`);
-  return { name, identity, formerIdentities, status };
+  const formerIdentities = nodes.map((node) => `${node.name}${identity.slice(name.length)}`);
+  return { name, identity, formerIdentities, nodes };
 }
 
 async function planCredentials({ client, reader, existingToken, options, destination, io }: InitContext) {
@@ -120,7 +118,7 @@ async function planCredentials({ client, reader, existingToken, options, destina
  */
 async function chooseEndpoints(
   { reader, https, options, io, destination: { stored, endpointsInUse, wasSingleNode } }: InitContext,
-  status: readonly ClusterStatusEntry[],
+  nodes: readonly ClusterMember[],
 ) {
   const caFile = options.login['ca-file'];
   const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io, SMALL_FILE)));
@@ -131,7 +129,7 @@ async function chooseEndpoints(
     }
     if (!wasSingleNode) return { endpoints: stored.endpoints, ca: stored.ca };
     const found = discoverEndpoints({
-      ...(await readClusterCertificates(reader, status)),
+      ...(await readClusterCertificates(reader, nodes)),
       login: https,
       ca: stored.ca,
     });
@@ -139,7 +137,7 @@ async function chooseEndpoints(
     const endpoints = new Set([...(endpointsInUse ?? stored.endpoints), ...added]);
     return { endpoints: [...endpoints].slice(0, MAX_ENDPOINTS), ca: stored.ca };
   }
-  const certificates = await readClusterCertificates(reader, status);
+  const certificates = await readClusterCertificates(reader, nodes);
   const { endpoints, ca, warnings } = discoverEndpoints({
     ...certificates,
     login: https,

@@ -13,7 +13,7 @@ import { isAllowedOffline, whyNoNode } from '../../maintenance/state/candidates.
 import type { NodeSurvey } from '../../maintenance/state/obstacles.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
-import { toReading } from '../../proxmox/nodes/reading.ts';
+import { toReading } from '../../proxmox/responses/reader.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
 import type { LoadedCluster } from './cluster-source.ts';
 import { failoverFactsOf, planningFor } from './loaded-planning.ts';

@@ -7,7 +7,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { toReading } from '../../proxmox/nodes/reading.ts';
+import { toReading } from '../../proxmox/responses/reader.ts';
 import { readKubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
 import { surveyNode, whyPaused } from '../drain/node-facts.ts';

@@ -35,7 +35,7 @@ export interface ClusterIdentity {
 export async function readIdentity(
   reader: BoundReader,
   name: string,
-  responses: readonly ProxmoxResponse[],
+  responses: readonly Pick<ProxmoxResponse, 'certificate'>[],
 ): Promise<ClusterIdentity> {
   const response = await unlessError(
     reader.read(certificates, '/nodes/localhost/certificates/info'),
@@ -49,7 +49,9 @@ export async function readIdentity(
   const fingerprint = root.fingerprint.toUpperCase();
   return {
     identity: `${name}/${fingerprint}`,
-    identityProven: [...responses, response].every((each) => isSignedBy(root.pem, fingerprint, each)),
+    identityProven: [...responses, response].every(({ certificate }) =>
+      isSignedBy(root.pem, fingerprint, certificate),
+    ),
   };
 }
 
@@ -58,7 +60,7 @@ export async function readIdentity(
  * node certificates directly. Expiry is ignored: a pinned certificate still works after it expires, and the
  * cluster is still the same.
  */
-function isSignedBy(pem: string | undefined, fingerprint: string, { certificate }: ProxmoxResponse): boolean {
+function isSignedBy(pem: string | undefined, fingerprint: string, certificate?: X509Certificate): boolean {
   if (!certificate || pem === undefined || pem.length > MAX_PEM_LENGTH) return false;
   try {
     const authority = parsePem(pem);

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
-import type { ClusterStatusEntry } from '../responses/cluster.ts';
-import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
+import type { ClusterMember } from '../responses/cluster.ts';
+import { apiPath, type BoundReader, ifReadable } from '../responses/reader.ts';
 import { unexpectedResponse } from '../responses/schema.ts';
 import { certificates, parsePem } from './identity.ts';
 
@@ -21,22 +21,18 @@ export interface ClusterCertificates {
 /** Reads the cluster's CA and every online node's certificate through the connected endpoint. */
 export async function readClusterCertificates(
   reader: BoundReader,
-  status: readonly ClusterStatusEntry[],
+  members: readonly ClusterMember[],
 ): Promise<ClusterCertificates> {
   // Use the connected node's real name in the request. For `localhost`, Proxmox returns only the CA.
-  const connected = status.find((entry) => entry.type === 'node' && entry.local);
+  const connected = members.find(({ isLocal }) => isLocal);
   if (!connected) throw unexpectedResponse('/cluster/status', 'it marks no node as local');
   const { rootCa, served, presented } = await readNode(reader, connected.name);
-  const nodes = status
-    .filter((entry) => entry.type === 'node')
+  const nodes = members
     .toSorted((left, right) => left.name.localeCompare(right.name, 'en', { numeric: true }))
-    .map(async ({ name, ip, online, local }) => {
-      if (local) return { name, ip, certificate: served };
-      return {
-        name,
-        ip,
-        certificate: online ? (await unlessError(readNode(reader, name)))?.served : undefined,
-      };
+    .map(async ({ name, ip, isOnline, isLocal }) => {
+      if (isLocal) return { name, ip, certificate: served };
+      const found = isOnline ? await ifReadable(readNode(reader, name), reader.signal) : undefined;
+      return { name, ip, certificate: found?.served };
     });
   return { rootCa, presented: presented ?? served, nodes: await Promise.all(nodes) };
 }

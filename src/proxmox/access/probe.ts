@@ -1,7 +1,7 @@
 import { isOperatorError } from '../../lib/errors.ts';
 import type { HostMemory } from '../inventory/host-memory.ts';
 import { observeLoads } from '../loads/load-store.ts';
-import { isQuorate, readClusterStatus } from '../responses/cluster.ts';
+import { readClusterStatus } from '../responses/cluster.ts';
 import { clusterResources, isGuest } from '../responses/cluster-resources.ts';
 import { bind, type ProxmoxReader } from '../responses/reader.ts';
 import { object, text } from '../responses/schema.ts';
@@ -40,21 +40,24 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   const rebootsWithoutLock =
     missingPowerPrivileges(permissionsResponse.data).length === 0 &&
     missingPrivileges(permissionsResponse.data, LOCK_PRIVILEGES).length > 0;
-  const [statusResponse, resourcesResponse] = await Promise.all([
-    withAllMissingPrivileges(missing, readClusterStatus(bound)),
+  const [status, resourcesResponse] = await Promise.all([
+    readClusterStatus(bound).catch((error: unknown) => {
+      // A `Forbidden` error names only one of the missing privileges.
+      throw isOperatorError(error, 'Forbidden') && missing.length > 0
+        ? new MissingPrivilegesError(missing)
+        : error;
+    }),
     bound.read(clusterResources, '/cluster/resources'),
   ]);
-  const { data: status } = statusResponse;
   const { data: resources } = resourcesResponse;
-  const nodes = status.filter((entry) => entry.type === 'node');
+  const { name, nodes } = status.corosync;
+  const online = nodes.filter((node) => node.isOnline).map((node) => node.name);
   const guests = resources.filter((entry) => isGuest(entry) && !entry.template);
-  const name = status.find((entry) => entry.type === 'cluster')?.name ?? nodes[0]?.name ?? '';
-  const responses = [versionResponse, permissionsResponse, statusResponse, resourcesResponse];
+  const responses = [versionResponse, permissionsResponse, status, resourcesResponse];
   const identity = await readIdentity(bound, name, responses);
   if (hostMemory?.isNew()) {
     // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
     // keeps these values up to date.
-    const online = nodes.filter((node) => node.online).map((node) => node.name);
     const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
     await hostMemory
       .refresh(limited, resources, online, resourcesResponse.proxmoxTime)
@@ -63,31 +66,15 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   return {
     version: versionResponse.data.version,
     ...identity,
-    quorate: isQuorate(status),
-    nodes: { total: nodes.length, online: nodes.filter((node) => Boolean(node.online)).length },
+    quorate: status.quorate,
+    nodes: { total: nodes.length, online: online.length },
     /** The names of the nodes that are not online, sorted. */
-    offlineNodes: nodes.flatMap((node) => (node.online ? [] : node.name)).toSorted(),
+    offlineNodes: nodes.flatMap((node) => (node.isOnline ? [] : node.name)).toSorted(),
     loads: observeLoads(hostMemory?.apply(resources) ?? resources),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,
     ...(rebootsWithoutLock && { rebootsWithoutLock }),
-    proxmoxTime: Math.min(
-      versionResponse.proxmoxTime,
-      statusResponse.proxmoxTime,
-      resourcesResponse.proxmoxTime,
-    ),
+    proxmoxTime: Math.min(versionResponse.proxmoxTime, status.proxmoxTime, resourcesResponse.proxmoxTime),
   };
-}
-
-/**
- * Replaces a `Forbidden` error, which names one privilege, with an error that lists all missing privileges.
- */
-async function withAllMissingPrivileges<T>(missing: readonly string[], call: Promise<T>): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    if (!isOperatorError(error, 'Forbidden') || missing.length === 0) throw error;
-    throw new MissingPrivilegesError(missing);
-  }
 }

@@ -1,7 +1,9 @@
+import { isRecent } from '../../lib/clock.ts';
 import { DAY_MS } from '../../lib/duration.ts';
+import { isOperatorError } from '../../lib/errors.ts';
 import { isTokenId } from '../client/settings.ts';
 import { isSet, ownValue } from '../responses/lenient.ts';
-import { apiPath, type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
+import { apiPath, type BoundReader, ifReadable, orError } from '../responses/reader.ts';
 import { ANYTHING, anyOf, DECIMAL, NULL, partial, record } from '../responses/schema.ts';
 import { expiryOf, userOfToken } from './account.ts';
 
@@ -39,9 +41,9 @@ export function cacheTokenExpiry() {
   let known: { readonly readAt: number; readonly expiresAt: number | undefined } | undefined;
   return async (reader: BoundReader, user: string, proxmoxTime: number): Promise<number | undefined> => {
     if (!isTokenId(user)) return undefined;
-    if (known && Math.abs(proxmoxTime - known.readAt) < REREAD_MS) return known.expiresAt;
-    const reading = readTokenExpiry(reader, user).then((expiresAt) => ({ expiresAt }));
-    const { expiresAt } = (await ifReadable(reading, reader.signal)) ?? { expiresAt: known?.expiresAt };
+    if (known && isRecent(known.readAt, proxmoxTime, REREAD_MS)) return known.expiresAt;
+    const found = await orError(readTokenExpiry(reader, user), reader.signal);
+    const expiresAt = isOperatorError(found) ? known?.expiresAt : found;
     known = { readAt: proxmoxTime, expiresAt };
     return expiresAt;
   };
@@ -57,7 +59,8 @@ export const NO_TOKEN_POLICY: TokenPolicy = { requiresExpiry: false, maxLifetime
 
 /** Reads the token policy. One that cannot be read counts as none, because Proxmox enforces it anyway. */
 export async function readTokenPolicy(reader: BoundReader): Promise<TokenPolicy> {
-  const policy = (await unlessError(reader.read(options, '/cluster/options')))?.data['token-policy'];
+  const response = await ifReadable(reader.read(options, '/cluster/options'), reader.signal);
+  const policy = response?.data['token-policy'];
   const maxLifetimeMs = Number(policy?.['max-lifetime'] ?? 0) * 1_000 || undefined;
   return { requiresExpiry: isSet(policy?.['require-expiry']) || maxLifetimeMs !== undefined, maxLifetimeMs };
 }

@@ -1,5 +1,6 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
+import { indexBy } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,
@@ -44,7 +45,7 @@ type GuestContext = ReturnType<typeof contextOf>;
 /** Indexes the cluster-wide data that is needed to interpret a guest's entry. */
 function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: readonly TaskEntry[]) {
   return {
-    nodes: new Map(nodes.map((node) => [node.name, node])),
+    nodes: indexBy(nodes, ({ name }) => name),
     ha: reads.ha,
     entries: Map.groupBy(reads.resources.filter(isGuest), ({ vmid }) => vmid),
     replications: Map.groupBy(reads.replication, ({ guest }) => guest),

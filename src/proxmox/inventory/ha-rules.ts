@@ -1,7 +1,61 @@
 import type { HaRule, NodeAffinity } from '../../balancing/model/high-availability.ts';
-import { haGroup, haRule, haRuleResources } from '../responses/ha.ts';
-import { describeMismatch, matches } from '../responses/schema.ts';
+import { groupPairs } from '../../balancing/model/order.ts';
+import type { Fields } from '../../lib/fields.ts';
+import { type BoundReader, unlessError } from '../responses/reader.ts';
+import {
+  ANYTHING,
+  byType,
+  DECIMAL,
+  describeMismatch,
+  FLAG,
+  list,
+  matches,
+  object,
+  oneOf,
+  record,
+  text,
+} from '../responses/schema.ts';
 import { parseVmid } from '../responses/upid.ts';
+
+/**
+ * GET /cluster/ha/resources (docs/development/proxmox-api.md §4.11). An entry without `sid` makes the whole
+ * response unusable.
+ */
+const haResources = list(object({ sid: text() }));
+
+/**
+ * One HA resource. Proxmox omits the options that are not configured. `state` defaults to `started`. `group`
+ * refers to an HA group, a PVE 8 feature.
+ */
+export const haResource = object(
+  { sid: text() },
+  { state: text(), failback: FLAG, 'auto-rebalance': FLAG, group: text(), max_relocate: DECIMAL },
+);
+
+/** GET /cluster/ha/rules and GET /cluster/ha/groups. Their entries are checked one by one. */
+const haEntries = list(record(ANYTHING));
+
+const NAME = text({ minLength: 1, maxLength: 128 });
+/** A list of nodes with optional priorities: `pve1:2,pve3`. */
+const NODES = text({ pattern: '^[A-Za-z0-9-]+(:\\d{1,4})?([,;\\s]+[A-Za-z0-9-]+(:\\d{1,4})?)*$' });
+/** A list of service IDs: `vm:100,ct:200`. */
+const RESOURCES = text({ pattern: '^[a-z]+:\\d+([,;\\s]+[a-z]+:\\d+)*$', maxLength: 100_000 });
+const AFFINITY = oneOf('positive', 'negative');
+
+/** An active HA rule (docs/development/proxmox-api.md §4.11). */
+const haRule = byType({
+  'node-affinity': object(
+    { rule: NAME, resources: RESOURCES, nodes: NODES },
+    { strict: FLAG, affinity: AFFINITY },
+  ),
+  'resource-affinity': object({ rule: NAME, resources: RESOURCES, affinity: AFFINITY }),
+});
+
+/** Only the guests of a rule, for use when the rule's other fields are malformed. */
+const haRuleResources = object({ resources: RESOURCES });
+
+/** A group of PVE 8 (docs/development/proxmox-api.md §4.11). */
+const haGroup = object({ group: NAME, nodes: NODES }, { restricted: FLAG, nofailback: FLAG });
 
 /** HA's placement rules, and the guests whose rules could not be read. */
 export interface HaPlacement {
@@ -16,13 +70,45 @@ export interface HaPlacement {
   readonly supportsRules: boolean;
 }
 
-type Entry = Readonly<Record<string, unknown>>;
+/** The guests that HA is configured to manage, by VMID. Their entries have not been validated. */
+export type HaResources = ReadonlyMap<number, unknown>;
+
+export async function readHaResources(reader: BoundReader): Promise<HaResources> {
+  const { data } = await reader.read(haResources, '/cluster/ha/resources');
+  return new Map(
+    data.flatMap((entry) => {
+      const vmid = vmidOfSid(entry.sid);
+      return vmid === undefined ? [] : [[vmid, entry]];
+    }),
+  );
+}
 
 /**
- * Reads GET /cluster/ha/rules. Skips the rules that PVE ignores: disabled ones, and those in which it finds
+ * Reads the HA rules (PVE 9). Also reads the HA groups (PVE 8) if any guest belongs to a group. During an
+ * upgrade, rules and groups can coexist. Proxmox then lists each group as a rule too, but without the group's
+ * `nofailback` option (docs/development/proxmox-api.md §4.11, §9).
+ */
+export async function readPlacement(
+  reader: BoundReader,
+  resources: Promise<HaResources>,
+): Promise<HaPlacement> {
+  // `rules` is undefined if the endpoint does not support HA rules.
+  const rules = await unlessError(reader.read(haEntries, '/cluster/ha/rules'), 'NotImplemented');
+  const vmidsByGroup = groupPairs(
+    [...(await resources)].flatMap(([vmid, entry]) =>
+      matches(haResource, entry) && entry.group ? [[entry.group, vmid] as const] : [],
+    ),
+  );
+  const groups = vmidsByGroup.size === 0 ? [] : (await reader.read(haEntries, '/cluster/ha/groups')).data;
+  const ofGroups = placementOfGroups(groups, vmidsByGroup);
+  return rules ? { ...placementOfRules(rules.data), withoutFailback: ofGroups.withoutFailback } : ofGroups;
+}
+
+/**
+ * Parses GET /cluster/ha/rules. Skips the rules that PVE ignores: disabled ones, and those in which it finds
  * errors.
  */
-export function placementOfRules(entries: readonly Entry[]): HaPlacement {
+function placementOfRules(entries: readonly Fields[]): HaPlacement {
   const rules: HaRule[] = [];
   const errorsByVmid = new Map<number, string>();
   let globalError: string | undefined;
@@ -46,7 +132,7 @@ export function placementOfRules(entries: readonly Entry[]): HaPlacement {
 }
 
 /** Whether PVE applies the rule. To be safe, only a `disable` of exactly 1 or true counts as disabled. */
-function isActive({ disable, errors }: Entry): boolean {
+function isActive({ disable, errors }: Fields): boolean {
   if (disable === 1 || disable === true) return false;
   return !(typeof errors === 'object' && errors !== null && Object.keys(errors).length > 0);
 }
@@ -55,16 +141,15 @@ function isActive({ disable, errors }: Entry): boolean {
  * Parses the response of GET /cluster/ha/groups (PVE 8). Converts each group to a node affinity rule, in the
  * same way as Proxmox does during the upgrade to PVE 9.
  */
-export function placementOfGroups(
-  entries: readonly Entry[],
-  groupByVmid: ReadonlyMap<number, string>,
+function placementOfGroups(
+  entries: readonly Fields[],
+  vmidsByGroup: ReadonlyMap<string, readonly number[]>,
 ): HaPlacement {
   const rules: NodeAffinity[] = [];
   const errorsByVmid = new Map<number, string>();
   const withoutFailback = new Set<number>();
   const known = new Map(entries.flatMap((entry) => (matches(haGroup, entry) ? [[entry.group, entry]] : [])));
-  for (const name of new Set(groupByVmid.values())) {
-    const vmids = [...groupByVmid].flatMap(([vmid, group]) => (group === name ? [vmid] : []));
+  for (const [name, vmids] of vmidsByGroup) {
     const group = known.get(name);
     if (!group) {
       for (const vmid of vmids)

@@ -3,30 +3,40 @@ import type { ClusterHa, HaSchedulerName, HaService } from '../../balancing/mode
 import { type Fields, fieldsOf } from '../../lib/fields.ts';
 import type { DatacenterOptions } from '../responses/cluster.ts';
 import type { ResourceEntry } from '../responses/cluster-resources.ts';
-import { type HaManagerStatus, haResource } from '../responses/ha.ts';
 import { isSet, textOf } from '../responses/lenient.ts';
-import { describeMismatch, matches } from '../responses/schema.ts';
-import { type HaPlacement, vmidOfSid } from './ha-rules.ts';
+import type { ProxmoxResponse } from '../responses/reader.ts';
+import { ANYTHING, describeMismatch, type Infer, matches, partial, record } from '../responses/schema.ts';
+import { type HaPlacement, type HaResources, haResource, vmidOfSid } from './ha-rules.ts';
+
+export type HaManagerStatus = Infer<typeof haManagerStatus>;
 
 /**
- * Builds the HA state from four responses (docs/development/proxmox-api.md §4.11, §10).
- *
- * @param managed Entries of GET /cluster/ha/resources.
+ * GET /cluster/ha/status/manager_status (docs/development/proxmox-api.md §4.11). The response is nearly empty
+ * if HA has never been used. Callers validate each node and service entry separately, so that one malformed
+ * entry does not invalidate the whole response.
  */
+export const haManagerStatus = partial({
+  manager_status: partial({
+    node_status: record(ANYTHING),
+    node_request: record(ANYTHING),
+    service_status: record(ANYTHING),
+    disarm: ANYTHING,
+    master_node: ANYTHING,
+    /** When the status was written, in seconds since the epoch. */
+    timestamp: ANYTHING,
+  }),
+  lrm_status: record(ANYTHING),
+});
+
+/** Builds the HA state from four responses (docs/development/proxmox-api.md §4.11, §10). */
 export function readHa(
   states: HaNodeStates,
-  managed: readonly { readonly sid: string }[],
+  configured: HaResources,
   placement: HaPlacement,
   options: DatacenterOptions,
 ) {
   const manager = states.status.manager_status ?? {};
   const services = servicesOf(manager.service_status);
-  const configured = new Map(
-    managed.flatMap((entry) => {
-      const vmid = vmidOfSid(entry.sid);
-      return vmid === undefined ? [] : [[vmid, entry] as const];
-    }),
-  );
   const reported = new Map(services.map(({ vmid, state }) => [vmid, state]));
   const disarming = disarmingOf(manager.disarm);
   // Find the nodes with guests that HA would recover. HA skips guests that are in error, frozen or disabled.
@@ -182,7 +192,10 @@ interface HaNodeStates {
  * Removes the stale node states of an idle HA manager. The manager goes idle when HA has no guests
  * (docs/development/proxmox-api.md §4.12). The `maintenance` state is kept, because it remains valid.
  */
-export function withoutStaleStates({ status, resources }: HaNodeStates, proxmoxTime: number): HaNodeStates {
+export function withoutStaleStates(
+  { data: status, proxmoxTime }: ProxmoxResponse<HaManagerStatus>,
+  resources: readonly ResourceEntry[],
+): HaNodeStates {
   if (!isIdle(status, proxmoxTime)) return { status, resources };
   const { manager_status: manager, ...rest } = status;
   const states = Object.entries(manager?.node_status ?? {}).filter(([, state]) => state === 'maintenance');

@@ -1,8 +1,8 @@
 import { type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { isOperatorError } from '../../lib/errors.ts';
 import { guestResource, type ResourceEntry } from '../responses/cluster-resources.ts';
-import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { apiPath, type BoundReader, orError } from '../responses/reader.ts';
 import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/schema.ts';
 import { residentEstimator } from './resident-memory.ts';
 
@@ -70,20 +70,18 @@ export function createHostMemory() {
             known?.bytes.get(vmid) !== undefined && isFresh && uptime >= MIN_UPTIME_SECONDS,
         );
         if (isCurrent) return;
-        try {
-          const { data } = await reader.read(vmList, apiPath('nodes', node, 'qemu'));
-          const listed = new Map(data.map(({ vmid, mem, memhost }) => [Number(vmid), memhost || mem]));
-          byNode.set(node, {
-            time: now,
-            isExact: data.some(({ memhost }) => memhost !== undefined),
-            bytes: new Map(vms.map(({ vmid }) => [vmid, listed.get(vmid) || undefined])),
-          });
-        } catch (error) {
-          if (reader.signal.aborted || !isOperatorError(error)) throw error;
-          // Ignore `NotImplemented`, which comes from older cluster snapshots that did not record this
-          // response.
-          if (error.code !== 'NotImplemented') failures.set(node, messageOf(error));
+        const response = await orError(reader.read(vmList, apiPath('nodes', node, 'qemu')), reader.signal);
+        if (isOperatorError(response)) {
+          // `NotImplemented` comes from older cluster snapshots, which did not record this response.
+          if (response.code !== 'NotImplemented') failures.set(node, response.message);
+          return;
         }
+        const listed = new Map(response.data.map(({ vmid, mem, memhost }) => [Number(vmid), memhost || mem]));
+        byNode.set(node, {
+          time: now,
+          isExact: response.data.some(({ memhost }) => memhost !== undefined),
+          bytes: new Map(vms.map(({ vmid }) => [vmid, listed.get(vmid) || undefined])),
+        });
       }
 
       await Promise.all(nodes.map(read));

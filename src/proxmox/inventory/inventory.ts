@@ -1,6 +1,7 @@
-import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
+import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
-import { type Corosync, corosyncOf, isQuorate, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
+import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
@@ -8,7 +9,7 @@ import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
-import { readNodes } from './node-availability.ts';
+import { readNodes, unreadNode } from './node-availability.ts';
 import {
   endedMigrations,
   incomingMemory,
@@ -18,12 +19,10 @@ import {
 } from './running-migration.ts';
 
 /** Everything that a plan needs to know about a cluster. */
-export interface Inventory {
+export interface Inventory extends ClusterStatus {
   readonly cluster: Cluster;
   /** The names of all resource pools, including empty ones. */
   readonly pools: readonly string[];
-  readonly quorate: boolean;
-  readonly corosync: Corosync;
   /** The Proxmox time of the oldest response. */
   readonly proxmoxTime: number;
   /** The running migrate tasks of all users in the cluster. */
@@ -83,18 +82,23 @@ export async function readInventory(
   const reads = await readClusterWide(counted);
   checkSize(reads);
   const logReads = Math.max(0, MAX_CLUSTER_CALLS - apiCalls);
-  const quorate = isQuorate(reads.status);
-  const running = runningTasks(reads.tasks, reads.status);
+  const { quorate, corosync } = reads.status;
+  const running = runningTasks(reads.tasks, corosync.nodes);
   const [present, migrations] = await Promise.all([
     readNodes(reads, counted),
     withTargets(runningMigrations(running, reads.resources), logReads),
   ]);
-  const online = present.filter(({ availability }) => availability === 'Online').map(({ name }) => name);
+  const online = onlineNodes({ nodes: present }).map(({ name }) => name);
   const failures = await hostMemory.refresh(counted, reads.resources, online, reads.resourcesTime);
   const nodes = present.map((node): ClusterNode => {
-    if (!isShuttingDown(node, running, reads)) return markUnknownOnFailure(node, failures.get(node.name));
-    const detail = 'it is shutting down, or stopping all of its guests';
-    return { name: node.name, uptimeSeconds: node.uptimeSeconds, availability: 'Maintenance', detail };
+    const { name, uptimeSeconds } = node;
+    if (isShuttingDown(node, running, reads)) {
+      const detail = 'it is shutting down, or stopping all of its guests';
+      return { name, uptimeSeconds, availability: 'Maintenance', detail };
+    }
+    const failure = failures.get(name);
+    if (failure === undefined) return node;
+    return unreadNode(name, uptimeSeconds, `the memory of its VMs could not be read: ${failure}`);
   });
   const { guests, unreadable } = readGuests(
     { ...reads, resources: hostMemory.apply(reads.resources, present) },
@@ -114,26 +118,13 @@ export async function readInventory(
       caseSensitiveTags: reads.caseSensitiveTags,
     },
     // Pool names appear both in the pools' own entries and in guest entries.
-    pools: [...new Set(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])))],
+    pools: unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : []))),
     quorate,
-    corosync: corosyncOf(reads.status),
+    corosync,
     proxmoxTime,
     runningMigrations: migrations,
     endedMigrations: endedMigrations(reads.tasks, guests),
     apiCalls,
-  };
-}
-
-/** Takes a node out of planning if the memory of its VMs is unknown. */
-function markUnknownOnFailure(node: ClusterNode, failure: string | undefined): ClusterNode {
-  if (failure === undefined) return node;
-  const detail = `the memory of its VMs could not be read: ${failure}`;
-  return {
-    name: node.name,
-    uptimeSeconds: node.uptimeSeconds,
-    availability: 'Unknown',
-    statsProblem: 'Unread',
-    detail,
   };
 }
 
@@ -171,11 +162,6 @@ function checkSize({ resources }: ClusterReads): void {
   throw new OperatorError('UnexpectedAnswer', message);
 }
 
-/** The names of the nodes that guests may migrate to. */
-export function onlineNodes({ cluster }: Inventory): readonly string[] {
-  return cluster.nodes.filter(({ availability }) => availability === 'Online').map(({ name }) => name);
-}
-
 /**
  * The limit on anti-affinity comparisons, which corresponds to a few seconds of planning. A cluster with 100
  * nodes and 100 rules of ten guests each uses 1% of the limit.
@@ -193,7 +179,7 @@ function rejectOversizedRules({ nodes, ha }: Pick<Cluster, 'nodes' | 'ha'>): voi
     if (rule.kind !== 'ResourceAffinity' || rule.affinity !== 'Negative') continue;
     for (const vmid of rule.vmids) partners.set(vmid, (partners.get(vmid) ?? 0) + rule.vmids.length);
   }
-  const comparisons = nodes.length * [...partners.values()].reduce((sum, count) => sum + count, 0);
+  const comparisons = nodes.length * sum(partners.values());
   if (comparisons <= MAX_COMPARISONS) return;
   const message = `The HA rules keep ${partners.size} guests apart from so many others that no plan can be made in time: split them into smaller rules.`;
   throw new OperatorError('UnexpectedAnswer', message);

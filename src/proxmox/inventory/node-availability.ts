@@ -1,69 +1,66 @@
 import type { ClusterNode, NodeStats, UnavailableNode } from '../../balancing/model/cluster.ts';
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
-import { isRecord } from '../../lib/fields.ts';
+import { indexBy, unique } from '../../lib/collections.ts';
+import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
+import { fieldsOf, isRecord } from '../../lib/fields.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { type NodeResource, nodeIdentity, nodeResource } from '../responses/cluster-resources.ts';
-import type { HaManagerStatus } from '../responses/ha.ts';
 import { isSet, ownValue } from '../responses/lenient.ts';
-import { type NodeStatus, nodeStatus } from '../responses/node-status.ts';
-import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { type NodeStatus, readNodeStatus } from '../responses/node-status.ts';
+import { type BoundReader, orError, type ProxmoxResponse } from '../responses/reader.ts';
 import { describeMismatch, matches, validateResponse } from '../responses/schema.ts';
 import type { ClusterReads } from './cluster-reads.ts';
+import type { HaManagerStatus } from './ha-state.ts';
 
 /**
  * Reads the cluster's nodes, sorted by name, with one call for each available node. If that call fails, the
  * node is `Unknown`.
  */
 export async function readNodes(reads: ClusterReads, reader: BoundReader): Promise<readonly ClusterNode[]> {
-  async function readStatus(node: string): Promise<NodeStatusReading> {
-    try {
-      const { data: status, proxmoxTime } = await reader.read(nodeStatus, apiPath('nodes', node, 'status'));
-      const secondsAfterResources = Math.max(0, proxmoxTime - reads.resourcesTime) / 1_000;
-      return { kind: 'Read', status, secondsAfterResources };
-    } catch (error) {
-      if (reader.signal.aborted || !isOperatorError(error)) throw error;
-      return { kind: 'Failed', detail: asPhrase(messageOf(error)) };
-    }
-  }
-
   const found = await Promise.all(
     listedNodes(reads).map(async (node) =>
-      'resource' in node ? { ...node, reading: await readStatus(node.name) } : node,
+      'resource' in node
+        ? { ...node, status: await orError(readNodeStatus(reader, node.name), reader.signal) }
+        : node,
     ),
   );
-  const version8Nodes = found.flatMap((each) =>
-    'reading' in each && each.reading.kind === 'Read' && isVersion8(each.reading.status) ? [each.name] : [],
+  const version8Nodes = found.flatMap((node) =>
+    'status' in node && !isOperatorError(node.status) && isVersion8(node.status.data) ? [node.name] : [],
   );
-  return found.map((each) =>
-    'reading' in each ? onlineNode(each.name, each.resource, each.reading, version8Nodes) : each,
+  return found.map((node) =>
+    'status' in node ? onlineNode(node, reads.resourcesTime, version8Nodes) : node,
   );
 }
 
-/** Lists all cluster members. An available node comes with its entry in /cluster/resources. */
+/** A node for which the cluster-wide responses show no problem. */
+interface AvailableNode {
+  readonly name: string;
+  /** Its entry in /cluster/resources. */
+  readonly resource: NodeResource;
+}
+
+/** Lists all cluster members. */
 function listedNodes({ resources, status, haStatus }: ClusterReads) {
-  const entries = resources.filter((entry) => entry.type === 'node');
-  const identities = entries.map((entry) => validateResponse(nodeIdentity, entry, '/cluster/resources'));
-  const online = new Map(
-    status.flatMap((entry) => (entry.type === 'node' ? [[entry.name, entry.online]] : [])),
+  const entriesByNode = Map.groupBy(
+    resources.filter((entry) => entry.type === 'node'),
+    (entry) => validateResponse(nodeIdentity, entry, '/cluster/resources').node,
   );
-  const names = [...new Set([...online.keys(), ...identities.map((identity) => identity.node)])].sort();
-  return names.map((name): UnavailableNode | { readonly name: string; readonly resource: NodeResource } => {
-    const nodeEntries = entries.filter((_, index) => identities[index]?.node === name);
-    const [entry] = nodeEntries;
-    const resource = nodeEntries.length === 1 && matches(nodeResource, entry) ? entry : undefined;
+  const members = indexBy(status.corosync.nodes, ({ name }) => name);
+  const names = unique([...members.keys(), ...entriesByNode.keys()]).sort();
+  return names.map((name): UnavailableNode | AvailableNode => {
+    const entries = entriesByNode.get(name) ?? [];
+    const [entry] = entries;
+    const resource = entries.length === 1 && matches(nodeResource, entry) ? entry : undefined;
     // Treat a node as offline if /cluster/status does not list it. Such a node is being removed from the
     // cluster.
-    const unavailability = unavailabilityOf(name, Boolean(online.get(name)), resource, haStatus);
+    const unavailability = unavailabilityOf(name, members.get(name)?.isOnline ?? false, resource, haStatus);
     if (unavailability) return { name, uptimeSeconds: resource?.uptime ?? 0, ...unavailability };
-    if (resource) return { name, resource };
-    return {
-      name,
-      uptimeSeconds: 0,
-      availability: 'Unknown',
-      statsProblem: 'Unread',
-      detail: whyUnreadable(nodeEntries),
-    };
+    return resource ? { name, resource } : unreadNode(name, 0, whyUnreadable(entries));
   });
+}
+
+/** Describes a node that is left out of planning, because something about it could not be read. */
+export function unreadNode(name: string, uptimeSeconds: number, detail: string): UnavailableNode {
+  return { name, uptimeSeconds, availability: 'Unknown', statsProblem: 'Unread', detail };
 }
 
 function whyUnreadable(entries: readonly unknown[]): string {
@@ -77,11 +74,6 @@ function whyUnreadable(entries: readonly unknown[]): string {
  * (docs/development/proxmox-api.md §4.3).
  */
 const STALE_AFTER_SECONDS = 30;
-
-/** The result of a node's own status call. */
-type NodeStatusReading =
-  | { readonly kind: 'Read'; readonly status: NodeStatus; readonly secondsAfterResources: number }
-  | { readonly kind: 'Failed'; readonly detail: string };
 
 /**
  * Returns why a node is unavailable, or undefined if the cluster-wide responses show no reason.
@@ -113,12 +105,11 @@ function unavailabilityOf(
 }
 
 function isInMaintenance(name: string, resource: NodeResource | undefined, ha: HaManagerStatus): boolean {
-  const agent = ownValue(ha.lrm_status, name);
   return (
     resource?.hastate === 'maintenance' ||
     ownValue(ha.manager_status?.node_status, name) === 'maintenance' ||
     isMaintenanceRequested(name, ha) ||
-    (isRecord(agent) && agent.mode === 'maintenance')
+    fieldsOf(ownValue(ha.lrm_status, name)).mode === 'maintenance'
   );
 }
 
@@ -134,28 +125,31 @@ function isMaintenanceRequested(name: string, ha: HaManagerStatus): boolean {
  * @param version8Nodes The nodes that run Proxmox VE 8. They may fail to parse the statistics of newer nodes.
  */
 function onlineNode(
-  name: string,
-  resource: NodeResource,
-  reading: NodeStatusReading,
+  {
+    name,
+    resource,
+    status,
+  }: AvailableNode & { readonly status: ProxmoxResponse<NodeStatus> | OperatorError },
+  resourcesTime: number,
   version8Nodes: readonly string[],
 ): ClusterNode {
   const uptimeSeconds = resource.uptime ?? 0;
-  const unknown = { name, uptimeSeconds, availability: 'Unknown' } as const;
-  const unreadable = (detail: string): ClusterNode => ({ ...unknown, statsProblem: 'Unread', detail });
-  const stale = (detail: string): ClusterNode => ({ ...unknown, statsProblem: 'Stale', detail });
+  const unreadable = (detail: string) => unreadNode(name, uptimeSeconds, detail);
+  const stale = (detail: string): ClusterNode => ({ ...unreadable(detail), statsProblem: 'Stale' });
   if (resource.status !== 'online') {
-    const isNewer = reading.kind === 'Read' && !isVersion8(reading.status);
+    const isNewer = !isOperatorError(status) && !isVersion8(status.data);
     return stale(
       version8Nodes.length > 0 && isNewer
         ? `/cluster/resources has no statistics of it: if the endpoint is ${version8Nodes.join(' or ')}, which runs Proxmox VE 8, update pve-manager there or use another node`
         : 'its statistics are stale: /cluster/resources has had none for minutes; check pvestatd on it',
     );
   }
-  if (reading.kind === 'Failed') return unreadable(`its status could not be read: ${reading.detail}`);
+  if (isOperatorError(status)) return unreadable(`its status could not be read: ${asPhrase(status.message)}`);
   if (resource.uptime === undefined || resource.cpu === undefined) {
     return unreadable('its statistics are missing in /cluster/resources: the user needs Sys.Audit on /nodes');
   }
-  const lagSeconds = Math.round(reading.status.uptime - resource.uptime - reading.secondsAfterResources);
+  const secondsAfterResources = Math.max(0, status.proxmoxTime - resourcesTime) / 1_000;
+  const lagSeconds = Math.round(status.data.uptime - resource.uptime - secondsAfterResources);
   // After a quick reboot, /cluster/resources has the old statistics until pvestatd writes new ones.
   if (lagSeconds < -STALE_AFTER_SECONDS) {
     return stale(
@@ -165,7 +159,7 @@ function onlineNode(
   if (lagSeconds > STALE_AFTER_SECONDS) {
     return stale(`its statistics are stale: ${lagSeconds} s behind its live uptime; check pvestatd on it`);
   }
-  return { name, uptimeSeconds, availability: 'Online', stats: statsOf(reading.status, resource.cpu) };
+  return { name, uptimeSeconds, availability: 'Online', stats: statsOf(status.data, resource.cpu) };
 }
 
 function isVersion8({ pveversion }: NodeStatus): boolean {

@@ -1,3 +1,5 @@
+import { sumBy } from '../../lib/collections.ts';
+
 const GIB = 2 ** 30;
 /**
  * How much larger than its VM the address space of a QEMU process is. The minimum is that of an idle QEMU. Each
@@ -31,7 +33,7 @@ export function residentEstimator(
   vms: readonly ListedMemory[],
   nodeBytes: number | undefined,
 ): (vm: ListedMemory) => number {
-  const sumWith = (extraBytes: number) => vms.reduce((sum, vm) => sum + residentBytes(vm, extraBytes), 0);
+  const sumWith = (extraBytes: number) => sumBy(vms, (vm) => residentBytes(vm, extraBytes));
   const [least, most] = [sumWith(MIN_EXTRA_BYTES), sumWith(MAX_EXTRA_BYTES)];
   const available = nodeBytes === undefined ? most : nodeBytes - HOST_BYTES;
   const share = most > least ? Math.min(1, Math.max(0, (available - least) / (most - least))) : 0;

@@ -5,8 +5,9 @@ import {
   type IncomingMemory,
   requiredMemoryBytes,
 } from '../../balancing/model/cluster.ts';
-import { type ClusterStatusEntry, isRunning, type TaskEntry } from '../responses/cluster.ts';
-import type { ResourceEntry } from '../responses/cluster-resources.ts';
+import { indexBy } from '../../lib/collections.ts';
+import { type ClusterMember, isRunning, type TaskEntry } from '../responses/cluster.ts';
+import { isGuest, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
 import { type MigrateTask, succeeded } from '../tasks/tasks.ts';
 
@@ -18,10 +19,8 @@ export interface RunningMigration extends Omit<MigrateTask, 'running'> {
 }
 
 /** Returns the running tasks of online nodes. PVE lists an offline node's last tasks as running forever. */
-export function runningTasks(tasks: readonly TaskEntry[], status: readonly ClusterStatusEntry[]) {
-  const offlineNodes = new Set(
-    status.flatMap((entry) => (entry.type === 'node' && !entry.online ? [entry.name] : [])),
-  );
+export function runningTasks(tasks: readonly TaskEntry[], members: readonly ClusterMember[]) {
+  const offlineNodes = new Set(members.filter(({ isOnline }) => !isOnline).map(({ name }) => name));
   return tasks.filter((task) => isRunning(task) && !offlineNodes.has(task.node));
 }
 
@@ -55,7 +54,7 @@ export function runningMigrations(running: readonly TaskEntry[], resources: read
     if (!upid || !isMigrateTask(upid.type)) return [];
     const vmid = parseVmid(upid.id);
     if (vmid === undefined) return [];
-    const listed = resources.find((entry) => entry.vmid === vmid && ['qemu', 'lxc'].includes(entry.type));
+    const listed = resources.find((entry) => entry.vmid === vmid && isGuest(entry));
     const type = guestTypeOfTask(upid.type) ?? (listed?.type === 'lxc' ? 'lxc' : 'qemu');
     const { node, user, startTime } = upid;
     return [{ upid: task.upid, vmid, node, type, user, startTime, target: undefined }];
@@ -74,9 +73,7 @@ export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Gu
     if (vmid === undefined || task === undefined || endtime === undefined) return [];
     if (!isMigrateTask(type) || (type === 'hamigrate') !== haVmids.has(vmid)) return [];
     if (!succeeded(status)) return [];
-    /**
-     * The node that the guest left. Unknown for a `hamigrate` task, because that task can run on any node.
-     */
+    // A `hamigrate` task can run on any node, so it does not show which node the guest left.
     const source = type === 'hamigrate' ? undefined : task.node;
     return [{ vmid, user: task.user, endTime: endtime * 1_000, source }];
   });
@@ -91,7 +88,7 @@ export function incomingMemory(
   nodes: readonly ClusterNode[],
   guests: readonly Guest[],
 ): readonly IncomingMemory[] {
-  const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
+  const byVmid = indexBy(guests, ({ vmid }) => vmid);
   return migrations.flatMap(({ vmid, target, node: source }) => {
     const guest = byVmid.get(vmid);
     return nodes

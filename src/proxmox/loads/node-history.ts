@@ -1,5 +1,5 @@
-import type { Cluster, NodeStats, OnlineNode } from '../../balancing/model/cluster.ts';
-import { type Inventory, onlineNodes, readInventory } from '../inventory/inventory.ts';
+import { type Cluster, type NodeStats, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Inventory, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
@@ -88,8 +88,8 @@ export async function readInventoryOnce(
 ): Promise<Inventory> {
   const inventory = await readInventory(reader, signal);
   const histories = await Promise.all(
-    onlineNodes(inventory).map(async (node) => {
-      return [node, summarizeHistory(await readNodeMinutes(bind(reader, signal), node))] as const;
+    onlineNodes(inventory.cluster).map(async ({ name }) => {
+      return [name, summarizeHistory(await readNodeMinutes(bind(reader, signal), name))] as const;
     }),
   );
   return { ...inventory, cluster: withNodeHistories(inventory.cluster, new Map(histories)) };

@@ -3,7 +3,7 @@ import { fieldsOf, isRecord } from '../../lib/fields.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
 import { isSet } from '../responses/lenient.ts';
-import { apiPath, type BoundReader } from '../responses/reader.ts';
+import { apiPath, type BoundReader, toReading } from '../responses/reader.ts';
 import {
   DECIMAL,
   FLAG,
@@ -18,7 +18,6 @@ import {
 } from '../responses/schema.ts';
 import { type CephStatus, cephStatus, healthIssues } from './ceph-health.ts';
 import { parseCrushRules } from './crush-rules.ts';
-import { toReading } from './reading.ts';
 
 /**
  * Reads the Ceph cluster of the Proxmox nodes. The responses are described in docs/development/proxmox-api.md

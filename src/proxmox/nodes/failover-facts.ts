@@ -5,11 +5,10 @@ import type { Reading } from '../../balancing/outage/outage.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { Inventory } from '../inventory/inventory.ts';
-import type { BoundReader } from '../responses/reader.ts';
+import { type BoundReader, toReading } from '../responses/reader.ts';
 import { readCeph, readCephRevision } from './ceph.ts';
 import { createQDeviceLookup, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum, readRunningQDevice } from './quorum.ts';
-import { toReading } from './reading.ts';
 
 /** The node through which Ceph was read, and the result of `readCephRevision` just before the read. */
 interface CephSource {
@@ -36,7 +35,7 @@ async function readAll(
   qdeviceLookup: QDeviceLookup,
 ): Promise<FactsWithSource> {
   const { nodes } = inventory.cluster;
-  const members = nodes.map(({ name, availability }) => ({ name, online: availability !== 'Offline' }));
+  const members = nodes.map(({ name, availability }) => ({ name, isOnline: availability !== 'Offline' }));
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
     toReading(readQuorum(reader, members, inventory, qdeviceLookup)),
     findCeph(reader, nodes),

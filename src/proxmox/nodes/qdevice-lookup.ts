@@ -1,35 +1,26 @@
+import { compareNames } from '../../balancing/model/order.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import type { Inventory } from '../inventory/inventory.ts';
-import { apiPath, type BoundReader } from '../responses/reader.ts';
+import type { ClusterStatus } from '../responses/cluster.ts';
+import { apiPath, type BoundReader, orError } from '../responses/reader.ts';
 import { text, unexpectedResponse } from '../responses/schema.ts';
 import { parseAlgorithm, parseVotes } from './system-report.ts';
 
 /**
- * Reads details about the QDevice, corosync's external quorum voter, from a node's system report. No other
- * API shows these details. A report takes seconds, so the results are cached
- * (docs/development/decisions/stopped-qdevice.md).
+ * Returns the cluster's QDevice (corosync's external quorum voter), if any, and the nodes for which it does not
+ * vote. The result is the same through every node. It is `Unreadable` if it is unknown whether the cluster has a
+ * QDevice.
+ *
+ * @param local The QDevice as the daemon on the connected node reports it. Undefined if none runs there.
  */
-export interface QDeviceLookup {
-  /**
-   * Returns the cluster's QDevice, if any, and the nodes for which it does not vote. The result is the same
-   * through every node. It is `Unreadable` if it is unknown whether the cluster has a QDevice.
-   *
-   * @param local The QDevice as the daemon on the connected node reports it. Undefined if none runs there.
-   */
-  find(
-    reader: BoundReader,
-    status: ClusterStatus,
-    local: QDevice | undefined,
-  ): Promise<Reading<QDeviceVotes>>;
-}
-
-type QDeviceVotes = Pick<Quorum, 'qdevice' | 'disconnectedNodes'>;
-
-export type ClusterStatus = Pick<Inventory, 'corosync' | 'quorate' | 'proxmoxTime'>;
+export type QDeviceLookup = (
+  reader: BoundReader,
+  status: ClusterStatus,
+  local: QDevice | undefined,
+) => Promise<Reading<Pick<Quorum, 'qdevice' | 'disconnectedNodes'>>>;
 
 /** GET /nodes/{node}/report */
 const systemReport = text();
@@ -42,42 +33,44 @@ const MAX_RETRY_MS = 1_800_000;
  */
 const MAX_VOTES_AGE_MS = 240_000;
 
+/**
+ * Looks in a node's system report, because no other API shows these details. A report takes seconds, so the
+ * results are cached (docs/development/decisions/stopped-qdevice.md).
+ */
 export function createQDeviceLookup(): QDeviceLookup {
   const readCached = cacheReport();
   /** What corosync.conf said. It stays true until the file's version changes. */
   let configured: { readonly version: string; readonly algorithm: Report['algorithm'] } | undefined;
-  return {
-    async find(reader, status, local) {
-      const cluster = status.corosync;
-      const version = JSON.stringify([cluster.name, cluster.version]);
-      const knownAlgorithm = () => (configured?.version === version ? configured.algorithm : undefined);
-      // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
-      // increases with every change. If the version equals the node count, the only changes were nodes
-      // joining.
-      const isUnchanged = cluster.version === cluster.nodes.length;
-      if (!local && (isUnchanged || knownAlgorithm() === 'none')) return NO_QDEVICE;
+  return async (reader, status, local) => {
+    const cluster = status.corosync;
+    const version = JSON.stringify([cluster.name, cluster.version]);
+    const knownAlgorithm = () => (configured?.version === version ? configured.algorithm : undefined);
+    // Skip the slow report if no QDevice can have been added. The corosync.conf version starts at 1 and
+    // increases with every change. If the version equals the node count, the only changes were nodes
+    // joining.
+    const isUnchanged = cluster.version === cluster.nodes.length;
+    if (!local && (isUnchanged || knownAlgorithm() === 'none')) return NO_QDEVICE;
 
-      const online = onlineNodes(status);
-      const key = JSON.stringify([version, online.map(({ name }) => name).sort(), local?.isConnected]);
-      const report = await readCached(reader, status, key, local ? 'votes' : 'algorithm');
-      if (report.kind === 'Read' && report.value.algorithm)
-        configured = { version, algorithm: report.value.algorithm };
-      if (!local && knownAlgorithm() === 'none') return NO_QDEVICE;
-      if (!local && knownAlgorithm() === undefined && report.kind === 'Unreadable') return report;
+    const online = onlineNodes(status);
+    const key = JSON.stringify([version, online.map(({ name }) => name).sort(), local?.isConnected]);
+    const report = await readCached(reader, status, key, local ? 'votes' : 'algorithm');
+    if (report.kind === 'Read' && report.value.algorithm)
+      configured = { version, algorithm: report.value.algorithm };
+    if (!local && knownAlgorithm() === 'none') return NO_QDEVICE;
+    if (!local && knownAlgorithm() === undefined && report.kind === 'Unreadable') return report;
 
-      const algorithm = local?.algorithm ?? (knownAlgorithm() === 'lms' ? 'LastManStanding' : 'FiftyFifty');
-      const votes = report.kind === 'Read' ? report.value.votes : undefined;
-      const disconnected = online
-        .filter(({ id }) => id === undefined || !votes?.get(id))
-        .map(({ name }) => name);
-      const qdevice = {
-        algorithm,
-        isConnected: local?.isConnected === true || disconnected.length < online.length,
-      } as const;
-      if (!qdevice.isConnected) return { kind: 'Read', value: { qdevice } };
-      const disconnectedNodes = report.kind === 'Read' ? { ...report, value: disconnected.sort() } : report;
-      return { kind: 'Read', value: { qdevice, disconnectedNodes } };
-    },
+    const algorithm = local?.algorithm ?? (knownAlgorithm() === 'lms' ? 'LastManStanding' : 'FiftyFifty');
+    const votes = report.kind === 'Read' ? report.value.votes : undefined;
+    const disconnected = online
+      .filter(({ id }) => id === undefined || !votes?.get(id))
+      .map(({ name }) => name);
+    const qdevice = {
+      algorithm,
+      isConnected: local?.isConnected === true || disconnected.length < online.length,
+    } as const;
+    if (!qdevice.isConnected) return { kind: 'Read', value: { qdevice } };
+    const disconnectedNodes = report.kind === 'Read' ? { ...report, value: disconnected.sort() } : report;
+    return { kind: 'Read', value: { qdevice, disconnectedNodes } };
   };
 }
 
@@ -87,7 +80,7 @@ export function createQDeviceLookup(): QDeviceLookup {
 function onlineNodes({ corosync }: ClusterStatus) {
   return corosync.nodes
     .filter(({ isOnline }) => isOnline)
-    .sort((one, other) => Number(other.isLocal) - Number(one.isLocal) || (one.name < other.name ? -1 : 1));
+    .sort((one, other) => Number(other.isLocal) - Number(one.isLocal) || compareNames(one.name, other.name));
 }
 
 /** The parts of a system report that concern the QDevice. Each is undefined if the report lacks it. */
@@ -124,14 +117,14 @@ function cacheReport() {
  */
 async function readReport(reader: BoundReader, node: string, needed: keyof Report): Promise<Reading<Report>> {
   const path = apiPath('nodes', node, 'report');
-  try {
+  async function read(): Promise<Report> {
     const { data } = await reader.read(systemReport, path);
-    const value = { algorithm: parseAlgorithm(data), votes: parseVotes(data) };
-    if (value[needed] === undefined) throw unexpectedResponse(path, 'it lacks the state of corosync');
-    return { kind: 'Read', value };
-  } catch (error) {
-    if (reader.signal.aborted || !isOperatorError(error)) throw error;
-    const detail = `only the system report shows a stopped QDevice, so check that \`pvereport\` finishes within 30 seconds on ${node}. ${error.message}`;
-    return { kind: 'Unreadable', detail };
+    const report = { algorithm: parseAlgorithm(data), votes: parseVotes(data) };
+    if (report[needed] === undefined) throw unexpectedResponse(path, 'it lacks the state of corosync');
+    return report;
   }
+  const result = await orError(read(), reader.signal);
+  if (!isOperatorError(result)) return { kind: 'Read', value: result };
+  const detail = `only the system report shows a stopped QDevice, so check that \`pvereport\` finishes within 30 seconds on ${node}. ${result.message}`;
+  return { kind: 'Unreadable', detail };
 }

@@ -1,8 +1,9 @@
 import type { QDevice, Quorum } from '../../balancing/outage/quorum.ts';
 import { OperatorError } from '../../lib/errors.ts';
+import type { ClusterMember, ClusterStatus } from '../responses/cluster.ts';
 import { type BoundReader, unlessError } from '../responses/reader.ts';
 import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } from '../responses/schema.ts';
-import type { ClusterStatus, QDeviceLookup } from './qdevice-lookup.ts';
+import type { QDeviceLookup } from './qdevice-lookup.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
 const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
@@ -15,7 +16,7 @@ const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 /** Reads the votes of the nodes and of the QDevice (docs/development/proxmox-api.md §14.6). */
 export async function readQuorum(
   reader: BoundReader,
-  nodes: readonly { readonly name: string; readonly online: boolean | number }[],
+  nodes: readonly Pick<ClusterMember, 'name' | 'isOnline'>[],
   status: ClusterStatus,
   qdeviceLookup: QDeviceLookup,
 ): Promise<Quorum> {
@@ -28,11 +29,11 @@ export async function readQuorum(
     if (nodes.length > 1) throw unexpectedResponse('/cluster/config/nodes', `it lacks ${name}`);
     votes.set(name, 1);
   }
-  const online = new Set(nodes.filter((node) => node.online).map(({ name }) => name));
+  const online = new Set(nodes.filter((node) => node.isOnline).map(({ name }) => name));
   const members = [...votes].map(([node, count]) => ({ node, votes: count, isOnline: online.has(node) }));
   const known = { members, ...(!status.quorate && { isLost: true }) };
   if (!device && members.length === 1) return { ...known, qdevice: undefined };
-  const found = await qdeviceLookup.find(reader, status, device);
+  const found = await qdeviceLookup(reader, status, device);
   if (found.kind === 'Read') return { ...known, ...found.value };
   // With an even node count, a QDevice has one vote, which does not change the number needed for quorum. It is
   // then safe to count without it.

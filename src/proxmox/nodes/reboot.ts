@@ -1,6 +1,6 @@
 import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
 import { compareVersions, isSet } from '../responses/lenient.ts';
-import { nodeStatus } from '../responses/node-status.ts';
+import { readNodeStatus } from '../responses/node-status.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { anyOf, FLAG, list, object, text } from '../responses/schema.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
@@ -15,7 +15,7 @@ export async function rebootNode(post: Post, node: string): Promise<WriteResult>
 }
 
 export async function readUptime(reader: BoundReader, node: string) {
-  const { data, proxmoxTime } = await reader.read(nodeStatus, apiPath('nodes', node, 'status'));
+  const { data, proxmoxTime } = await readNodeStatus(reader, node);
   return { uptimeSeconds: data.uptime, proxmoxTime };
 }
 
@@ -50,7 +50,7 @@ const KERNEL_PACKAGE = /^(?:proxmox|pve)-kernel-(\d+\.\d+\.\d+-[\w.-]*pve)(?:-si
 
 export async function readKernels(reader: BoundReader, node: string): Promise<NodeKernels> {
   const [status, versions] = await Promise.all([
-    reader.read(nodeStatus, apiPath('nodes', node, 'status')),
+    readNodeStatus(reader, node),
     reader.read(packages, apiPath('nodes', node, 'apt', 'versions')),
   ]);
   const { kversion = '', 'current-kernel': current } = status.data;

@@ -1,25 +1,22 @@
+import { DAY_MS } from '../../lib/duration.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import {
-  clusterStatus,
-  corosyncOf,
   type DatacenterOptions,
   datacenterOptions,
-  isQuorate,
   isRunning,
+  readClusterStatus,
 } from '../responses/cluster.ts';
-import type { BoundReader } from '../responses/reader.ts';
+import { type BoundReader, toReading } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
 import type { HaOnReboot, ImpactOptions, ShutdownImpact } from './node-power.ts';
 import { NO_QDEVICE, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum } from './quorum.ts';
-import { toReading } from './reading.ts';
 
 /** Matches the tasks that do not block a reboot: open consoles and incoming migration tunnels. */
 const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
-const DAY_SECONDS = 86_400;
 const SKIPPED = { kind: 'Unreadable', detail: 'they were not requested' } as const;
 
 export async function readShutdownImpact(
@@ -28,9 +25,8 @@ export async function readShutdownImpact(
   qdeviceLookup: QDeviceLookup,
   { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
-  const { data, proxmoxTime } = await reader.read(clusterStatus, '/cluster/status');
-  const status = { corosync: corosyncOf(data), quorate: isQuorate(data), proxmoxTime };
-  const members = data.filter((entry) => entry.type === 'node');
+  const status = await readClusterStatus(reader);
+  const members = status.corosync.nodes;
   const nodes = members.map(({ name }) => name);
   const [quorum, ceph, tasks, options] = await Promise.all([
     skipsVotes
@@ -48,7 +44,7 @@ export async function readShutdownImpact(
     ceph,
     tasks: running.map(({ name }) => name),
     oldTasks: running
-      .filter(({ starttime }) => options.proxmoxTime / 1_000 - starttime > DAY_SECONDS)
+      .filter(({ starttime }) => options.proxmoxTime - starttime * 1_000 > DAY_MS)
       .map(({ name, upid }) => ({ name, upid })),
     haOnReboot: haOnRebootOf(options.data),
   };
@@ -63,15 +59,11 @@ export function haOnRebootOf({ ha }: DatacenterOptions): HaOnReboot {
 
 /** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */
 function withStatement(lookup: QDeviceLookup, hasNoQDevice: boolean): QDeviceLookup {
-  return {
-    async find(...request) {
-      const stopped = await lookup.find(...request);
-      if (stopped.kind === 'Read') return stopped;
-      if (hasNoQDevice) return NO_QDEVICE;
-      return {
-        ...stopped,
-        detail: `set spec.qdevice to None if \`pvecm status\` lists no QDevice; otherwise, ${stopped.detail}`,
-      };
-    },
+  return async (...request) => {
+    const found = await lookup(...request);
+    if (found.kind === 'Read') return found;
+    if (hasNoQDevice) return NO_QDEVICE;
+    const detail = `set spec.qdevice to None if \`pvecm status\` lists no QDevice; otherwise, ${found.detail}`;
+    return { ...found, detail };
   };
 }

@@ -1,16 +1,11 @@
+import type { ClusterMember } from '../responses/cluster.ts';
 import { commandLine, type NodeShell, type NotRun } from './node-shell.ts';
 
 /** Where a script runs. */
 export interface ScriptTarget {
   readonly endpoint: string;
   /** The node to reach from the endpoint, or undefined to run on the endpoint itself. */
-  readonly node: OtherNode | undefined;
-}
-
-/** Another node of the cluster, as `/cluster/status` names it. */
-export interface OtherNode {
-  readonly name: string;
-  readonly address: string;
+  readonly node: ClusterMember | undefined;
 }
 
 export type ScriptOutcome =
@@ -55,13 +50,13 @@ export async function runScript(
 }
 
 /** Wraps a script to run on another node over SSH, as `pvesh` does. Host keys are looked up by node name. */
-function onNode({ name, address }: OtherNode, script: string): string {
+function onNode({ name, ip }: ClusterMember, script: string): string {
   const knownHosts = `UserKnownHostsFile=/etc/pve/nodes/${name}/ssh_known_hosts ~/.ssh/known_hosts`;
   const options = ['BatchMode=yes', 'ConnectTimeout=10', `HostKeyAlias=${name}`, knownHosts];
   return commandLine(
     'ssh',
     ...options.flatMap((option) => ['-o', option]),
-    `root@${address}`,
+    `root@${ip ?? name}`,
     commandLine('sh', '-c', script),
   );
 }

@@ -4,11 +4,11 @@ import { endpointFailure, responseFailure } from '../client/connection-failure.t
 import { envelopeOf, isSuccess } from '../client/http-response.ts';
 import { createRedaction } from '../client/redaction.ts';
 import type { Exchange, Transport } from '../client/transport.ts';
-import { type ClusterStatusEntry, clusterStatus } from '../responses/cluster.ts';
+import { type ClusterMember, clusterStatus, corosyncOf } from '../responses/cluster.ts';
 import { nodeOfPath, type Query } from '../responses/reader.ts';
 import { matches, validateResponse } from '../responses/schema.ts';
 import { startScript, UNKNOWN_EXIT_CODE } from './detached-start.ts';
-import { type OtherNode, runScript, type ScriptOutcome } from './node-script.ts';
+import { runScript, type ScriptOutcome, type ScriptTarget } from './node-script.ts';
 import { commandLine, lastLine, type NodeShell } from './node-shell.ts';
 import { type PveshRequest, toHttpResponse } from './pvesh-response.ts';
 import { createReadBatches } from './read-batches.ts';
@@ -39,19 +39,26 @@ const CLUSTER_STATUS = '/cluster/status';
 
 /** Sends requests through `pvesh` on a node. */
 function createPveshTransport(shell: NodeShell): Transport {
-  const nodesByEndpoint = new Map<string, ReadonlyMap<string, OtherNode>>();
+  const nodesByEndpoint = new Map<string, readonly ClusterMember[]>();
   const read = createReadBatches(shell);
+
+  /**
+   * Runs a request for `/nodes/{node}/...` directly on that node. If the node's address is not known yet, it
+   * runs on the endpoint and `pvesh` forwards it, which is slower.
+   */
+  function targetOf({ endpoint, path }: PveshRequest): ScriptTarget {
+    const wanted = nodeOfPath(path);
+    const node = nodesByEndpoint.get(endpoint)?.find(({ name, isLocal }) => name === wanted && !isLocal);
+    return { endpoint, node };
+  }
 
   async function get(request: PveshRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, path, query } = request;
-    // Run a request for `/nodes/{node}/...` directly on that node. If the node's address is not known yet,
-    // run it on the endpoint and let `pvesh` forward it, which is slower.
-    const node = nodesByEndpoint.get(endpoint)?.get(nodeOfPath(path) ?? '');
-    const outcome = await read({ endpoint, node, args: pveshArgs('get', path, query) }, signal);
+    const outcome = await read({ ...targetOf(request), args: pveshArgs('get', path, query) }, signal);
     const exchange = exchangeOf(request, outcome);
     if (path === CLUSTER_STATUS && exchange.kind === 'Answered' && isSuccess(exchange.response)) {
       const status = envelopeOf(exchange.response)?.data;
-      if (matches(clusterStatus, status)) nodesByEndpoint.set(endpoint, otherNodes(status));
+      if (matches(clusterStatus, status)) nodesByEndpoint.set(endpoint, corosyncOf(status).nodes);
     }
     return exchange;
   }
@@ -68,15 +75,9 @@ function createPveshTransport(shell: NodeShell): Transport {
         if (!isSuccess(status.response)) return status;
         validateResponse(clusterStatus, envelopeOf(status.response)?.data, CLUSTER_STATUS);
       }
-      const node = nodesByEndpoint.get(endpoint)?.get(nodeOfPath(path) ?? '');
-      const create = commandLine('pvesh', ...pveshArgs(WRITE_COMMANDS[method], path, form ?? query));
-      const outcome = await runScript(
-        shell,
-        { endpoint, node },
-        startScript(create),
-        START_TIMEOUT_SECONDS,
-        signal,
-      );
+      const args = pveshArgs(WRITE_COMMANDS[method], path, form ?? query);
+      const script = startScript(commandLine('pvesh', ...args));
+      const outcome = await runScript(shell, targetOf(request), script, START_TIMEOUT_SECONDS, signal);
       if (outcome.kind === 'Ended' && outcome.result.exitCode === UNKNOWN_EXIT_CODE) {
         const why = lastLine(outcome.result.stderr) || 'its task has not started yet';
         const message = `${endpoint} did not report the outcome of ${method} ${path}: ${why}.`;
@@ -86,13 +87,6 @@ function createPveshTransport(shell: NodeShell): Transport {
     },
     close: shell.close,
   };
-}
-
-function otherNodes(status: readonly ClusterStatusEntry[]): ReadonlyMap<string, OtherNode> {
-  const others = status.flatMap((entry) =>
-    entry.type === 'node' && !entry.local ? [{ name: entry.name, address: entry.ip ?? entry.name }] : [],
-  );
-  return new Map(others.map((node) => [node.name, node]));
 }
 
 /** Builds the arguments for `pvesh`, which expects paths without URL encoding. */

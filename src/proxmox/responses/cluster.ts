@@ -1,6 +1,6 @@
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
-import { fieldsOf } from '../../lib/fields.ts';
-import { type BoundReader, ifReadable } from './reader.ts';
+import { fieldsOf, listOf } from '../../lib/fields.ts';
+import { type BoundReader, ifReadable, type ProxmoxResponse } from './reader.ts';
 import {
   ANYTHING,
   byType,
@@ -21,8 +21,6 @@ import {
 /** The largest supported cluster. Proxmox VE is designed for dozens of nodes, and each adds planning time. */
 export const MAX_NODES = 250;
 
-export type ClusterStatusEntry = Infer<typeof clusterStatus>[number];
-
 /** GET /cluster/status (docs/development/proxmox-api.md §4.2). A standalone host has no `cluster` entry. */
 export const clusterStatus = list(
   byType({
@@ -33,57 +31,64 @@ export const clusterStatus = list(
   { minItems: 1, maxItems: MAX_NODES + 1 },
 );
 
+/** The cluster and its members, as GET /cluster/status reports them. */
+export interface Corosync {
+  /** The name of the cluster, or of a standalone host. */
+  readonly name: string;
+  /** The version of corosync.conf. */
+  readonly version: number | undefined;
+  readonly nodes: readonly ClusterMember[];
+}
+
+export interface ClusterMember {
+  readonly name: string;
+  readonly id: number | undefined;
+  readonly ip: string | undefined;
+  readonly isOnline: boolean;
+  /** Whether this node has sent the response. */
+  readonly isLocal: boolean;
+}
+
+export interface ClusterStatus extends Pick<ProxmoxResponse, 'proxmoxTime' | 'certificate'> {
+  readonly corosync: Corosync;
+  /** A standalone host needs no quorum, and counts as quorate. */
+  readonly quorate: boolean;
+}
+
 /**
  * Reads /cluster/status. If the cluster has more than `MAX_NODES` nodes, throws an error that explains this
  * limit, instead of a schema validation error.
  */
-export async function readClusterStatus(reader: BoundReader) {
-  const response = await reader.get('/cluster/status');
-  const nodes = Array.isArray(response.data) ? response.data.length - 1 : 0;
+export async function readClusterStatus(reader: BoundReader): Promise<ClusterStatus> {
+  const { data, ...response } = await reader.get('/cluster/status');
+  const nodes = listOf(data).length - 1;
   if (nodes > MAX_NODES) {
     const message = `The cluster has ${nodes} nodes, which is too large to be balanced: cslb supports at most ${MAX_NODES}.`;
     throw new OperatorError('UnexpectedAnswer', message);
   }
-  return { ...response, data: validateResponse(clusterStatus, response.data, '/cluster/status') };
-}
-
-/** Whether the cluster has a quorum. A standalone host has no `cluster` entry and needs none. */
-export function isQuorate(status: readonly ClusterStatusEntry[]): boolean {
+  const status = validateResponse(clusterStatus, data, '/cluster/status');
   const cluster = status.find((entry) => entry.type === 'cluster');
-  if (cluster) return Boolean(cluster.quorate);
-  if (status.length === 1) return true;
-  throw unexpectedResponse('/cluster/status', 'it has several nodes and no entry of type `cluster`');
+  if (!cluster && status.length > 1) {
+    throw unexpectedResponse('/cluster/status', 'it has several nodes and no entry of type `cluster`');
+  }
+  return { ...response, corosync: corosyncOf(status), quorate: !cluster || Boolean(cluster.quorate) };
 }
 
-/** What GET /cluster/status says about corosync. */
-export interface Corosync {
-  readonly name: string | undefined;
-  /** The version of corosync.conf. */
-  readonly version: number | undefined;
-  readonly nodes: readonly {
-    readonly name: string;
-    readonly id: number | undefined;
-    readonly isOnline: boolean;
-    /** Whether this node has sent the response. */
-    readonly isLocal: boolean;
-  }[];
-}
-
-export function corosyncOf(status: readonly ClusterStatusEntry[]): Corosync {
+export function corosyncOf(status: Infer<typeof clusterStatus>): Corosync {
   const wholeNumber = (value: unknown) =>
     Number.isSafeInteger(value) && Number(value) >= 0 ? Number(value) : undefined;
   const cluster = status.find((entry) => entry.type === 'cluster');
+  const nodes = status.filter((entry) => entry.type === 'node');
   return {
-    name: cluster?.name,
+    name: (cluster ?? nodes[0])?.name ?? '',
     version: wholeNumber(fieldsOf(cluster).version),
-    nodes: status
-      .filter((entry) => entry.type === 'node')
-      .map((node) => ({
-        name: node.name,
-        id: wholeNumber(fieldsOf(node).nodeid),
-        isOnline: Boolean(node.online),
-        isLocal: Boolean(node.local),
-      })),
+    nodes: nodes.map((node) => ({
+      name: node.name,
+      id: wholeNumber(fieldsOf(node).nodeid),
+      ip: node.ip,
+      isOnline: Boolean(node.online),
+      isLocal: Boolean(node.local),
+    })),
   };
 }
 
@@ -113,12 +118,9 @@ export async function timeIfNodeRemoved(
   // A request for a removed node fails with one of these errors, because the node's name no longer resolves
   // or its address does not respond.
   if (!isOperatorError(error, 'ServerError', 'NodeUnreachable')) return undefined;
-  const read = async () => {
-    const { data: status, proxmoxTime } = await reader.read(clusterStatus, '/cluster/status');
-    const isMember = status.some(({ type, name }) => type === 'node' && name === node);
-    return isMember || !isQuorate(status) ? undefined : proxmoxTime;
-  };
-  return await ifReadable(read(), reader.signal);
+  const status = await ifReadable(readClusterStatus(reader), reader.signal);
+  const isRemoved = status?.quorate && !status.corosync.nodes.some(({ name }) => name === node);
+  return isRemoved ? status.proxmoxTime : undefined;
 }
 
 export type TaskEntry = Infer<typeof taskList>[number];

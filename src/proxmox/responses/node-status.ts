@@ -1,3 +1,4 @@
+import { apiPath, type BoundReader } from './reader.ts';
 import {
   anyOf,
   BYTES,
@@ -18,7 +19,7 @@ const COUNT = integer(0, 8192);
 export type NodeStatus = Infer<typeof nodeStatus>;
 
 /** GET /nodes/{node}/status (docs/development/proxmox-api.md §4.5). */
-export const nodeStatus = object(
+const nodeStatus = object(
   {
     uptime: SECONDS,
     loadavg: list(DECIMAL, { minItems: 3, maxItems: 3 }),
@@ -41,3 +42,7 @@ export const nodeStatus = object(
     'current-kernel': partial({ machine: text({ maxLength: 32 }), release: text({ maxLength: 128 }) }),
   },
 );
+
+export function readNodeStatus(reader: BoundReader, node: string) {
+  return reader.read(nodeStatus, apiPath('nodes', node, 'status'));
+}

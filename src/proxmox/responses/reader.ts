@@ -1,5 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
-import { type ErrorCode, isOperatorError } from '../../lib/errors.ts';
+import type { Reading } from '../../balancing/outage/outage.ts';
+import { type ErrorCode, isOperatorError, type OperatorError } from '../../lib/errors.ts';
+import { isLocalOrForbidden } from '../../lib/local-error.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import type { MemoryAccount } from './memory-budget.ts';
 import { type Schema, validateResponse } from './schema.ts';
 
@@ -65,10 +68,7 @@ export function nodeOfPath(path: string): string | undefined {
   return node === 'localhost' ? undefined : node;
 }
 
-/**
- * Returns the result of a read, or undefined if it fails with one of `codes`. If no codes are given, every
- * `OperatorError` matches.
- */
+/** Returns the result of a read, or undefined if it fails with one of `codes`. */
 export async function unlessError<T>(
   read: Promise<T>,
   ...codes: readonly ErrorCode[]
@@ -81,9 +81,29 @@ export async function unlessError<T>(
   }
 }
 
+/** Returns the result of an optional read, or the `OperatorError` with which it failed. */
+export async function orError<T>(read: Promise<T>, signal: AbortSignal): Promise<T | OperatorError> {
+  try {
+    return await read;
+  } catch (error) {
+    if (!isOperatorError(error)) throw error;
+    signal.throwIfAborted();
+    return error;
+  }
+}
+
 /** Returns the result of an optional read, or undefined if it fails. */
 export async function ifReadable<T>(read: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  const result = await unlessError(read);
-  if (result === undefined) signal.throwIfAborted();
-  return result;
+  const result = await orError(read, signal);
+  return isOperatorError(result) ? undefined : result;
+}
+
+/** Turns a failed read into `Unreadable`. Rethrows errors that affect the whole connection. */
+export async function toReading<T>(read: Promise<T>): Promise<Reading<T>> {
+  try {
+    return { kind: 'Read', value: await read };
+  } catch (error) {
+    if (!isLocalOrForbidden(error)) throw error;
+    return { kind: 'Unreadable', detail: asPhrase(error.message) };
+  }
 }

@@ -1,9 +1,9 @@
+import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
 import { createReadOnlyUser } from '../access/read-only-user.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { examineGuest } from '../guests/examine-guest.ts';
 import { createTargetChecks } from '../guests/target-checks.ts';
-import { onlineNodes } from '../inventory/inventory.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
@@ -33,7 +33,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
     },
   };
   const inventory = await readInventoryOnce(recorder, signal);
-  const online = onlineNodes(inventory);
+  const online = onlineNodes(inventory.cluster).map(({ name }) => name);
   const targetChecks = createTargetChecks(recorder);
   targetChecks.setCluster(inventory.cluster);
   const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));

@@ -202,7 +202,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
         cluster: cluster(),
         pools: power.lock === undefined ? [] : [REBOOT_POOL],
         quorate: fake.quorate,
-        corosync: { name: undefined, version: undefined, nodes: [] },
+        corosync: { name: '', version: undefined, nodes: [] },
         proxmoxTime: now(),
         runningMigrations: running(),
         endedMigrations: tasks

@@ -3,9 +3,7 @@ import { assessCeph } from '../../../../src/balancing/outage/ceph.ts';
 import type { Outage } from '../../../../src/balancing/outage/outage.ts';
 import { ProxmoxError } from '../../../../src/proxmox/client/proxmox-error.ts';
 import { readCephForShutdown } from '../../../../src/proxmox/nodes/ceph.ts';
-import { toReading } from '../../../../src/proxmox/nodes/reading.ts';
-import type { ProxmoxReader } from '../../../../src/proxmox/responses/reader.ts';
-import { bind } from '../../../../src/proxmox/responses/reader.ts';
+import { bind, type ProxmoxReader, toReading } from '../../../../src/proxmox/responses/reader.ts';
 
 interface Check {
   readonly severity?: string;
