@@ -2,9 +2,8 @@ import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { type Permissions, permissions } from '../../proxmox/access/missing-privileges.ts';
-import type { HaOnReboot } from '../../proxmox/nodes/node-power.ts';
 import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
-import { haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
+import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import type { BoundReader } from '../../proxmox/responses/reader.ts';
 

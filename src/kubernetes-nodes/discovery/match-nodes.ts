@@ -1,4 +1,4 @@
-import type { VirtualMachine } from '../../proxmox/guests/virtual-machines.ts';
+import type { VirtualMachine } from '../../proxmox/guests/guest.ts';
 import type { NodeSource } from '../access/node-access.ts';
 import { guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 

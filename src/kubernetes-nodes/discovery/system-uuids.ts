@@ -1,5 +1,5 @@
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
-import type { VirtualMachine } from '../../proxmox/guests/virtual-machines.ts';
+import type { VirtualMachine } from '../../proxmox/guests/guest.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 import type { IdentifiedVm } from './match-nodes.ts';

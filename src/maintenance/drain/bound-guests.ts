@@ -2,7 +2,7 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';

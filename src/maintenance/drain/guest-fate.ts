@@ -6,7 +6,7 @@ import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import type { HaOnReboot } from '../../proxmox/nodes/node-power.ts';
+import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
 import { BLOCK_NATURES } from './block-natures.ts';
 import { type Mobility, type MobilityScope, mobilityOf } from './mobility.ts';
 

@@ -7,7 +7,7 @@ import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/mode
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { haErrorCommands, type WaitReason } from '../state/obstacles.ts';
 import { type DrainSpec, type FateScope, fateOf, NO_PERMISSIONS, type Stay } from './guest-fate.ts';

@@ -5,7 +5,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { Restart } from '../../proxmox/nodes/node-power.ts';
+import type { Restart } from '../../proxmox/nodes/restart.ts';
 import { MAX_NODE_CLOCK_SKEW_MS, type ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { SettlingFacts } from '../state/next-step.ts';

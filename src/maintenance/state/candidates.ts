@@ -10,7 +10,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { lastOpening } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
+import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
 import { inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';

@@ -3,8 +3,7 @@ import type { Cluster } from '../../balancing/model/cluster.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
-import { parseLock, REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
+import { parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**

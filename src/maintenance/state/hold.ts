@@ -1,7 +1,7 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { RebootHolder } from '../../proxmox/nodes/node-power.ts';
+import type { RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { activeNode, inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
 

@@ -1,5 +1,5 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import type { NodeKernels } from '../../proxmox/nodes/node-power.ts';
+import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { LeavingGuest } from './next-step.ts';

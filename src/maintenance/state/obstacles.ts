@@ -11,7 +11,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
-import type { ShutdownImpact } from '../../proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { outageObstacle } from './outage-obstacle.ts';
 
 /** What a node waits for, or why it has failed. */

@@ -1,4 +1,5 @@
 import { OperatorError } from '../../lib/errors.ts';
+import type { BoundReader } from '../responses/reader.ts';
 import { type Infer, oneOf, record } from '../responses/schema.ts';
 
 export type Permissions = Infer<typeof permissions>;
@@ -8,6 +9,10 @@ export type Permissions = Infer<typeof permissions>;
  * value of 1 means that the privilege propagates to deeper paths.
  */
 export const permissions = record(record(oneOf(0, 1)));
+
+export async function readPermissions(reader: BoundReader): Promise<Permissions> {
+  return (await reader.read(permissions, '/access/permissions')).data;
+}
 
 /**
  * The minimal privileges for balancing (docs/development/proxmox-api.md §8), as listed in

@@ -61,9 +61,6 @@ export interface ProxmoxClient extends ProxmoxReader {
   close(): Promise<void>;
 }
 
-/** Sends one POST, with the caller's signal and `maySend` already bound. */
-export type Post = (path: string, form: Query) => Promise<WriteOutcome>;
-
 export type WriteOutcome =
   | { readonly kind: 'Done'; readonly response: HttpResponse }
   /** These kinds mean the same as in `WriteResult`. */

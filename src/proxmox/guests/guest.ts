@@ -1,8 +1,9 @@
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { timeIfNodeRemoved } from '../responses/cluster.ts';
+import { clusterResources, guestResource } from '../responses/cluster-resources.ts';
 import { type GuestOnNode, guestPath } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
-import { BYTES, FLAG, object, oneOf, text, textOrNull, VMID } from '../responses/schema.ts';
+import { BYTES, FLAG, matches, object, oneOf, text, textOrNull, VMID } from '../responses/schema.ts';
 
 export interface GuestToExamine extends GuestOnNode {
   /** The node that the guest is about to migrate to. */
@@ -58,4 +59,17 @@ function timeIfAbsent(error: unknown, vmid: number): number | undefined {
   if (!(error instanceof ProxmoxError) || error.code !== 'ServerError') return undefined;
   const missing = /Configuration file '\S*\/(\d+)\.conf' does not exist/.exec(error.text);
   return missing && Number(missing[1]) === vmid ? error.proxmoxTime : undefined;
+}
+
+/** A virtual machine and its current node. */
+export type VirtualMachine = Awaited<ReturnType<typeof readVirtualMachines>>[number];
+
+/** Lists all VMs except templates. After a migration, Proxmox reports the VM's new node within moments. */
+export async function readVirtualMachines(reader: BoundReader) {
+  const { data } = await reader.read(clusterResources, '/cluster/resources', { type: 'vm' });
+  return data.flatMap((entry) => {
+    if (!matches(guestResource, entry) || entry.type !== 'qemu' || entry.template) return [];
+    const { vmid, name = '', node, status } = entry;
+    return [{ vmid, name, node, isRunning: status === 'running' }];
+  });
 }

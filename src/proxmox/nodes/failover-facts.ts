@@ -3,7 +3,7 @@ import type { Cluster, FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { CephState } from '../../balancing/outage/ceph-state.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
+import { readPermissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { type BoundReader, toReading } from '../responses/reader.ts';
 import { readCeph, readCephRevision } from './ceph.ts';
@@ -39,9 +39,9 @@ async function readAll(
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
     toReading(readQuorum(reader, members, inventory, qdeviceLookup)),
     findCeph(reader, nodes),
-    toReading(reader.read(permissions, '/access/permissions')),
+    toReading(readPermissions(reader)),
   ]);
-  const seesAll = privileges.kind === 'Read' && seesAllGuests(privileges.value.data);
+  const seesAll = privileges.kind === 'Read' && seesAllGuests(privileges.value);
   return { facts: { quorum, ceph, seesAllGuests: seesAll }, cephSource };
 }
 

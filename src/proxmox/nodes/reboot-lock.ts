@@ -1,10 +1,9 @@
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { type ErrorCode, isOperatorError, messageOf } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { LOCK_PRIVILEGES, type Permissions } from '../access/missing-privileges.ts';
+import { LOCK_PRIVILEGES, type Permissions, readPermissions } from '../access/missing-privileges.ts';
 import type { ProxmoxClient, WriteOutcome } from '../client/client.ts';
-import type { ProxmoxReader, Query } from '../responses/reader.ts';
+import { bind, type ProxmoxReader, type Query } from '../responses/reader.ts';
 import { unexpectedResponse } from '../responses/schema.ts';
-import type { LockResponse, RebootHolder } from './node-power.ts';
 
 /**
  * The pool that serves as the cluster-wide reboot lock, shared by all operators. Creating a pool is the only
@@ -14,6 +13,36 @@ export const REBOOT_POOL = 'pve-cslb-reboot';
 
 /** Replaces the PveCluster's UID in the lock, if the operator that took the lock cannot finish the reboot. */
 export const NO_CLUSTER = 'ownerless';
+
+/**
+ * The data stored in the reboot lock. It shows users who holds the lock. After an operator restart, it also
+ * lets the operator finish a node reboot whose NodeMaintenance has been deleted.
+ */
+export interface RebootHolder {
+  /** The UID of the NodeMaintenance. */
+  readonly id: string;
+  /** `namespace/name` of the NodeMaintenance. */
+  readonly name: string;
+  /** The UID of the PveCluster. */
+  readonly cluster: string;
+  readonly node: string;
+  /**
+   * Set while the node is being drained and no reboot has been requested. In this phase, the lock acts as a
+   * lease that the holder must renew.
+   */
+  readonly isLease?: true;
+  /** When the reboot was requested or the lease was renewed. An RFC 3339 timestamp on Proxmox's clock. */
+  readonly time: string;
+  /** The VMIDs of the guests that the reboot shuts down. */
+  readonly guests: readonly number[];
+}
+
+export type LockResponse =
+  | { readonly kind: 'Taken' }
+  | { readonly kind: 'Held'; readonly by: string }
+  /** The credentials may not create pools, so there is no lock. */
+  | { readonly kind: 'Forbidden' }
+  | { readonly kind: 'Failed'; readonly message: string };
 
 /**
  * Whether the permissions allow creating the lock and reading its holder. Proxmox may still reject the
@@ -36,6 +65,7 @@ export async function takeRebootLock(
   signal: AbortSignal,
   maySend: () => boolean,
 ): Promise<LockResponse> {
+  if (!mayLockReboots(await readPermissions(bind(client, signal)))) return { kind: 'Forbidden' };
   const comment = describeLock(holder);
   const before = await readRebootLock(client, signal);
   if (before !== undefined) {
@@ -46,24 +76,22 @@ export async function takeRebootLock(
       : { kind: 'Failed', message: messageOf(updated.error) };
   }
   const outcome = await client.post('/pools', { poolid: REBOOT_POOL, comment }, signal, maySend);
-  if (isServerError(outcome)) {
+  if (outcome.kind === 'Done') return { kind: 'Taken' };
+  if (isRefused(outcome, 'Forbidden')) return { kind: 'Forbidden' };
+  // Creating a pool fails with a server error if the pool exists, if there is no quorum, or while another
+  // client changes users or pools.
+  if (isRefused(outcome, 'ServerError')) {
     const lockComment = await readRebootLock(client, signal);
     if (lockComment !== undefined && !isLockOf(holder.id, lockComment))
       return { kind: 'Held', by: lockComment };
   }
-  if (outcome.kind === 'Done') return { kind: 'Taken' };
-  if (outcome.kind === 'Refused' && isOperatorError(outcome.error, 'Forbidden')) return { kind: 'Forbidden' };
   // Release the lock, because the request may have created the pool despite the error.
   await releaseRebootLock(client, holder.id, signal);
   return { kind: 'Failed', message: messageOf(outcome.error) };
 }
 
-/**
- * Whether Proxmox responded with a server error. Creating a pool fails that way if the pool exists, if there
- * is no quorum, or while another client changes users or pools.
- */
-function isServerError(outcome: WriteOutcome): boolean {
-  return outcome.kind === 'Refused' && isOperatorError(outcome.error, 'ServerError');
+function isRefused(outcome: WriteOutcome, code: ErrorCode): boolean {
+  return outcome.kind === 'Refused' && isOperatorError(outcome.error, code);
 }
 
 /** Formats the pool's comment. */
@@ -101,16 +129,12 @@ export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal)
 export async function releaseRebootLock(client: ProxmoxClient, id: string, signal: AbortSignal) {
   const lockComment = await readRebootLock(client, signal);
   if (lockComment === undefined) return true;
-  return isLockOf(id, lockComment) && (await removeLock(client, signal)).kind === 'Done';
-}
-
-function removeLock(client: ProxmoxClient, signal: AbortSignal): Promise<WriteOutcome> {
-  return changePool((path, pool) => client.delete(path, pool, signal));
+  if (!isLockOf(id, lockComment)) return false;
+  return (await changePool((path, pool) => client.delete(path, pool, signal))).kind === 'Done';
 }
 
 /** Updates or deletes the pool. Falls back to `/pools/NAME`, which is the only form before Proxmox VE 8.1. */
 async function changePool(send: (path: string, pool: Query) => Promise<WriteOutcome>): Promise<WriteOutcome> {
   const outcome = await send('/pools', { poolid: REBOOT_POOL });
-  const needsLegacyPath = outcome.kind === 'Refused' && isOperatorError(outcome.error, 'NotImplemented');
-  return needsLegacyPath ? await send(`/pools/${REBOOT_POOL}`, {}) : outcome;
+  return isRefused(outcome, 'NotImplemented') ? await send(`/pools/${REBOOT_POOL}`, {}) : outcome;
 }

@@ -1,14 +1,23 @@
-import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
+import {
+  type ProxmoxClient,
+  toWriteResult,
+  UNEXPECTED_RESPONSE_TEXT,
+  type WriteResult,
+} from '../client/client.ts';
 import { compareVersions, isSet } from '../responses/lenient.ts';
 import { readNodeStatus } from '../responses/node-status.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { anyOf, FLAG, list, object, text } from '../responses/schema.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
-import type { NodeInterfaces, NodeKernels } from './node-power.ts';
 
-/** Requests a node reboot, at most once (docs/development/proxmox-api.md §14.1). Never throws. */
-export async function rebootNode(post: Post, node: string): Promise<WriteResult> {
-  const outcome = await post(apiPath('nodes', node, 'status'), { command: 'reboot' });
+/** Requests a node reboot, which has no task (docs/development/proxmox-api.md §14.1). */
+export async function rebootNode(
+  client: ProxmoxClient,
+  node: string,
+  signal: AbortSignal,
+  maySend: () => boolean,
+): Promise<WriteResult> {
+  const outcome = await client.post(apiPath('nodes', node, 'status'), { command: 'reboot' }, signal, maySend);
   return toWriteResult(outcome, `the reboot of ${node}`, (data) =>
     data === null ? {} : UNEXPECTED_RESPONSE_TEXT,
   );
@@ -23,20 +32,31 @@ export async function readUptime(reader: BoundReader, node: string) {
 const interfaces = list(object({ iface: text() }, { exists: anyOf(FLAG, text()) }));
 
 /** Reads the node's physical network interfaces. This request needs no Proxmox privilege. */
-export async function readInterfaces(reader: BoundReader, node: string): Promise<NodeInterfaces> {
+export async function readInterfaces(reader: BoundReader, node: string) {
   const { data: all } = await reader.read(interfaces, apiPath('nodes', node, 'network'), { type: 'eth' });
   const namesOf = (exist: boolean) =>
     all.filter(({ exists }) => isSet(exists) === exist).map(({ iface }) => iface);
-  return { present: namesOf(true), missing: namesOf(false) };
+  return {
+    present: namesOf(true),
+    /** The interfaces that are configured but do not exist. A new kernel may have renamed them. */
+    missing: namesOf(false),
+  };
 }
 
 /**
- * Whether the node has started a `stopall` task since the given time. Every shutdown runs one, even without
- * guests (docs/development/proxmox-api.md §14.2).
+ * Whether the node has started a `stopall` task since `since` (Proxmox time). Every shutdown runs one, even
+ * without guests (docs/development/proxmox-api.md §14.2).
  */
 export async function isShuttingDown(reader: BoundReader, node: string, since: number): Promise<boolean> {
   const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: 'stopall' });
   return tasks.some(({ type, starttime }) => type === 'stopall' && starttime * 1_000 >= since);
+}
+
+/** A node's kernel releases, such as `6.14.8-2-pve`. */
+export interface NodeKernels {
+  readonly running: string;
+  /** The newest installed kernel, or the running kernel if none is newer. */
+  readonly newest: string;
 }
 
 /** GET /nodes/{node}/apt/versions (docs/development/proxmox-api.md §14.4). */

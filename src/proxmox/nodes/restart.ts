@@ -1,33 +1,66 @@
+import { descending } from '../../lib/collections.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { type Post, toWriteResult, UNEXPECTED_RESPONSE_TEXT, type WriteResult } from '../client/client.ts';
+import {
+  type ProxmoxClient,
+  toWriteResult,
+  UNEXPECTED_RESPONSE_TEXT,
+  type WriteResult,
+} from '../client/client.ts';
 import { isRunning, type TaskEntry } from '../responses/cluster.ts';
 import { type GuestOnNode, guestPath, vmConfig } from '../responses/guest-responses.ts';
 import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
-import type { Restart, StoppedGuests } from './node-power.ts';
 
 /**
  * The Proxmox requests for starting guests again after their node has rebooted
  * (docs/development/proxmox-api.md §14.2, §14.3).
  */
 
+export interface StoppedGuests {
+  readonly node: string;
+  readonly guests: readonly GuestOnNode[];
+  /** A time before the node started to shut down, by Proxmox's clock. */
+  readonly since: number;
+}
+
+export interface GuestsToStart {
+  readonly node: string;
+  readonly vmids: readonly number[];
+}
+
+export type Restart =
+  /** The guest has not been started since the shutdown. */
+  | { readonly kind: 'Down' }
+  | { readonly kind: 'Starting' }
+  /**
+   * The guest must not be started. Either it has already been started since the shutdown, or a user stopped
+   * it before the shutdown.
+   */
+  | { readonly kind: 'LeftAlone' }
+  /** The start failed. `message` is the task's exit status. */
+  | { readonly kind: 'Failed'; readonly message: string };
+
 const START_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
 const STOP_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
 
-/** Starts guests in their startup order, in one task. Sends the request at most once, and never throws. */
+/** Starts guests in their startup order, in one task. */
 export async function startGuests(
-  post: Post,
-  { node, vmids }: { readonly node: string; readonly vmids: readonly number[] },
+  client: ProxmoxClient,
+  { node, vmids }: GuestsToStart,
+  signal: AbortSignal,
+  maySend: () => boolean,
 ): Promise<WriteResult> {
   // Without `force`, Proxmox starts only guests with `onboot`.
-  const outcome = await post(apiPath('nodes', node, 'startall'), { vms: vmids.join(','), force: 1 });
+  const form = { vms: vmids.join(','), force: 1 };
+  const outcome = await client.post(apiPath('nodes', node, 'startall'), form, signal, maySend);
   return toWriteResult(outcome, `the start of guests on ${node}`, (upid) =>
     typeof upid === 'string' && parseUpid(upid) ? {} : UNEXPECTED_RESPONSE_TEXT,
   );
 }
 
+/** Returns the restart state of the guests that a reboot shut down, by VMID. */
 export async function readRestarts(
   reader: BoundReader,
   { node, guests, since }: StoppedGuests,
@@ -77,10 +110,10 @@ function restartOf(
 function newestFirst(tasks: readonly TaskEntry[], types: readonly string[], sinceSeconds: number) {
   return tasks
     .filter(({ upid, starttime }) => types.includes(parseUpid(upid)?.type ?? '') && starttime >= sinceSeconds)
-    .sort((one, other) => other.starttime - one.starttime);
+    .sort(descending(({ starttime }) => starttime));
 }
 
-/** Reads a VM's SMBIOS UUID. Returns undefined if its configuration has none. */
+/** Reads a VM's SMBIOS UUID, in lower case. Returns undefined if its configuration has none. */
 export async function readSystemUuid(reader: BoundReader, guest: GuestOnNode): Promise<string | undefined> {
   const { data } = await reader.read(vmConfig, guestPath(guest, 'config'), { current: 1 });
   return /(?:^|,)uuid=([0-9a-f-]{36})(?:,|$)/i.exec(String(data.smbios1))?.[1]?.toLowerCase();
@@ -90,7 +123,10 @@ export async function readSystemUuid(reader: BoundReader, guest: GuestOnNode): P
  * Returns the VMIDs of the guests that have `onboot` set. Proxmox starts these guests when their node boots,
  * even if a user had stopped them.
  */
-export async function readOnbootGuests(reader: BoundReader, guests: readonly GuestOnNode[]) {
+export async function readOnbootGuests(
+  reader: BoundReader,
+  guests: readonly GuestOnNode[],
+): Promise<readonly number[]> {
   const results = await Promise.all(
     guests.map(async (guest) => {
       const { data } = await reader.get(guestPath(guest, 'config'));

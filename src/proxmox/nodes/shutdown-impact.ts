@@ -1,3 +1,4 @@
+import type { ClusterServices } from '../../balancing/outage/assess-outage.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import {
@@ -10,15 +11,39 @@ import { type BoundReader, toReading } from '../responses/reader.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 import { readCephForShutdown } from './ceph.ts';
-import type { HaOnReboot, ImpactOptions, ShutdownImpact } from './node-power.ts';
 import { NO_QDEVICE, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum } from './quorum.ts';
+
+/** What a node's shutdown affects, apart from its guests. */
+export interface ShutdownImpact extends ClusterServices {
+  /** The running tasks that the shutdown would abort, formatted like `vzdump 101`. */
+  readonly tasks: readonly string[];
+  /** The tasks that have run for more than a day and may be hanging. */
+  readonly oldTasks: readonly { readonly name: string; readonly upid: string }[];
+  readonly haOnReboot: HaOnReboot;
+}
+
+/**
+ * What HA does with the guests of a node that reboots, by the datacenter option `ha: shutdown_policy`:
+ * - `Freeze` (`conditional`, `freeze`): it stops them, and starts them on the same node after the boot;
+ * - `Failover`: it stops them, and recovers them elsewhere if the boot takes longer than about two minutes;
+ * - `Migrate`: it moves them away. The node does not go down until the last one has left.
+ */
+export type HaOnReboot = 'Freeze' | 'Failover' | 'Migrate';
+
+export interface ImpactOptions {
+  /** Skips the quorum votes, which may take seconds to read. The result's `quorum` is then `Unreadable`. */
+  readonly skipsVotes?: boolean;
+  /** Whether the user has stated that the cluster has no QDevice. */
+  readonly hasNoQDevice?: boolean;
+}
 
 /** Matches the tasks that do not block a reboot: open consoles and incoming migration tunnels. */
 const HARMLESS_TASK = /^(?:vnc|spice)|mtunnel$/;
 
 const SKIPPED = { kind: 'Unreadable', detail: 'they were not requested' } as const;
 
+/** Reads what a shutdown of the node would affect. */
 export async function readShutdownImpact(
   reader: BoundReader,
   node: string,

@@ -1,6 +1,6 @@
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import { fieldsOf, listOf } from '../../lib/fields.ts';
-import { type BoundReader, ifReadable, type ProxmoxResponse } from './reader.ts';
+import { type BoundReader, ifReadable } from './reader.ts';
 import {
   ANYTHING,
   byType,
@@ -49,17 +49,18 @@ export interface ClusterMember {
   readonly isLocal: boolean;
 }
 
-export interface ClusterStatus extends Pick<ProxmoxResponse, 'proxmoxTime' | 'certificate'> {
+export interface ClusterStatus {
   readonly corosync: Corosync;
   /** A standalone host needs no quorum, and counts as quorate. */
   readonly quorate: boolean;
+  readonly proxmoxTime: number;
 }
 
 /**
  * Reads /cluster/status. If the cluster has more than `MAX_NODES` nodes, throws an error that explains this
  * limit, instead of a schema validation error.
  */
-export async function readClusterStatus(reader: BoundReader): Promise<ClusterStatus> {
+export async function readClusterStatus(reader: BoundReader) {
   const { data, ...response } = await reader.get('/cluster/status');
   const nodes = listOf(data).length - 1;
   if (nodes > MAX_NODES) {

@@ -1,3 +1,4 @@
+import { ProxmoxError } from '../client/proxmox-error.ts';
 import { apiPath, type BoundReader, ifReadable } from '../responses/reader.ts';
 import { INTEGER, list, object, text } from '../responses/schema.ts';
 import { parseUpid } from '../responses/upid.ts';
@@ -47,6 +48,15 @@ export async function readLogTail(
 }
 
 /**
+ * Checks whether an error means that Proxmox has deleted the task's log. If so, returns the time of the error
+ * response on Proxmox's clock. Otherwise, returns undefined.
+ */
+export function timeIfPruned(error: unknown): number | undefined {
+  if (!(error instanceof ProxmoxError) || error.code !== 'InvalidRequest') return undefined;
+  return error.fields.upid?.includes('no such task') ? error.proxmoxTime : undefined;
+}
+
+/**
  * The cache size, which exceeds any realistic number of concurrent tasks. The oldest entry is evicted first.
  */
 const MAX_CACHED_TARGETS = 1_000;
@@ -68,14 +78,17 @@ export function createTargetCache() {
   return {
     remember,
     known: (upid: string) => targets.get(upid),
-    /** Returns the target from the cache or the start of the task's log. Undefined if the log names none. */
+    /** Returns the target from the cache or the task's log. Undefined if the log is gone or names none. */
     async read(reader: BoundReader, upid: string): Promise<string | undefined> {
       const known = targets.get(upid);
       if (known !== undefined) return known;
       const node = parseUpid(upid)?.node;
       if (node === undefined) return undefined;
       // The target is named near the start, after at most a few lines about HA and volumes.
-      const { lines } = await readLog(reader, upid);
+      const { lines } = await readLog(reader, upid).catch((error: unknown) => {
+        if (timeIfPruned(error) === undefined) throw error;
+        return { lines: [] };
+      });
       const target = targetInLog(lines, node);
       if (target !== undefined) remember(upid, target);
       return target;

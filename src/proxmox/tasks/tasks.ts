@@ -1,5 +1,4 @@
 import { OperatorError } from '../../lib/errors.ts';
-import { ProxmoxError } from '../client/proxmox-error.ts';
 import { isRunning, type TaskEntry, taskList, timeIfNodeRemoved } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import { apiPath, type BoundReader, type Query } from '../responses/reader.ts';
@@ -7,7 +6,7 @@ import { object, oneOf, TIME, text } from '../responses/schema.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
 import { impactOf, progressOf } from './migration-log.ts';
-import { readLogTail } from './task-log.ts';
+import { readLogTail, timeIfPruned } from './task-log.ts';
 
 /**
  * GET /nodes/{node}/tasks/{upid}/status (docs/development/proxmox-api.md §7.2). PVE itself reads no more than
@@ -127,13 +126,4 @@ export async function readNodeTasks(reader: BoundReader, node: string, query: Qu
 /** Whether an exit status means success, with or without warnings (docs/development/proxmox-api.md §7.2). */
 export function succeeded(exitStatus: string | undefined): boolean {
   return exitStatus === 'OK' || /^WARNINGS: \d+$/.test(exitStatus ?? '');
-}
-
-/**
- * Checks whether an error means that Proxmox has deleted the task's log. If so, returns the time of the error
- * response on Proxmox's clock. Otherwise, returns undefined.
- */
-export function timeIfPruned(error: unknown): number | undefined {
-  if (!(error instanceof ProxmoxError) || error.code !== 'InvalidRequest') return undefined;
-  return error.fields.upid?.includes('no such task') ? error.proxmoxTime : undefined;
 }

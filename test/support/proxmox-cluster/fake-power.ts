@@ -1,13 +1,10 @@
 import { OperatorError } from '../../../src/lib/errors.ts';
 import type { WriteResult } from '../../../src/proxmox/client/client.ts';
-import type {
-  LockResponse,
-  NodeKernels,
-  NodePower,
-  Restart,
-  ShutdownImpact,
-} from '../../../src/proxmox/nodes/node-power.ts';
-import { describeLock } from '../../../src/proxmox/nodes/reboot-lock.ts';
+import type { NodePower } from '../../../src/proxmox/nodes/node-power.ts';
+import type { NodeKernels } from '../../../src/proxmox/nodes/reboot.ts';
+import { describeLock, type LockResponse } from '../../../src/proxmox/nodes/reboot-lock.ts';
+import type { Restart } from '../../../src/proxmox/nodes/restart.ts';
+import type { ShutdownImpact } from '../../../src/proxmox/nodes/shutdown-impact.ts';
 import { NO_CEPH, quorumOf } from '../balancing/cluster-services.ts';
 import type { FakeGuest } from './fake-guest.ts';
 

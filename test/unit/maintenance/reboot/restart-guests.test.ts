@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { evaluateRestarts } from '../../../../src/maintenance/reboot/restart-guests.ts';
-import type { Restart } from '../../../../src/proxmox/nodes/node-power.ts';
+import type { Restart } from '../../../../src/proxmox/nodes/restart.ts';
 
 const MINUTE = 60_000;
 const DOWN: Restart = { kind: 'Down' };

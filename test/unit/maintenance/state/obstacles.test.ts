@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { CephHealthIssue } from '../../../../src/balancing/outage/ceph-state.ts';
-import type { ShutdownImpact } from '../../../../src/proxmox/nodes/node-power.ts';
+import type { ShutdownImpact } from '../../../../src/proxmox/nodes/shutdown-impact.ts';
 import { cephWith, quorumOf } from '../../../support/balancing/cluster-services.ts';
 import {
   expectNoHarm,
