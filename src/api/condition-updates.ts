@@ -1,7 +1,7 @@
 import { shortenMessage } from '../lib/text/shortened-text.ts';
 import { oneLine } from '../lib/text/untrusted-text.ts';
 import { formatTime } from '../lib/timestamp.ts';
-import { CONDITION, type ConditionType } from './conditions.ts';
+import { CONDITION_TYPES, type ConditionType } from './conditions.ts';
 import type { ErrorOutcome } from './error-outcomes.ts';
 import type { Condition } from './generated/condition.ts';
 import { POLICY_LIMITS } from './generated/status-limits.ts';
@@ -39,7 +39,7 @@ export function withConditions(
   observedGeneration: number,
   now: number,
 ): readonly Condition[] {
-  const known = (conditions ?? []).filter(({ type }) => type in CONDITION);
+  const known = (conditions ?? []).filter(({ type }) => CONDITION_TYPES.some((each) => each === type));
   const result = new Map(known.map((condition) => [condition.type, condition]));
   for (const update of updates) {
     if (update.status === 'Absent') {

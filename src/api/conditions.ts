@@ -3,26 +3,26 @@
  * Reconciling, Stalled and GuestsDisplaced are present only while True. Drained is present only if a policy sets
  * `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
-export const CONDITION = {
-  Ready: 'Ready',
-  Reconciling: 'Reconciling',
-  Stalled: 'Stalled',
+export const CONDITION_TYPES = [
+  'Ready',
+  'Reconciling',
+  'Stalled',
   // PveCluster
-  Reachable: 'Reachable',
-  Authorized: 'Authorized',
-  Quorate: 'Quorate',
-  IdentityProven: 'IdentityProven',
+  'Reachable',
+  'Authorized',
+  'Quorate',
+  'IdentityProven',
   // BalancePolicy
-  Balanced: 'Balanced',
-  Drained: 'Drained',
-  DataComplete: 'DataComplete',
-  SurvivesNodeLoss: 'SurvivesNodeLoss',
+  'Balanced',
+  'Drained',
+  'DataComplete',
+  'SurvivesNodeLoss',
   // NodeMaintenance
-  Complete: 'Complete',
-  GuestsDisplaced: 'GuestsDisplaced',
-} as const;
+  'Complete',
+  'GuestsDisplaced',
+] as const;
 
-export type ConditionType = keyof typeof CONDITION;
+export type ConditionType = (typeof CONDITION_TYPES)[number];
 
 export type ConditionMeanings = Readonly<
   Partial<Record<ConditionType, Readonly<Partial<Record<'True' | 'False' | 'Unknown', string>>>>>

@@ -1,4 +1,4 @@
-import { type ErrorAction, type ErrorCode, isOperatorError, messageOf } from '../lib/errors.ts';
+import { type ErrorCode, isOperatorError, messageOf } from '../lib/errors.ts';
 import type { Reason } from './reasons.ts';
 
 /** How a controller reports a failed reconcile. */
@@ -12,16 +12,6 @@ export interface ErrorOutcome {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   readonly message: string;
 }
-
-type Report = Omit<ErrorOutcome, 'reason' | 'message'>;
-
-const STALLED: Report = { stalled: true, event: true, level: 'warn' };
-const REPORTS: Readonly<Record<ErrorAction, Report>> = {
-  Retry: { stalled: false, event: true, level: 'warn' },
-  Wait: { stalled: false, event: true, level: 'info' },
-  Stall: STALLED,
-  User: STALLED,
-};
 
 /**
  * The log levels of errors that get no Event, because they concern the operator or the API server rather than
@@ -72,7 +62,12 @@ export function outcomeOfError(error: unknown): ErrorOutcome {
   if (!isOperatorError(error)) {
     return { reason: 'ProgressingWithRetry', stalled: false, event: false, level: 'error', message };
   }
-  const level = LOG_ONLY_ERRORS[error.code];
-  const report = REPORTS[error.action];
-  return { reason: REASONS[error.code], ...report, ...(level && { event: false, level }), message };
+  const { code, action } = error;
+  return {
+    reason: REASONS[code],
+    stalled: action === 'Stall' || action === 'User',
+    event: LOG_ONLY_ERRORS[code] === undefined,
+    level: LOG_ONLY_ERRORS[code] ?? (action === 'Wait' ? 'info' : 'warn'),
+    message,
+  };
 }

@@ -47,7 +47,6 @@ const CATALOGUE = {
 
 export type ErrorCode = keyof typeof CATALOGUE;
 export const ERROR_CODES = Object.keys(CATALOGUE) as readonly ErrorCode[];
-export type ErrorAction = (typeof CATALOGUE)[ErrorCode];
 
 /**
  * An error with a code from the catalogue. Its message states the problem and the fix, and has no secrets.
@@ -61,7 +60,7 @@ export class OperatorError extends Error {
     this.code = code;
   }
 
-  get action(): ErrorAction {
+  get action() {
     return CATALOGUE[this.code];
   }
 }

@@ -12,17 +12,33 @@ const GUEST_TYPES = ['qemu', 'lxc'] as const;
 
 type PolicyLabels = Readonly<Record<'namespace' | 'policy', string>>;
 
-/**
- * Registers metrics for the migrations that ended since the process started. A policy's series are
- * initialized to 0 as soon as the policy may migrate guests, so that PromQL's `increase()` sees the first
- * failure. If `start` is `FromStart`, the series are initialized as soon as the policy exists. The series are
- * removed when the policy is deleted.
- */
+/** Registers metrics for the migrations that ended since the process started. */
 export function registerMigrationMetrics(
   registry: Registry,
+  detailed: Registry,
   policies: () => readonly StoredPolicy[],
-  start: 'WhenNeeded' | 'FromStart' = 'WhenNeeded',
 ): MigrationObserver {
+  const counters = [
+    registerSeries(registry, policies, 'WhenNeeded'),
+    registerSeries(detailed, policies, 'FromStart'),
+  ];
+  return {
+    migrationEnded(migration) {
+      for (const count of counters) count(migration);
+    },
+  };
+}
+
+/**
+ * A policy's series are initialized to 0 as soon as the policy may migrate guests, so that PromQL's
+ * `increase()` sees the first failure. If `start` is `FromStart`, the series are initialized as soon as the
+ * policy exists. The series are removed when the policy is deleted.
+ */
+function registerSeries(
+  registry: Registry,
+  policies: () => readonly StoredPolicy[],
+  start: 'WhenNeeded' | 'FromStart',
+): MigrationObserver['migrationEnded'] {
   const counted = new Map<string, PolicyLabels>();
   const timed = new Set<string>();
 
@@ -35,15 +51,15 @@ export function registerMigrationMetrics(
     const key = objectKey({ metadata: { namespace, name } });
     const labels = { namespace, policy: name };
     if (!counted.has(key)) {
+      counted.set(key, labels);
       for (const outcome of OUTCOMES) migrations.inc({ ...labels, outcome }, 0);
       bytes.inc(labels, 0);
     }
     if (isMigrating && !timed.has(key)) {
+      timed.add(key);
       duration.zero(labels);
       for (const type of GUEST_TYPES) downtimes.zero({ ...labels, type });
     }
-    counted.set(key, labels);
-    if (isMigrating) timed.add(key);
     return labels;
   }
 
@@ -66,44 +82,37 @@ export function registerMigrationMetrics(
     }
   }
 
+  const common = { labelNames: ['namespace', 'policy'], registers: [registry], collect: synchronize };
   const migrations = new Counter({
+    ...common,
     name: 'pve_cslb_migrations_total',
     help: 'How many migrations of the policy have ended, by outcome. Absent while the policy only makes plans.',
     labelNames: ['namespace', 'policy', 'outcome'],
-    registers: [registry],
-    collect: synchronize,
   });
   const bytes = new Counter({
+    ...common,
     name: 'pve_cslb_migrated_bytes_total',
     help: 'How much memory the migrated guests of the policy had, rounded, in bytes.',
-    labelNames: ['namespace', 'policy'],
-    registers: [registry],
-    collect: synchronize,
   });
   const duration = new Histogram({
+    ...common,
     name: 'pve_cslb_migration_duration_seconds',
     help: 'How long the migration tasks of the policy took, in seconds of Proxmox time, including failed ones. Absent before the first migration.',
-    labelNames: ['namespace', 'policy'],
     buckets: DURATION_BUCKETS_SECONDS,
-    registers: [registry],
-    collect: synchronize,
   });
   const downtimes = new Histogram({
+    ...common,
     name: 'pve_cslb_migration_downtime_seconds',
     help: 'How long the migrations of the policy paused a VM or stopped a container, in seconds, by the task log. Absent before the first migration.',
     labelNames: ['namespace', 'policy', 'type'],
     buckets: DOWNTIME_BUCKETS_SECONDS,
-    registers: [registry],
-    collect: synchronize,
   });
 
-  return {
-    migrationEnded({ namespace, policy, outcome, memoryBytes, milliseconds, downtime }) {
-      const labels = initializeSeries({ namespace, name: policy }, (milliseconds ?? downtime) !== undefined);
-      migrations.inc({ ...labels, outcome });
-      if (outcome === 'Succeeded') bytes.inc(labels, memoryBytes ?? 0);
-      if (milliseconds !== undefined) duration.observe(labels, Math.max(0, milliseconds) / 1_000);
-      if (downtime) downtimes.observe({ ...labels, type: downtime.type }, downtime.milliseconds / 1_000);
-    },
+  return ({ namespace, policy, outcome, memoryBytes, milliseconds, downtime }) => {
+    const labels = initializeSeries({ namespace, name: policy }, (milliseconds ?? downtime) !== undefined);
+    migrations.inc({ ...labels, outcome });
+    if (outcome === 'Succeeded') bytes.inc(labels, memoryBytes ?? 0);
+    if (milliseconds !== undefined) duration.observe(labels, Math.max(0, milliseconds) / 1_000);
+    if (downtime) downtimes.observe({ ...labels, type: downtime.type }, downtime.milliseconds / 1_000);
   };
 }

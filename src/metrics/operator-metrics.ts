@@ -2,17 +2,14 @@ import { Registry } from 'prom-client';
 import { WORKERS } from '../controllers/shared/manager.ts';
 import { CONTROLLERS, type OperatorObservers } from '../controllers/shared/services.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { ProxmoxClientObserver } from '../proxmox/client/client-observer.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
-import { clusterGauges, MAINTENANCE_GAUGES } from './condition-metrics.ts';
-import { createDetailedMetrics } from './detailed-metrics.ts';
 import { registerKubernetesClientMetrics, registerLeaderMetrics } from './kubernetes-metrics.ts';
 import { registerMigrationMetrics } from './migration-metrics.ts';
-import { POLICY_GAUGES } from './policy-metrics.ts';
 import { registerProcessMetrics } from './process-metrics.ts';
 import { registerProxmoxClientMetrics } from './proxmox-client-metrics.ts';
 import { registerGauges, registerStatusGauges } from './read-gauge.ts';
 import { registerReconcileMetrics } from './reconcile-metrics.ts';
+import { clusterGauges, DETAILED_POLICY_GAUGES, MAINTENANCE_GAUGES, POLICY_GAUGES } from './status-gauges.ts';
 import { registerWorkQueueMetrics } from './work-queue-metrics.ts';
 
 export interface OperatorMetricsOptions {
@@ -40,11 +37,11 @@ export type OperatorMetrics = ReturnType<typeof createOperatorMetrics>;
 
 /** Creates the metrics in a private registry, because tests run several operators in one process. */
 export function createOperatorMetrics(options: OperatorMetricsOptions) {
-  const { clock, policies } = options;
+  const { clock, policies, clusters } = options;
   const registry = new Registry();
   registerProcessMetrics(registry, options.version, clock, options.eventLoopLagMs);
   registerStatusGauges(registry, 'policy', policies, clock, POLICY_GAUGES);
-  registerStatusGauges(registry, 'cluster', options.clusters, clock, clusterGauges());
+  registerStatusGauges(registry, 'cluster', clusters, clock, clusterGauges());
   registerStatusGauges(registry, 'maintenance', options.maintenances, clock, MAINTENANCE_GAUGES);
   registerGauges(registry, {
     pve_cslb_maintenance_unsaved_checkpoints: {
@@ -56,40 +53,28 @@ export function createOperatorMetrics(options: OperatorMetricsOptions) {
   const queue = registerWorkQueueMetrics(registry, CONTROLLERS, clock);
   const leader = registerLeaderMetrics(registry, options.lease);
   const kubernetesClient = registerKubernetesClientMetrics(registry, options.apiServer);
-  const migrations = registerMigrationMetrics(registry, policies);
-  const proxmoxClient = registerProxmoxClientMetrics(registry);
-  // The detailed registry copies the metrics registered above, so it must be created last.
-  const detailed = createDetailedMetrics(registry, policies, options.clusters, clock);
+  const detailed = new Registry();
+  registerStatusGauges(detailed, 'policy', policies, clock, DETAILED_POLICY_GAUGES);
+  registerStatusGauges(detailed, 'cluster', clusters, clock, clusterGauges('Detailed'));
+  const migrations = registerMigrationMetrics(registry, detailed, policies);
+  const proxmoxClient = registerProxmoxClientMetrics(registry, detailed);
+  // The detailed registry shares all other metrics, so this must come last.
+  for (const { name } of registry.getMetricsAsArray()) {
+    const metric = registry.getSingleMetric(name);
+    if (metric && !detailed.getSingleMetric(name)) detailed.registerMetric(metric);
+  }
   return {
     /** The registry for `/metrics`. */
     registry,
-    /** The registry for `/metrics/detailed`. */
-    detailed: detailed.registry,
-    observers: {
-      controllers,
-      queue,
-      migrations: {
-        migrationEnded(migration) {
-          migrations.migrationEnded(migration);
-          detailed.migrations.migrationEnded(migration);
-        },
-      },
-    } satisfies OperatorObservers,
+    /**
+     * The registry for `/metrics/detailed`: everything in `/metrics`, plus the series omitted there to limit
+     * cardinality. Alerts and dashboards written for the first release need those series
+     * (docs/development/decisions/detailed-metrics.md).
+     */
+    detailed,
+    observers: { controllers, queue, migrations } satisfies OperatorObservers,
     leader,
     kubernetesClient,
-    proxmoxClient: {
-      opened(endpoints) {
-        proxmoxClient.opened(endpoints);
-        detailed.proxmoxClient.opened(endpoints);
-      },
-      requestEnded(request) {
-        proxmoxClient.requestEnded(request);
-        detailed.proxmoxClient.requestEnded(request);
-      },
-      closed(endpoints) {
-        proxmoxClient.closed(endpoints);
-        detailed.proxmoxClient.closed(endpoints);
-      },
-    } satisfies ProxmoxClientObserver,
+    proxmoxClient,
   };
 }

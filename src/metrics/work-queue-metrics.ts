@@ -2,6 +2,7 @@ import { Counter, Histogram, type Registry } from 'prom-client';
 import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { WorkQueueObserver } from '../kubernetes/runtime/work-queue.ts';
 import type { Clock } from '../lib/clock.ts';
+import { sum } from '../lib/collections.ts';
 import { registerGauges } from './read-gauge.ts';
 
 /** Powers of ten from 10 ns to 1000 s, the same as in controller-runtime. */
@@ -63,7 +64,7 @@ export function registerWorkQueueMetrics(
     workqueue_unfinished_work_seconds: {
       help: 'The total age of all running reconciles, in seconds.',
       labels: LABELS,
-      read: running((ages) => ages.reduce((sum, age) => sum + age, 0)),
+      read: running(sum),
     },
     workqueue_longest_running_processor_seconds: {
       help: 'The age of the oldest running reconcile, in seconds.',

@@ -1,4 +1,4 @@
-import { CONDITION } from '../api/conditions.ts';
+import { CONDITION_TYPES } from '../api/conditions.ts';
 import type { BalancePolicy } from '../api/generated/balance-policy.ts';
 import type { GuestReport } from '../api/generated/guest-report.ts';
 import type { NodeMaintenance } from '../api/generated/node-maintenance.ts';
@@ -28,7 +28,7 @@ function kindOf(known: { readonly plural: string; readonly kind: Kind }): OwnKin
   return {
     ...known,
     apiVersion: API_VERSION,
-    conditionTypes: Object.keys(CONDITION),
+    conditionTypes: CONDITION_TYPES,
     read: readStored(known.kind),
   };
 }

@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../lib/collections.ts';
 import { BALANCE_POLICY, GROUP, GUEST_REPORT, NODE_MAINTENANCE, PVE_CLUSTER } from '../resource.ts';
 import { METADATA_SCHEMA } from './metadata-schema.ts';
 import { packagedCrd } from './packaged-crd.ts';
@@ -16,25 +17,18 @@ const schemas = new Map<Kind, StructuralSchema>();
  * ignores the status in a manifest.
  */
 export function manifestSchema(kind: Kind): StructuralSchema {
-  const known = schemas.get(kind);
-  if (known) return known;
-  const root = kindSchema(kind);
-  const { status: _, ...properties } = root.properties ?? {};
-  const schema: StructuralSchema = {
-    ...root,
-    required: ['metadata', ...(root.required ?? [])],
-    properties: { ...properties, metadata: METADATA_SCHEMA },
-  };
-  schemas.set(kind, schema);
-  return schema;
+  return getOrCreate(schemas, kind, () => {
+    const root = kindSchema(kind);
+    const { status: _, ...properties } = root.properties ?? {};
+    const required = ['metadata', ...(root.required ?? [])];
+    return { ...root, required, properties: { ...properties, metadata: METADATA_SCHEMA } };
+  });
 }
 
 /** The whole schema in the CRD of this kind. */
 export function kindSchema(kind: Kind | typeof GUEST_REPORT.kind): StructuralSchema {
-  const known = roots.get(kind);
-  if (known) return known;
-  const plural = [...KINDS, GUEST_REPORT].find((each) => each.kind === kind)?.plural;
-  const root = packagedCrd(`${GROUP}_${plural}.yaml`).spec.versions[0].schema.openAPIV3Schema;
-  roots.set(kind, root);
-  return root;
+  return getOrCreate(roots, kind, () => {
+    const plural = [...KINDS, GUEST_REPORT].find((each) => each.kind === kind)?.plural;
+    return packagedCrd(`${GROUP}_${plural}.yaml`).spec.versions[0].schema.openAPIV3Schema;
+  });
 }

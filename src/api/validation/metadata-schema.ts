@@ -1,10 +1,7 @@
 import type { StructuralSchema } from './structural-schema.ts';
 
-const STRINGS: StructuralSchema = {
-  type: 'object',
-  additionalProperties: { type: 'string' },
-};
 const TEXT: StructuralSchema = { type: 'string' };
+const STRINGS: StructuralSchema = { type: 'object', additionalProperties: TEXT };
 
 /**
  * The schema of `metadata`, which CRDs omit because the API server validates it itself. Server-populated

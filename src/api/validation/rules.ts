@@ -1,7 +1,12 @@
 import { Environment } from '@marcbachmann/cel-js';
 import { isRecord } from '../../lib/fields.ts';
 import { describeValue } from './allowed.ts';
-import { formatPath, isTransitionRule, type Problem, type StructuralSchema } from './structural-schema.ts';
+import {
+  type FieldProblem,
+  formatPath,
+  isTransitionRule,
+  type StructuralSchema,
+} from './structural-schema.ts';
 
 /** The CEL environment. It is created lazily, because the operator rarely needs it. */
 let environment: Environment | undefined;
@@ -14,8 +19,7 @@ const createEnvironment = () =>
       numbers.reduce((sum, number) => sum + number, 0n),
     );
 
-type Program = ReturnType<Environment['parse']>;
-const programs = new Map<string, Program>();
+const programs = new Map<string, ReturnType<Environment['parse']>>();
 
 /**
  * Evaluates a schema's CEL rules on a value with its defaults applied. Skips transition rules (`oldSelf`),
@@ -25,13 +29,13 @@ const programs = new Map<string, Program>();
 export function violatedRules(
   schema: StructuralSchema,
   value: unknown,
-  schemaProblems: readonly Problem[],
+  schemaProblems: readonly FieldProblem[],
   steps: readonly (string | number)[] = [],
-): readonly Problem[] {
+): readonly FieldProblem[] {
   const path = formatPath(steps);
   const rules = schema['x-kubernetes-validations'] ?? [];
   const own = rules.length > 0 && schemaProblems.some((wrong) => isWithin(wrong.path, path)) ? [] : rules;
-  const problems: Problem[] = own
+  const problems: FieldProblem[] = own
     .filter((rule) => !isTransitionRule(rule) && !evaluateRule(rule.rule, toCel(schema, value)))
     .map(({ message }) => ({
       path,

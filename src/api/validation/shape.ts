@@ -1,6 +1,7 @@
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
+import { getOrCreate, indexBy } from '../../lib/collections.ts';
 import { describeAllowed, describeValue } from './allowed.ts';
-import { formatPath, type Problem, type StructuralSchema } from './structural-schema.ts';
+import { type FieldProblem, formatPath, type StructuralSchema } from './structural-schema.ts';
 
 const DATE_TIME = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/;
 
@@ -16,11 +17,7 @@ function cachedCompiler({ allErrors }: { readonly allErrors: boolean }) {
     formats: { 'date-time': (text: string) => DATE_TIME.test(text) && !Number.isNaN(Date.parse(text)) },
   });
   const validators = new WeakMap<StructuralSchema, ValidateFunction>();
-  return (schema: StructuralSchema) => {
-    const validate = validators.get(schema) ?? ajv.compile(jsonSchema(schema));
-    validators.set(schema, validate);
-    return validate;
-  };
+  return (schema: StructuralSchema) => getOrCreate(validators, schema, () => ajv.compile(jsonSchema(schema)));
 }
 
 /** Whether a value has no schema violation. It stops at the first, so its memory does not grow with their number. */
@@ -29,12 +26,12 @@ export function fitsSchema(schema: StructuralSchema, value: unknown): boolean {
 }
 
 /** Returns all schema violations in a value, including unknown fields. Does not evaluate CEL rules. */
-export function schemaViolations(schema: StructuralSchema, value: unknown): readonly Problem[] {
+export function schemaViolations(schema: StructuralSchema, value: unknown): readonly FieldProblem[] {
   const validate = validatorOf(schema);
   if (validate(value)) return [];
   const problems = (validate.errors ?? []).map((error) => problemOf(error, value));
   // Remove duplicates. One field can violate several schema keywords, and each gives the same message.
-  return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
+  return [...indexBy(problems, ({ path, message }) => `${path} ${message}`).values()];
 }
 
 /** Converts a CRD schema to JSON Schema. Adds `additionalProperties: false` to reject unknown fields. */
@@ -53,7 +50,7 @@ function jsonSchema(schema: StructuralSchema): object {
   };
 }
 
-function problemOf(error: ErrorObject, document: unknown): Problem {
+function problemOf(error: ErrorObject, document: unknown): FieldProblem {
   const steps = pathSegments(error.instancePath, document);
   // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;

@@ -16,24 +16,23 @@ export interface StructuralSchema {
   readonly items?: StructuralSchema;
   readonly minItems?: number;
   readonly maxItems?: number;
-  readonly 'x-kubernetes-validations'?: readonly Rule[];
+  readonly 'x-kubernetes-validations'?: readonly CelRule[];
   readonly 'x-kubernetes-list-type'?: 'atomic' | 'map';
   readonly 'x-kubernetes-list-map-keys'?: readonly string[];
 }
 
-/** A validation rule in CEL. */
-export interface Rule {
+export interface CelRule {
   readonly rule: string;
   readonly message: string;
 }
 
 /** Whether a rule is a transition rule, which compares a value with its previous version. */
-export function isTransitionRule({ rule }: Rule): boolean {
+export function isTransitionRule({ rule }: CelRule): boolean {
   return /\boldSelf\b/.test(rule);
 }
 
 /** A validation error in a manifest. */
-export interface Problem {
+export interface FieldProblem {
   /** The field path, such as `spec.exclusions.vmids[3]`. Empty for the whole document. */
   readonly path: string;
   /** The error, as a phrase to follow the path: `must be a percentage ...`. */

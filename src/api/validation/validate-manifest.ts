@@ -8,12 +8,12 @@ import { KINDS, type Kind, kindSchema, manifestSchema } from './crd-schema.ts';
 import { withDefaults } from './defaults.ts';
 import { violatedRules } from './rules.ts';
 import { fitsSchema, schemaViolations } from './shape.ts';
-import type { Problem, StructuralSchema } from './structural-schema.ts';
+import type { FieldProblem, StructuralSchema } from './structural-schema.ts';
 
 export type Validation<T> =
   /** `object` has its defaults applied. */
   | { readonly kind: 'Valid'; readonly object: T }
-  | { readonly kind: 'Invalid'; readonly problems: readonly Problem[] };
+  | { readonly kind: 'Invalid'; readonly problems: readonly FieldProblem[] };
 
 /** Far more than the CRDs allow. Each invalid value costs kilobytes to describe. */
 const MAX_VALUES = 50_000;

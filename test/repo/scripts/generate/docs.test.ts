@@ -5,7 +5,7 @@ import { SECRET_KEYS } from '../../../../scripts/generate/docs/other-names.ts';
 import { sharedTypesOf } from '../../../../scripts/generate/docs/shared-types.ts';
 import { code, table } from '../../../../scripts/generate/docs/table.ts';
 import { staleFiles } from '../../../../scripts/generate/generated-file.ts';
-import { CONDITION, CONDITION_MEANINGS } from '../../../../src/api/conditions.ts';
+import { CONDITION_MEANINGS, CONDITION_TYPES } from '../../../../src/api/conditions.ts';
 import { MAINTENANCE_REASONS, REASONS } from '../../../../src/api/reasons.ts';
 import type { StructuralSchema } from '../../../../src/api/validation/structural-schema.ts';
 import { parseSecretCredentials } from '../../../../src/resources/secret-data.ts';
@@ -85,7 +85,7 @@ describe('the API reference', () => {
 
   it('has every condition, and what each of its statuses means', () => {
     const types = Object.values(CONDITION_MEANINGS).flatMap((meanings) => Object.keys(meanings));
-    expect([...new Set(types)].sort()).to.deep.equal(Object.keys(CONDITION).sort());
+    expect([...new Set(types)].sort()).to.deep.equal(CONDITION_TYPES.toSorted());
     for (const [kind, meanings] of Object.entries(CONDITION_MEANINGS)) {
       for (const [type, statuses] of Object.entries(meanings)) {
         // These are there only while they are True.

@@ -1,21 +1,24 @@
-import { CONDITION } from '../api/conditions.ts';
+import { BLOCK_REASONS } from '../api/block-reasons.ts';
+import type { ConditionType } from '../api/conditions.ts';
 import type { BalancePolicyStatus, MigrationEntry, MigrationState } from '../api/generated/balance-policy.ts';
 import type { Condition } from '../api/generated/condition.ts';
+import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import type { PveClusterStatus } from '../api/generated/pve-cluster.ts';
 import type { Clock } from '../lib/clock.ts';
-import { conditionSamples } from './condition-metrics.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
-const { Ready, Reconciling, Stalled, Balanced, Drained, DataComplete, SurvivesNodeLoss } = CONDITION;
-export const POLICY_CONDITIONS = [
-  Ready,
-  Reconciling,
-  Stalled,
-  Balanced,
-  Drained,
-  DataComplete,
-  SurvivesNodeLoss,
-  CONDITION.GuestsDisplaced,
-];
+const KSTATUS = ['Ready', 'Reconciling', 'Stalled'] as const;
+const CLUSTER_CONDITIONS = [...KSTATUS, 'Reachable', 'Authorized', 'Quorate'] as const;
+const POLICY_CONDITIONS = [
+  ...KSTATUS,
+  'Balanced',
+  'Drained',
+  'DataComplete',
+  'SurvivesNodeLoss',
+  'GuestsDisplaced',
+] as const;
+const MAINTENANCE_CONDITIONS = [...KSTATUS, 'Complete', 'GuestsDisplaced'] as const;
+const CONDITION_VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
 /**
  * The gauges for each policy's last evaluation. They are read from the status, so a new leader exposes them
@@ -110,11 +113,92 @@ export const POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   },
 };
 
-export function isRuleConflict({ type, reason }: Condition): boolean {
-  return type === CONDITION.Stalled && reason === 'RuleConflict';
+/** Obsolete `reason` labels of `pve_cslb_blocked_guests`, kept because existing alerts may refer to them. */
+const RETIRED_REASONS = ['OlderVersion'];
+const STATES: readonly MigrationState[] = ['Pending', 'Running', 'Queued', 'Overdue'];
+
+/** The gauges that `/metrics/detailed` has in place of those of the same name, with series for zero. */
+export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
+  pve_cslb_rule_conflict: {
+    help: 'Is 1 if the last evaluation found that some rules or drained nodes cannot be met, and 0 if not. Absent before the first evaluation.',
+    read: ({ conditions = [], lastEvaluationTime }) =>
+      lastEvaluationTime === undefined ? undefined : Number(conditions.some(isRuleConflict)),
+  },
+  pve_cslb_blocked_guests: {
+    help: 'How many guests stay for this reason, according to the last plan.',
+    labels: ['reason'],
+    read: ({ plan }) =>
+      plan &&
+      [...Object.keys(BLOCK_REASONS), ...RETIRED_REASONS].map((reason) => ({
+        labels: { reason },
+        value: plan.blocked?.find((entry) => entry.reason === reason)?.count ?? 0,
+      })),
+  },
+  pve_cslb_migrations_in_flight: {
+    help: 'How many migrations of the policy are in flight, by state.',
+    labels: ['state'],
+    read: ({ migrations = [] }) => countByState(migrations, STATES),
+  },
+  pve_cslb_policy_condition: {
+    help: 'With the label status: 1 if the condition of the policy has this status, and 0 if not. Without: 1 is True, 0 is False, -1 is Unknown.',
+    labels: ['condition', 'status'],
+    read: ({ conditions }) => conditionSamples(POLICY_CONDITIONS, conditions, 'Detailed'),
+  },
+};
+
+/** Returns the gauges for the conditions and the token of each PveCluster. */
+export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
+  pve_cslb_cluster_condition: {
+    help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
+    labels: detail ? ['condition', 'status'] : ['condition'],
+    read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, detail),
+  },
+  pve_cslb_cluster_token_remaining_seconds: {
+    help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',
+    read: ({ tokenExpirationTime: time }, clock) =>
+      time === undefined ? undefined : (Date.parse(time) - clock.now()) / 1_000,
+  },
+});
+
+/** The gauges for the conditions of each NodeMaintenance. */
+export const MAINTENANCE_GAUGES: StatusGauges<NodeMaintenanceStatus> = {
+  pve_cslb_maintenance_condition: {
+    help: 'The status of the condition of the NodeMaintenance: 1 is True, 0 is False, -1 is Unknown; absent if the condition is not set. Stalled is also 1 for a deleted maintenance that needs a manual cleanup.',
+    labels: ['condition'],
+    read: ({ conditions }) => conditionSamples(MAINTENANCE_CONDITIONS, conditions),
+  },
+};
+
+/**
+ * Returns one sample for each condition that the object has. The condition's status is encoded in the value
+ * rather than in a label, so the series continues when the status changes.
+ *
+ * With `Detailed`, each condition type also gets three samples with a `status` label (True, False, Unknown).
+ * The sample for the current status is 1, and the other two are 0.
+ */
+function conditionSamples(
+  types: readonly ConditionType[],
+  conditions: readonly Condition[] = [],
+  detail?: 'Detailed',
+): readonly Sample[] {
+  return types.flatMap((condition): readonly Sample[] => {
+    const present = conditions.find(({ type }) => type === condition)?.status;
+    const byStatus = Object.keys(CONDITION_VALUES).map((status) => ({
+      labels: { condition, status },
+      value: Number(status === present),
+    }));
+    return [
+      { labels: { condition }, value: present && CONDITION_VALUES[present] },
+      ...(detail ? byStatus : []),
+    ];
+  });
 }
 
-export function countByState(
+function isRuleConflict({ type, reason }: Condition): boolean {
+  return type === 'Stalled' && reason === 'RuleConflict';
+}
+
+function countByState(
   migrations: readonly MigrationEntry[],
   states: Iterable<MigrationState>,
 ): readonly Sample[] {
