@@ -1,4 +1,5 @@
 import type { Clock } from './clock.ts';
+import { getOrCreate } from './collections.ts';
 
 /** The signal for work that nothing cancels. */
 export const NEVER_ABORTED = new AbortController().signal;
@@ -23,8 +24,7 @@ export function whenAborted(signal: AbortSignal, listener: () => void): () => vo
     listener();
     return () => undefined;
   }
-  const listeners = listenersBySignal.get(signal) ?? new Set();
-  listenersBySignal.set(signal, listeners);
+  const listeners = getOrCreate(listenersBySignal, signal, () => new Set());
   if (listeners.size === 0) signal.addEventListener('abort', callListeners, { once: true });
   listeners.add(listener);
   return () => {

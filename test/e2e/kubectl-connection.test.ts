@@ -224,7 +224,7 @@ describe('kubectl cslb, with the kubeconfigs of kubectl,', () => {
       const { code, stderr } = await runCommand(kubectl, ['get', '--raw', '/version'], environment(theirs));
       expect([code, stderr], what).to.deep.equal([0, '']);
 
-      const kubeConfig = loadKubeConfig({ env: environment(ours), usesProxyOfEnvironment: true });
+      const kubeConfig = loadKubeConfig({ env: environment(ours), actsAsKubectl: true });
       const options = {
         userAgent: 'test',
         requestTimeoutMs: 30_000,

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { type NamespacedName, objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import type { InlineCredentials } from '../../kubernetes/kubeconfig/inline-connection.ts';
+import type { InlineCredentials } from '../../kubernetes/kubeconfig/kube-connection.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import {

@@ -103,11 +103,8 @@ export function createApiClient(options: ApiClientOptions) {
     ): AsyncGenerator<WatchEvent<T>, void, void> {
       const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion, timeoutSeconds };
       const request = { method: 'GET', path: resourcePath(kind, namespace), query } as const;
-      for await (const line of transport.streamLines(
-        request,
-        (timeoutSeconds + GRACE_SECONDS) * 1_000,
-        signal,
-      )) {
+      const timeoutMs = (timeoutSeconds + GRACE_SECONDS) * 1_000;
+      for await (const line of transport.streamLines(request, timeoutMs, signal)) {
         const event = toWatchEvent<T>(kind, line);
         if (event) yield event;
       }

@@ -43,10 +43,8 @@ export function statusError(request: RequestSummary, status: number, body: strin
 
 /** The error for a request that got no response, or only part of one. */
 export function transportError(request: RequestSummary, error: unknown): ApiError {
-  const cause = rootCause(error);
-  return new ApiError('ApiServerUnavailable', `${describe(request)} got no response: ${messageOf(cause)}`, {
-    cause: error,
-  });
+  const message = `${describe(request)} got no response: ${messageOf(rootCause(error))}`;
+  return new ApiError('ApiServerUnavailable', message, { cause: error });
 }
 
 /** The error for a 2xx response with the wrong content, such as a proxy's login page. */
@@ -54,9 +52,8 @@ export function contentError(
   { request, status }: { readonly request: RequestSummary; readonly status: number },
   what: string,
 ): ApiError {
-  return new ApiError('ApiServerUnavailable', `${describe(request)} returned HTTP ${status} with ${what}`, {
-    status,
-  });
+  const message = `${describe(request)} returned HTTP ${status} with ${what}`;
+  return new ApiError('ApiServerUnavailable', message, { status });
 }
 
 function codeOfStatus(status: number, isWrite: boolean): ErrorCode {

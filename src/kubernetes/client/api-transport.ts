@@ -4,6 +4,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { KubeConnection } from '../kubeconfig/kube-connection.ts';
+import type { PreparedRequest } from '../kubeconfig/pooled-kube-config.ts';
 import { ApiError, type RequestSummary, statusError, transportError } from './api-error.ts';
 
 const JSON_TYPE = 'application/json';
@@ -49,8 +50,6 @@ export interface ApiClientOptions {
   readonly readBody?: (body: AsyncIterable<Uint8Array>) => Promise<string>;
 }
 
-type ConnectionParameters = Awaited<ReturnType<KubeConnection['prepare']>>;
-
 /**
  * Sends requests to the API server. A failed request throws an `ApiError`. An aborted request throws the
  * signal's reason.
@@ -61,13 +60,11 @@ export function createApiTransport(options: ApiClientOptions) {
   const { kubeConfig, userAgent, requestTimeoutMs, clock, logger, observer } = options;
   const { credentialsTimeoutMs = requestTimeoutMs, retries = 0 } = options;
 
-  async function prepare(signal: AbortSignal): Promise<ConnectionParameters> {
+  async function prepare(signal: AbortSignal): Promise<PreparedRequest> {
     signal.throwIfAborted();
     const timeout = { clock, milliseconds: credentialsTimeoutMs };
     try {
-      return await withTimeout(timeout, signal, (timeoutSignal) =>
-        orAborted(kubeConfig.prepare(), timeoutSignal),
-      );
+      return await withTimeout(timeout, signal, (limited) => orAborted(kubeConfig.prepare(), limited));
     } catch (error) {
       signal.throwIfAborted();
       const message = `The credentials for ${kubeConfig.server} cannot be read: ${messageOf(error)}`;
@@ -77,7 +74,7 @@ export function createApiTransport(options: ApiClientOptions) {
 
   async function sendOnce(
     request: ApiRequest,
-    { headers, dispatcher }: ConnectionParameters,
+    { headers, dispatcher }: PreparedRequest,
     signal: AbortSignal,
   ): Promise<Dispatcher.ResponseData> {
     const { method, path, query = {}, accept = JSON_TYPE, contentType = JSON_TYPE, body } = request;
@@ -133,12 +130,12 @@ export function createApiTransport(options: ApiClientOptions) {
     async send(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
       for (let attempt = 0; ; attempt += 1) {
         const { status, text, retryAfter } = await exchange(request, signal, async (response, startedAt) => {
-          const { statusCode, body } = response;
-          const result = { status: statusCode, text: await (options.readBody?.(body) ?? body.text()) };
+          const { statusCode: status, body, headers } = response;
+          const text = await (options.readBody?.(body) ?? body.text());
           const milliseconds = Math.round(clock.monotonic() - startedAt);
           const { method, path } = request;
-          logger.debug({ method, path, status: result.status, milliseconds }, 'Called the Kubernetes API');
-          return { ...result, retryAfter: response.headers['retry-after'] };
+          logger.debug({ method, path, status, milliseconds }, 'Called the Kubernetes API');
+          return { status, text, retryAfter: headers['retry-after'] };
         });
         if (status >= 200 && status <= 299) return { request, status, text };
         const delayMs = Number(retryAfter) * 1_000;

@@ -1,7 +1,7 @@
 import type { EventsV1Event, EventsV1EventSeries } from '@kubernetes/client-node';
 import { oneLine } from '../../lib/text/untrusted-text.ts';
+import { formatMicroTime } from '../../lib/timestamp.ts';
 import type { Json, KubernetesObject, NewKubernetesObject } from '../client/kubernetes-object.ts';
-import { microTime } from '../client/micro-time.ts';
 import type { ResourceKind } from '../client/resource-kind.ts';
 
 export const EVENT_KIND: ResourceKind = { apiVersion: 'events.k8s.io/v1', plural: 'events', kind: 'Event' };
@@ -27,6 +27,7 @@ export interface Series {
   firstSeen: number;
   lastSeen: number;
   count: number;
+  isStored: boolean;
 }
 
 const MAX_NAME_LENGTH = 253;
@@ -42,7 +43,7 @@ export function eventObject(series: Series, component: string, instance: string)
     apiVersion: EVENT_KIND.apiVersion,
     kind: EVENT_KIND.kind,
     metadata: { name, namespace },
-    eventTime: microTime(series.firstSeen),
+    eventTime: formatMicroTime(series.firstSeen),
     reportingController: component,
     reportingInstance: instance.slice(0, MAX_INSTANCE_LENGTH),
     type: event.type,
@@ -56,7 +57,7 @@ export function eventObject(series: Series, component: string, instance: string)
 
 /** Returns an Event's `series` field. The count must be at least 2. */
 export function toEventSeries({ count, lastSeen }: Series): Json<EventsV1EventSeries> {
-  return { count, lastObservedTime: microTime(lastSeen) };
+  return { count, lastObservedTime: formatMicroTime(lastSeen) };
 }
 
 /** Truncates text at a character boundary. The API server's limit is in bytes, not characters. */

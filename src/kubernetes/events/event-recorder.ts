@@ -19,10 +19,6 @@ export interface EventRecorderOptions {
   readonly logger: Logger;
 }
 
-interface SentSeries extends Series {
-  isStored: boolean;
-}
-
 // Identical events are counted in the same Event series if they are at most this far apart.
 const SERIES_WINDOW_MS = 600_000;
 const BURST_PER_OBJECT = 25;
@@ -43,31 +39,28 @@ export function createEventRecorder({ client, component, instance, clock, logger
   const nextSuffix = createSuffixes(clock);
   const takeToken = createRateLimiter(clock);
   // The recent series, keyed by object UID and event content. The most recently seen series comes last.
-  const known = new Map<string, SentSeries>();
-  const queue = new Set<SentSeries>();
+  const known = new Map<string, Series>();
+  const queue = new Set<Series>();
   const stopping = new AbortController();
   let stopped = false;
   // Set while the queue is being sent.
   let sending: Promise<void> | undefined;
 
   /** Counts an event and returns its series. Starts a new series if there was no recent identical event. */
-  function seriesOf(object: KubernetesObject, event: ObjectEvent): SentSeries {
+  function seriesOf(object: KubernetesObject, event: ObjectEvent): Series {
     const key = JSON.stringify([object.metadata.uid, event.type, event.reason, event.action, event.message]);
     const now = clock.now();
     const last = known.get(key);
     const isSameSeries = last && Math.abs(now - last.lastSeen) <= SERIES_WINDOW_MS;
-    const times = { firstSeen: now, lastSeen: now };
     const series = isSameSeries
       ? last
-      : { object, event, suffix: nextSuffix(), ...times, count: 0, isStored: false };
+      : { object, event, suffix: nextSuffix(), firstSeen: now, lastSeen: now, count: 0, isStored: false };
     series.count += 1;
     series.lastSeen = now;
     known.delete(key);
     known.set(key, series);
-    for (const oldest of known.keys()) {
-      if (known.size <= MAX_SERIES) break;
-      known.delete(oldest);
-    }
+    const [oldest = key] = known.keys();
+    if (known.size > MAX_SERIES) known.delete(oldest);
     return series;
   }
 
@@ -86,7 +79,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
     sending = undefined;
   }
 
-  async function sendUntilStored(series: SentSeries): Promise<void> {
+  async function sendUntilStored(series: Series): Promise<void> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
       try {
         await send(series);
@@ -113,7 +106,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
   }
 
   /** Creates the Event, or updates the count of the stored one. */
-  async function send(series: SentSeries): Promise<void> {
+  async function send(series: Series): Promise<void> {
     const body = eventObject(series, component, instance);
     if (series.isStored) {
       await client.patch(EVENT_KIND, body.metadata, { series: toEventSeries(series) }, stopping.signal);

@@ -24,13 +24,13 @@ type ExpiringCredentials = KubeCredentials & { readonly expiresAt: number };
  */
 export async function runCredentialPlugin(
   exec: Fields,
-  { user, cluster, env, usesKuberc }: KubeConnectionSettings,
+  { user, cluster, env, actsAsKubectl }: KubeConnectionSettings,
 ): Promise<ExpiringCredentials> {
   const { apiVersion, interactiveMode, provideClusterInfo } = exec;
   const name = textOf(exec.command) ?? '';
   // A command without a slash is looked up on the PATH.
   const command = name.includes('/') ? resolve(dirname(user.file ?? ''), name) : name;
-  const program = usesKuberc ? allowedPlugin(command, env) : command;
+  const program = actsAsKubectl ? allowedPlugin(command, env) : command;
   const hasTerminal = isatty(0);
   if (interactiveMode === 'Always' && !hasTerminal) {
     throw new Error(`the credential plugin ${command} is interactive, but standard input is not a terminal`);

@@ -1,6 +1,11 @@
 import { BlockList, isIP } from 'node:net';
+import type { Environment, KubeConnectionSettings } from './kubeconfig.ts';
 
-type Environment = Readonly<Record<string, string | undefined>>;
+/** Returns the URL of the proxy for a server, or '' for a direct connection. */
+export function proxyFor(server: string, { env, actsAsKubectl }: KubeConnectionSettings): string {
+  const url = new URL(server);
+  return (actsAsKubectl && proxyInEnvironment(url, env)) || '';
+}
 
 /** Returns the proxy for a URL, interpreting `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` as kubectl does. */
 export function proxyInEnvironment(url: URL, env: Environment): string | undefined {

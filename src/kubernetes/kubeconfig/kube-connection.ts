@@ -1,3 +1,4 @@
+import { proxyFor } from './environment-proxy.ts';
 import type { KubeConnectionSettings } from './kubeconfig.ts';
 import { createLogin, impersonationOf } from './login.ts';
 import { PooledKubeConfig, type PreparedRequest } from './pooled-kube-config.ts';
@@ -19,7 +20,7 @@ export function openConnection(settings: KubeConnectionSettings) {
   config.loadFromClusterAndUser(
     {
       ...cluster,
-      proxyUrl: cluster.proxyUrl || settings.proxyFor(new URL(server)) || '',
+      proxyUrl: cluster.proxyUrl || proxyFor(server, settings),
       skipTLSVerify: isAnonymous || cluster.skipTLSVerify,
     },
     // `createLogin` handles credential plugins and auth-providers in place of client-node.
@@ -50,4 +51,33 @@ export function openConnection(settings: KubeConnectionSettings) {
     /** Closes all connections, including those in use. */
     close: () => config.close(),
   };
+}
+
+export interface InlineCredentials {
+  readonly server: string;
+  /** The PEM-encoded CA certificate. */
+  readonly ca: string;
+  readonly token: string | undefined;
+  /** The PEM-encoded client certificate. `key` is its PEM-encoded private key. */
+  readonly certificate: string | undefined;
+  readonly key: string | undefined;
+}
+
+/** Connects with the given credentials only. No file, credential plugin or environment variable is used. */
+export function connectInline({ server, ca, token, certificate, key }: InlineCredentials): KubeConnection {
+  const encode = (pem: string) => Buffer.from(pem).toString('base64');
+  const name = 'inline';
+  return openConnection({
+    cluster: { name, server, caData: encode(ca), skipTLSVerify: false },
+    user: {
+      name,
+      ...(token !== undefined && { token }),
+      ...(certificate !== undefined && { certData: encode(certificate) }),
+      ...(key !== undefined && { keyData: encode(key) }),
+    },
+    namespace: undefined,
+    env: {},
+    actsAsKubectl: false,
+    warn: () => undefined,
+  });
 }

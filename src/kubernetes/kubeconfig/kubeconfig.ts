@@ -3,6 +3,8 @@ import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
 import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
 import { yamlValue } from '../../lib/limited-yaml.ts';
 
+export type Environment = Readonly<Record<string, string | undefined>>;
+
 /** A kubeconfig's cluster entry. `written` holds the raw fields, because client-node drops some of them. */
 export interface KubeCluster extends Cluster {
   readonly written?: Fields;
@@ -19,10 +21,9 @@ export interface KubeConnectionSettings {
   readonly cluster: KubeCluster;
   readonly user: KubeUser;
   readonly namespace: string | undefined;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Whether kuberc restricts the credential plugins. */
-  readonly usesKuberc?: boolean | undefined;
-  proxyFor(url: URL): string | undefined;
+  readonly env: Environment;
+  /** Whether to honour `HTTPS_PROXY`, `NO_PROXY` and the credential plugin policy in kuberc. */
+  readonly actsAsKubectl: boolean;
   /** Reports a problem that does not prevent the connection. */
   warn(message: string): void;
 }

@@ -4,8 +4,7 @@ import { messageOf } from '../../lib/errors.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
 import { yamlDocuments } from '../../lib/limited-yaml.ts';
-
-type Environment = Readonly<Record<string, string | undefined>>;
+import type { Environment } from './kubeconfig.ts';
 
 const API_VERSION = 'kubectl.config.k8s.io/v1beta1';
 

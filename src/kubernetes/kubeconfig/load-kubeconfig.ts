@@ -1,29 +1,26 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
+import { unique } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, messageOf } from '../../lib/errors.ts';
 import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
 import { YAML_FILE } from '../../lib/limited-yaml.ts';
-import { proxyInEnvironment } from './environment-proxy.ts';
 import { type KubeConnection, openConnection } from './kube-connection.ts';
-import { type KubeCluster, type KubeUser, mergeKubeconfigs, parseKubeconfig } from './kubeconfig.ts';
+import {
+  type Environment,
+  type KubeCluster,
+  type KubeConnectionSettings,
+  type KubeUser,
+  mergeKubeconfigs,
+  parseKubeconfig,
+} from './kubeconfig.ts';
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-export interface KubeConfigSource {
-  /**
-   * The kubeconfig's path. Without it, `KUBECONFIG`, `~/.kube/config` or the pod's ServiceAccount is used.
-   */
-  readonly kubeconfig?: string;
-  readonly context?: string;
-  /** The environment variables. Defaults to `process.env`. */
-  readonly env?: Environment;
-  /** Whether to honour `HTTPS_PROXY` and `NO_PROXY`, as kubectl does. */
-  readonly usesProxyOfEnvironment?: boolean;
-  /** Whether to honour the credential plugin policy in kuberc, as kubectl does. */
-  readonly usesKuberc?: boolean;
-  /** Reports a problem that does not prevent the connection. */
-  readonly warn?: (message: string) => void;
+/** `env` defaults to `process.env`. */
+export interface KubeConfigSource
+  extends Partial<Pick<KubeConnectionSettings, 'env' | 'actsAsKubectl' | 'warn'>> {
+  /** The kubeconfig's path. Without it, `KUBECONFIG`, `~/.kube/config` or the pod's ServiceAccount is used. */
+  readonly kubeconfig?: string | undefined;
+  readonly context?: string | undefined;
 }
 
 const SERVICE_ACCOUNT_TOKEN_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
@@ -35,7 +32,7 @@ const SERVICE_ACCOUNT_TOKEN_FILE = '/var/run/secrets/kubernetes.io/serviceaccoun
 export function loadKubeConfig(
   source: KubeConfigSource,
 ): KubeConnection & { readonly context: string | undefined } {
-  const { env = process.env } = source;
+  const { env = process.env, actsAsKubectl = false, warn = () => undefined } = source;
   const files = filesOf(source, env);
   const origin = files.join(':');
   const config = mergeKubeconfigs(files.flatMap((file) => readConfig(file, file === source.kubeconfig)));
@@ -44,17 +41,12 @@ export function loadKubeConfig(
   else if (!config.contexts.length && !config.clusters.length && isInPod(env)) config.loadFromCluster();
   const { cluster, user, namespace } = resolveContext(config, origin);
   for (const file of [cluster.caFile, user.certFile, user.keyFile]) rejectLargeFile(file);
+  const settings = { user, namespace, env, actsAsKubectl, warn };
   try {
-    const connection = openConnection({
-      cluster: { ...cluster, server: urlOf(cluster, user) },
-      user,
-      namespace,
-      env,
-      usesKuberc: source.usesKuberc,
-      proxyFor: (url) => (source.usesProxyOfEnvironment ? proxyInEnvironment(url, env) : undefined),
-      warn: source.warn ?? (() => undefined),
-    });
-    return { ...connection, context };
+    return {
+      ...openConnection({ ...settings, cluster: { ...cluster, server: urlOf(cluster, user) } }),
+      context,
+    };
   } catch (error) {
     throw invalidInput(`${origin}: ${messageOf(error)}`, error);
   }
@@ -66,7 +58,7 @@ export function loadKubeConfig(
  */
 function filesOf({ kubeconfig }: KubeConfigSource, env: Environment): readonly string[] {
   if (kubeconfig !== undefined && kubeconfig !== env.KUBECONFIG) return [kubeconfig];
-  if (env.KUBECONFIG) return [...new Set(env.KUBECONFIG.split(':'))].filter((file) => file !== '');
+  if (env.KUBECONFIG) return unique(env.KUBECONFIG.split(':')).filter((file) => file !== '');
   return env.HOME ? [join(env.HOME, '.kube', 'config')] : [];
 }
 

@@ -6,6 +6,7 @@ import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fi
 import { readLimitedFile } from '../../lib/limited-file.ts';
 import { editableYaml, YAML_FILE } from '../../lib/limited-yaml.ts';
 import { trimEndOf } from '../../lib/text/trim-end.ts';
+import { proxyFor } from './environment-proxy.ts';
 import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
 
@@ -34,7 +35,7 @@ export async function renewToken(config: Fields, settings: KubeConnectionSetting
       skipTLSVerify: false,
       caData,
       caFile: caData ? '' : (textOf(config['idp-certificate-authority']) ?? ''),
-      proxyUrl: settings.proxyFor(new URL(server)) ?? '',
+      proxyUrl: proxyFor(server, settings),
     },
     { name: '' },
   );
@@ -59,11 +60,7 @@ async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): 
   });
   const [id, secret] = [textOf(config['client-id']) ?? '', textOf(config['client-secret']) ?? ''];
   const form = { grant_type: 'refresh_token', refresh_token: refreshToken };
-  const inBody = { client_id: id, ...(secret === '' ? {} : { client_secret: secret }) };
-  const requestToken = (
-    headers: Readonly<Record<string, string>>,
-    fields: Readonly<Record<string, string>>,
-  ) =>
+  const requestToken = (fields: Record<string, string>, headers: Record<string, string> = {}) =>
     requestJson(String(endpoint), {
       dispatcher,
       method: 'POST',
@@ -74,9 +71,9 @@ async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): 
   // OAuth 2.0 puts the client secret in a header, but some issuers accept it only in the body.
   const response =
     secret === ''
-      ? await requestToken({}, { ...form, ...inBody })
-      : await requestToken({ authorization: basic }, form).catch(() =>
-          requestToken({}, { ...form, ...inBody }),
+      ? await requestToken({ ...form, client_id: id })
+      : await requestToken(form, { authorization: basic }).catch(() =>
+          requestToken({ ...form, client_id: id, client_secret: secret }),
         );
   const token = textOf(response.id_token);
   if (token === undefined) throw new Error(`${issuer} gave no id_token: log in again with the scope openid`);

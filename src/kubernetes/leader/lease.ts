@@ -3,9 +3,9 @@ import type { V1LeaseSpec } from '@kubernetes/client-node';
 import { withTimeout } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import { formatMicroTime } from '../../lib/timestamp.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { Json, KubernetesObject, NamespacedName } from '../client/kubernetes-object.ts';
-import { microTime } from '../client/micro-time.ts';
 import type { ResourceKind } from '../client/resource-kind.ts';
 import type { LeaseTiming } from './lease-timing.ts';
 
@@ -67,18 +67,25 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
 
   async function read(signal: AbortSignal): Promise<Lease | undefined> {
     const { namespace, name } = metadata;
-    observe(
-      await withTimeout(timeout, signal, (timeoutSignal) =>
-        client.get<Lease>(LEASE_KIND, namespace, name, timeoutSignal),
-      ),
-    );
+    const get = (limited: AbortSignal) => client.get<Lease>(LEASE_KIND, namespace, name, limited);
+    observe(await withTimeout(timeout, signal, get));
     return seen;
+  }
+
+  /** Replaces the spec of the Lease that was read, or creates the Lease if there was none. */
+  function write(lease: Lease | undefined, spec: LeaseSpec, signal: AbortSignal): Promise<Lease> {
+    const { apiVersion, kind } = LEASE_KIND;
+    return withTimeout(timeout, signal, (limited) =>
+      lease === undefined
+        ? client.create(LEASE_KIND, { apiVersion, kind, metadata, spec }, limited)
+        : client.update<Lease>(LEASE_KIND, { ...lease, spec }, limited),
+    );
   }
 
   /** Writes this process as the holder. Returns undefined if the lease has changed since it was read. */
   async function hold(lease: Lease | undefined, signal: AbortSignal): Promise<Attempt | undefined> {
     const writtenAt = { monotonic: clock.monotonic(), wall: clock.now() };
-    const time = microTime(writtenAt.wall);
+    const time = formatMicroTime(writtenAt.wall);
     const transitions = lease?.spec === undefined ? 0 : (lease.spec.leaseTransitions ?? 0) + 1;
     const spec = {
       ...lease?.spec,
@@ -87,14 +94,8 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
       renewTime: time,
       ...(holderOf(lease) !== identity && { acquireTime: time, leaseTransitions: transitions }),
     };
-    const { apiVersion, kind } = LEASE_KIND;
     try {
-      const stored = await withTimeout(timeout, signal, (timeoutSignal) =>
-        lease === undefined
-          ? client.create(LEASE_KIND, { apiVersion, kind, metadata, spec }, timeoutSignal)
-          : client.update<Lease>(LEASE_KIND, { ...lease, spec }, timeoutSignal),
-      );
-      observe(stored);
+      observe(await write(lease, spec, signal));
       return { kind: 'Held', writtenAt };
     } catch (error) {
       signal.throwIfAborted();
@@ -126,17 +127,9 @@ export function createLeaseRecord({ client, lease: metadata, identity, timing, c
     async release(signal: AbortSignal): Promise<void> {
       const lease = await read(signal);
       if (!lease || holderOf(lease) !== identity) return;
-      const time = microTime(clock.now());
-      const releasedFields = {
-        holderIdentity: '',
-        leaseDurationSeconds: 1,
-        acquireTime: time,
-        renewTime: time,
-      };
-      const released = { ...lease, spec: { ...lease.spec, ...releasedFields } };
-      await withTimeout(timeout, signal, (timeoutSignal) =>
-        client.update<Lease>(LEASE_KIND, released, timeoutSignal),
-      );
+      const time = formatMicroTime(clock.now());
+      const released = { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: time, renewTime: time };
+      await write(lease, { ...lease.spec, ...released }, signal);
     },
   };
 }

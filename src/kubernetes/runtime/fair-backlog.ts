@@ -1,3 +1,5 @@
+import { getOrCreate } from '../../lib/collections.ts';
+
 export interface Fairness {
   readonly workers: number;
   /**
@@ -43,11 +45,7 @@ export function createFairBacklog({ workers, reserve, ownersOf }: Fairness) {
 
   function ownerAt(path: readonly string[]): Owner {
     let owner = root;
-    for (const name of path) {
-      const child = owner.children.get(name) ?? newOwner();
-      owner.children.set(name, child);
-      owner = child;
-    }
+    for (const name of path) owner = getOrCreate(owner.children, name, newOwner);
     return owner;
   }
 

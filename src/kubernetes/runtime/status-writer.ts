@@ -33,12 +33,8 @@ export async function writeStatus<T extends KubernetesObject>(options: StatusWri
   // Reject an empty `resourceVersion`, which would disable conflict detection and overwrite other writes.
   if (resourceVersion === '')
     throw new TypeError(`${kind.kind} ${namespace}/${name} must have a resourceVersion`);
-  const body = {
-    apiVersion: kind.apiVersion,
-    kind: kind.kind,
-    metadata: { name, namespace, uid, resourceVersion },
-    status,
-  };
+  const metadata = { name, namespace, uid, resourceVersion };
+  const body = { apiVersion: kind.apiVersion, kind: kind.kind, metadata, status };
   return await client.applyStatus<T>(kind, body, fieldManager, signal);
 }
 
@@ -108,7 +104,6 @@ async function tryStatusChange<T extends KubernetesObject>(options: StatusChange
   return await writeStatus({ client, kind, object: current, status, fieldManager, signal });
 }
 
-/** Whether it makes sense to try again. */
 function isRetryable(error: unknown): boolean {
   if (isOperatorError(error, 'Conflict', 'ObjectGone', 'ApiServerUnavailable')) return true;
   // Retry 401 and 403 too. A token or an RBAC permission may be restored, and an API server that has just
@@ -116,7 +111,6 @@ function isRetryable(error: unknown): boolean {
   return error instanceof ApiError && (error.status === 401 || error.status === 403);
 }
 
-/** Returns the object's status, or undefined if it has none. */
 export function statusOf(object: KubernetesObject): Fields | undefined {
   return 'status' in object && isRecord(object.status) ? object.status : undefined;
 }

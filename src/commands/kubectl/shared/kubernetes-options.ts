@@ -87,11 +87,10 @@ export async function withKubernetes<T>(
 ): Promise<T> {
   const { kubeconfig, context } = values;
   const kubeConfig = loadKubeConfig({
-    ...(kubeconfig === undefined ? {} : { kubeconfig }),
-    ...(context === undefined ? {} : { context }),
+    kubeconfig,
+    context,
     env: io.env,
-    usesProxyOfEnvironment: true,
-    usesKuberc: true,
+    actsAsKubectl: true,
     warn: (message) => io.stderr.write(`cslb: warning: ${printable(message)}\n`),
   });
   const options: ApiClientOptions = {

@@ -33,7 +33,7 @@ describe("kuberc's credential plugin policy", () => {
   }
 
   /** Returns the directory of the plugin that ran, and the error message if the login failed. */
-  async function logIn(kuberc: string | undefined, { exec = {}, env = {}, usesKuberc = true } = {}) {
+  async function logIn(kuberc: string | undefined, { exec = {}, env = {}, actsAsKubectl = true } = {}) {
     if (kuberc !== undefined) save('.kube/kuberc', kuberc);
     const log = save('ran', '');
     save(
@@ -45,7 +45,10 @@ describe("kuberc's credential plugin policy", () => {
         'current-context': 'lab',
       }),
     );
-    const connection = loadKubeConfig({ env: { HOME: home, PATH: join(home, 'bin'), ...env }, usesKuberc });
+    const connection = loadKubeConfig({
+      env: { HOME: home, PATH: join(home, 'bin'), ...env },
+      actsAsKubectl,
+    });
     const error = await connection.prepare().then(() => '', messageOf);
     await connection.close();
     return { ran: readFileSync(log, 'utf8'), error };
@@ -66,7 +69,7 @@ describe("kuberc's credential plugin policy", () => {
     ],
     ['KUBERC=off', policy('DenyAll'), { env: { KUBERC: 'off' } }],
     ['KUBECTL_KUBERC=false', policy('DenyAll'), { env: { KUBECTL_KUBERC: 'false' } }],
-    ['the operator, which has no kuberc', policy('DenyAll'), { usesKuberc: false }],
+    ['the operator, which has no kuberc', policy('DenyAll'), { actsAsKubectl: false }],
   ] as const) {
     it(`runs the user's plugin with ${title}`, async () => {
       expect(await logIn(kuberc, options)).to.deep.equal({ ran: 'bin', error: '' });
