@@ -7,7 +7,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { BLOCK_NATURES } from './block-natures.ts';
-import { NO_PERMISSIONS } from './guest-fate.ts';
+import { allowsShutdown, NO_PERMISSIONS } from './guest-fate.ts';
 import { type DrainQuestion, type NodeGuests, sortGuests, unplannedGuests } from './leaving-guests.ts';
 
 /** Where a decision gets its plans from: the cluster as it is, or as a preview predicts it. */
@@ -38,8 +38,7 @@ const WAIVERS: readonly Partial<PlanSettings>[] = [
 export async function decideDrain(question: DrainQuestion, source: DrainSource): Promise<DrainDecision> {
   const { spec, settings } = question;
   const decision = await decideWith(question, source);
-  const shutsDown = [spec.guestsThatCannotMove, spec.haGuestsThatCannotMove].includes('Shutdown');
-  if (!shutsDown || !lacksRoom(decision)) return decision;
+  if (!allowsShutdown(spec) || !lacksRoom(decision)) return decision;
   const tried = [permissionsOf(settings)];
   for (const waiver of WAIVERS) {
     const narrower = { ...settings, ...waiver };

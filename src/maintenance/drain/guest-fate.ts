@@ -66,6 +66,11 @@ const COMBINATIONS: readonly (readonly Permission[])[] = [
 
 const NO_ROOM_FOR_HA = { block: 'NoRoom', reason: 'no node that HA allows has room for its memory' } as const;
 
+/** Whether the spec lets any guest that cannot move go down with its node. */
+export function allowsShutdown({ guestsThatCannotMove, haGuestsThatCannotMove }: DrainSpec): boolean {
+  return guestsThatCannotMove === 'Shutdown' || haGuestsThatCannotMove === 'Shutdown';
+}
+
 /** Whether the maintenance may let a guest that cannot move go down with its node. */
 export function mayShutDown(
   { ha }: Pick<Guest, 'ha'>,

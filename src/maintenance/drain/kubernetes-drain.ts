@@ -33,6 +33,7 @@ import {
 } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { MAX_RELEASE_MESSAGE_LENGTH, unreachableCordons, withCordons } from './cordon-record.ts';
+import { allowsShutdown } from './guest-fate.ts';
 import { type KubernetesShutdown, toWaitReason } from './kubernetes-shutdown.ts';
 
 /** Drains the Kubernetes nodes that a Proxmox host's reboot shuts down, and uncordons them afterwards. */
@@ -237,7 +238,9 @@ function mayHold(source: NodeSource, maintenance: StoredMaintenance): boolean {
   // This operator process has never listed these nodes, so infer from the maintenance's status whether a
   // previous process may have cordoned any.
   const mayWrite = (source.kind === 'Machines' ? source.machines : source.drain) !== undefined;
-  const hasStarted = status?.nodes?.some(({ state, drainTime }) => state !== 'Waiting' || drainTime) ?? false;
+  const hasStarted =
+    status?.hold !== undefined ||
+    (status?.nodes ?? []).some(({ state, drainTime }) => state !== 'Waiting' || drainTime);
   const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
-  return mayWrite && hasStarted && !isComplete && spec.guestsThatCannotMove === 'Shutdown';
+  return mayWrite && hasStarted && !isComplete && allowsShutdown(spec);
 }

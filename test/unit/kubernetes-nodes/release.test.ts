@@ -164,6 +164,25 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     expect(isComplete(world)).to.equal(true);
   });
 
+  for (const field of ['guestsThatCannotMove', 'haGuestsThatCannotMove']) {
+    it(`stalls a suspended maintenance with ${field} if a restarted operator cannot list it`, async () => {
+      const world = worldWithGuest();
+      const { client } = addOtherCluster(world);
+      const spec = { ...REBOOT_PVE3, guestsThatCannotMove: 'Wait', [field]: 'Shutdown' };
+      world.proxmox.addGuest(900, 'pve3', { haManaged: field.startsWith('ha'), haState: 'started' });
+      world.maintain(spec);
+      addKubernetesNode(client, 'worker-1', 900);
+      addPod(client, 'web', 'worker-1');
+      client.protectedPods.add('shop/web');
+      await runUntil(world, () => !isFree(client));
+      client.failKind('list', 'Node', apiError(401));
+      world.maintain({ ...spec, suspend: true });
+      world.restart();
+      await world.run(2 * MINUTE);
+      expect(messageOf(world, 'Stalled')).to.include('may still be cordoned');
+    });
+  }
+
   it('stalls the deletion with the command if a restart has lost the access to its cluster', async () => {
     const { world } = await cordoned('other');
     world.removeCluster();
