@@ -157,9 +157,8 @@ export async function surveyNode(
   context: MaintenanceContext,
   { name: node, state }: MaintainedNode,
   inventory: Inventory,
-  signal: AbortSignal,
 ): Promise<NodeSurvey> {
-  const { proxmox, record, peers } = context;
+  const { proxmox, record, peers, signal } = context;
   const { action, qdevice, guestsThatCannotMove } = record.object.spec;
   // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
   // further step depends on the votes.
@@ -194,7 +193,7 @@ async function evaluateNode(
   const { proxmox, signal, record } = context;
   const { spec } = record.object;
   const node = entry.name;
-  const survey = await surveyNode(context, entry, inventory, signal);
+  const survey = await surveyNode(context, entry, inventory);
   const { impact } = survey;
   const names = inventory.cluster.nodes.map(({ name }) => name);
   const decision = await decideDrain(

@@ -72,7 +72,7 @@ async function previewOrFailure(
     const turns = await withTimeout(
       { clock: context.clock, milliseconds: TIMEOUT_MS, reason },
       context.signal,
-      (signal) => readTurns(context, waiting, inventory, signal),
+      (signal) => readTurns({ ...context, signal }, waiting, inventory),
     );
     return summarizePreview(turns, why ? [why] : []);
   } catch (error) {
@@ -86,13 +86,10 @@ async function readTurns(
   context: MaintenanceContext,
   waiting: readonly MaintainedNode[],
   inventory: Inventory,
-  signal: AbortSignal,
 ) {
   const { cluster } = inventory;
   const surveys = await Promise.all(
-    waiting.map(
-      async (node) => [node.name, await toReading(surveyNode(context, node, inventory, signal))] as const,
-    ),
+    waiting.map(async (node) => [node.name, await toReading(surveyNode(context, node, inventory))] as const),
   );
   return await previewMaintenance(
     {
@@ -103,7 +100,7 @@ async function readTurns(
       surveys: new Map(surveys),
     },
     {
-      planning: previewPlanning(context, signal),
+      planning: previewPlanning(context),
       checkShutdown(name, vmids) {
         const bound = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
         return readKubernetesShutdown(context, {
@@ -118,10 +115,7 @@ async function readTurns(
 }
 
 /** Returns a way to plan that reads each guest at most once. */
-function previewPlanning(
-  { proxmox, planner, clock, record }: MaintenanceContext,
-  signal: AbortSignal,
-): Planning {
+function previewPlanning({ proxmox, planner, clock, record, signal }: MaintenanceContext): Planning {
   const cached = proxmox.cachedExaminations();
   const known = new Map<number, Promise<GuestExamination>>();
   const source: Planning['proxmox'] = {

@@ -3,6 +3,7 @@ import { DRAFT } from '../../../src/api/resource.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
 import { examined, volume } from '../../support/balancing/cluster-model.ts';
+import { addBoundGuest } from '../../support/policies/kubernetes-nodes.ts';
 import {
   expectNoHarm,
   isComplete,
@@ -92,6 +93,21 @@ describe("a maintenance's preview", () => {
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(HOUR, () => rebooted(world).length > 0)).to.equal(true);
     expect(remediesOf(world)).to.deep.equal(['ReadAgain']);
+  });
+
+  it('is unknown after a minute if a read about a guest that would be shut down hangs', async () => {
+    const world = createPolicyWorld(3, 1);
+    addBoundGuest(world, 900, 'pve3');
+    world.proxmox.readSystemUuid = async (_, signal) => {
+      await world.clock.advance(2 * MINUTE);
+      signal.throwIfAborted();
+      return undefined;
+    };
+    world.maintain({ nodes: ['pve3'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown', suspend: true });
+    await world.run(MINUTE, () => previewOf(world) !== undefined);
+    expect(previewOf(world)?.blockers).to.deep.equal([
+      { remedy: 'ReadAgain', message: 'The preview failed: It took longer than 60 s.' },
+    ]);
   });
 
   it('shows no shutdown for a guest whose shared storage is only down on the other nodes', async () => {
