@@ -76,7 +76,7 @@ function passingBlock(guest: Guest): GuestBlock | undefined {
 function setUpBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
   const { status, ha, examination } = guest;
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
-    return { kind: 'ContainerNeedsRestart', setting: termsOf(settings).containersNever };
+    return { kind: 'ContainerNeedsRestart', ban: termsOf(settings).containersNever };
   return (
     keptTogether(guest, index) ??
     (ha && haBlock(ha, status, index)) ??

@@ -28,8 +28,8 @@ const GUEST_MESSAGES = messageTable({
   Settling: () => 'just migrated or started, and its statistics do not show it yet',
   /** `why` is a phrase that follows the name of the Kubernetes node. */
   KubernetesNode: ({ name, why }: { name: string; why: string }) => `its Kubernetes node ${name} ${why}`,
-  ContainerNeedsRestart: ({ setting }: { setting: string }) =>
-    `it is a container and would have to restart, which the policy forbids (${setting})`,
+  ContainerNeedsRestart: ({ ban }: { ban: string }) =>
+    `it is a container and would have to restart, which ${ban}`,
   HaHeld: ({ why }: { why: string }) => `managed by Proxmox HA, and ${why}`,
   HaRebalancing: ({ takesPart }: { takesPart: boolean }) =>
     `managed by Proxmox HA, which balances its guests itself ('ha-auto-rebalance')${takesPart ? '' : ', although not this one'}`,

@@ -9,7 +9,7 @@ export interface SettingTerms {
   readonly enableMigrations: string;
   /** How to switch `placement.proxlbTags` on. */
   readonly honourProxlbTags: string;
-  /** The setting that forbids migrating running containers. */
+  /** What forbids migrating running containers. The phrase completes "a restart, which ...". */
   readonly containersNever: string;
   /**
    * The setting that lets a guest migrate despite a dependency on its node (`NodeTie`). `KIND` is a
@@ -31,7 +31,7 @@ export const SPEC_TERMS: SettingTerms = {
   chooseOptimize: 'set spec.strategy: Optimize',
   enableMigrations: 'set spec.mode to Automatic or Approve',
   honourProxlbTags: 'set it to true',
-  containersNever: 'migration.containers: Never',
+  containersNever: 'the policy forbids (migration.containers: Never)',
   ignoreTie: 'migration.ignoreTies: [KIND]',
   exclusions: 'spec.exclusions',
   history: 'status.history',

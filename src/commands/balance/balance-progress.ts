@@ -26,7 +26,7 @@ export const BALANCE_TERMS: SettingTerms = {
   enableMigrations: "remove --dry-run and the file's dry_run, and set a policy's mode to Automatic",
   ignoreTie: '--ignore-tie KIND',
   honourProxlbTags: 'use --proxlb-tags',
-  containersNever: '--containers never',
+  containersNever: 'the policy forbids (--containers never)',
   exclusions: 'the exclusions',
   history: '`history` in the file of --state',
   cooldowns: '`cooldowns` in the file of --state',

@@ -3,6 +3,7 @@ import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts'
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
@@ -15,6 +16,11 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 export type PolicySpec = typeof POLICY_DEFAULTS;
 
 const MAX_MIGRATIONS = 1_000;
+/** `migration.containers` may be the maintenance's own setting, an inherited one or the default. */
+const TERMS = {
+  ...SPEC_TERMS,
+  containersNever: 'the maintenance does not allow (migration.containers: Never)',
+};
 
 /**
  * Returns the oldest policy's spec, merged with the newer policies' exclusions, `drainNodes` and required
@@ -136,5 +142,5 @@ function maintenanceSettings(
       ),
     },
   });
-  return { ...settings, goals, maxMigrationsPerDay: undefined };
+  return { ...settings, goals, terms: TERMS, maxMigrationsPerDay: undefined };
 }

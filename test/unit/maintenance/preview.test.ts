@@ -133,12 +133,16 @@ describe("a maintenance's own spec.migration", () => {
     expectNoHarm(world);
   });
 
-  it('forbids a restart that the policy allows', async () => {
+  it('forbids a restart that the policy allows, and does not blame the policy', async () => {
     const world = withContainer();
     world.apply('lab', { spec: { mode: 'DryRun', migration: { containers: 'Restart' } } });
     world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { containers: 'Never' } });
     await world.run(10 * MINUTE);
     expect(remediesOf(world)).to.deep.equal(['RestartContainers']);
+    expect(previewOf(world)?.blockers[0]?.message).to.include('which the maintenance does not allow');
+    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(
+      'which the maintenance does not allow',
+    );
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
