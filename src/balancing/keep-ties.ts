@@ -28,12 +28,6 @@ interface Attempt {
   readonly plan: Plan;
 }
 
-interface Scope {
-  readonly cluster: Cluster;
-  readonly index: ClusterIndex;
-  readonly settings: BalanceSettings;
-}
-
 /** The share of the planning time for the first attempt, in which every guest has its best targets. */
 const FIRST_ATTEMPT_TIME_FRACTION = 0.5;
 /** How many nodes are tried for the guests of a private network. Each takes a plan. */
@@ -54,7 +48,7 @@ export function planKeepingTies(
   );
   if (tied.length === 0) return planFor(cluster, shouldStop);
   const index = indexCluster(cluster, settings);
-  const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index, settings));
+  const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index));
   const returning = groupsOf(
     tied.filter((guest) => guest.homeNode && guest.status !== 'stopped' && !leaving.includes(guest)),
     settings,
@@ -72,26 +66,31 @@ export function planKeepingTies(
     return planWhole(withLimits(given, split.map(staying)), isTimeUp);
   };
   if (leaving.length === 0) return planWhole(cluster, shouldStop);
-  return planDrain({ cluster, index, settings }, leaving, planWhole, shouldStop);
+  return planDrain(index, leaving, planWhole, shouldStop);
 }
 
-function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, shouldStop: TimeCheck): Plan {
-  const { cluster, index, settings } = scope;
+function planDrain(
+  index: ClusterIndex,
+  leaving: readonly Guest[],
+  planFor: PlanFor,
+  shouldStop: TimeCheck,
+): Plan {
+  const { cluster, settings } = index;
   const attempt = (limits: readonly Limit[], isTimeUp = shouldStop): Attempt => ({
     limits,
     plan: planFor(withLimits(cluster, limits), isTimeUp),
   });
-  const mayLeave = (guest: Guest) => guestBlock(guest, index, settings) === undefined;
+  const mayLeave = (guest: Guest) => guestBlock(guest, index) === undefined;
   // A guest that cannot leave a rebooting node goes down with it, or keeps the drain from starting.
   const members = settings.placement.leavesStoppedGuests
     ? leaving.filter((guest) => mayLeave(guest) && suitsAnotherNode(guest, index))
     : leaving;
   const groups = groupsOf(members, settings)
-    .filter((guests) => guests.length > 1 || nodeOfFirstLeavers(guests, scope) !== undefined)
-    .map((guests) => ({ guests, targets: guests.every(mayLeave) ? groupTargets(guests, scope) : [] }));
+    .filter((guests) => guests.length > 1 || nodeOfFirstLeavers(guests, index) !== undefined)
+    .map((guests) => ({ guests, targets: guests.every(mayLeave) ? groupTargets(guests, index) : [] }));
   const singles = leaving
     .filter((guest) => mayLeave(guest) && !groups.some(({ guests }) => guests.includes(guest)))
-    .map((guest) => ({ guest, tiers: targetTiers(guest, scope) }))
+    .map((guest) => ({ guest, tiers: targetTiers(guest, index) }))
     .filter(({ tiers }) => tiers.length > 0)
     .sort((one, other) => requiredMemoryBytes(one.guest) - requiredMemoryBytes(other.guest));
   const wishes = (tier: number, taken: readonly Limit[]) =>
@@ -99,7 +98,7 @@ function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, sh
       const nodes = tiers[tier];
       return nodes && !taken.some(({ guests }) => guests.includes(guest)) ? [{ guests: [guest], nodes }] : [];
     });
-  const explained = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, scope);
+  const explained = ({ limits, plan }: Attempt) => withStayingGroups(plan, limits, index);
 
   const ideal = [
     ...groups.map(({ guests, targets }) => ({ guests, nodes: targets.slice(0, 1) })),
@@ -109,7 +108,7 @@ function planDrain(scope: Scope, leaving: readonly Guest[], planFor: PlanFor, sh
   const first = attempt(ideal, (fraction = 1) => shouldStop(fraction * FIRST_ATTEMPT_TIME_FRACTION));
   const mustMove = cluster.guests.filter(
     (guest) =>
-      leavesForDrain(guest, index, settings) &&
+      leavesForDrain(guest, index) &&
       mayLeave(guest) &&
       !ideal.some(({ guests, nodes }) => nodes.length === 0 && guests.includes(guest)),
   );
@@ -199,7 +198,10 @@ function groupsOf(guests: readonly Guest[], { ignoredTies }: BalanceSettings): r
 }
 
 /** Returns the node to which an earlier plan has taken other guests of the group's networks. */
-function nodeOfFirstLeavers(group: readonly Guest[], { cluster, settings }: Scope): string | undefined {
+function nodeOfFirstLeavers(
+  group: readonly Guest[],
+  { cluster, settings }: ClusterIndex,
+): string | undefined {
   const networks = group.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies));
   const hasLeft = ({ node, homeNode, leftNodes = [] }: Guest) =>
     group.some((each) => each.node !== node && [homeNode, ...leftNodes].includes(each.node));
@@ -211,16 +213,16 @@ function nodeOfFirstLeavers(group: readonly Guest[], { cluster, settings }: Scop
 }
 
 /** Returns the nodes that could take the whole group. Those that keep more ties, or are emptier, come first. */
-function groupTargets(group: readonly Guest[], scope: Scope): readonly string[] {
-  const { index, settings } = scope;
+function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly string[] {
+  const { settings } = index;
   const [first, ...others] = group;
-  const begun = nodeOfFirstLeavers(group, scope);
+  const begun = nodeOfFirstLeavers(group, index);
   return onlineNodes(index)
-    .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, scope, others))
+    .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, index, others))
     .map((node) => ({
       name: node.name,
       broken: group.reduce((sum, guest) => sum + countBrokenTies(guest, node.name, settings.ignoredTies), 0),
-      freeBytes: availableMemoryBytes(node, index, settings.placement),
+      freeBytes: availableMemoryBytes(node, index),
     }))
     .sort(
       (one, other) =>
@@ -231,10 +233,10 @@ function groupTargets(group: readonly Guest[], scope: Scope): readonly string[] 
 }
 
 /** Returns ever larger sets of targets, by how many ties they break. The set of all targets is left out. */
-function targetTiers(guest: Guest, scope: Scope): readonly (readonly string[])[] {
-  const targets = onlineNodes(scope.index)
-    .filter((node) => targetBlock(guest, node, scope) === undefined)
-    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, scope.settings.ignoredTies) }));
+function targetTiers(guest: Guest, index: ClusterIndex): readonly (readonly string[])[] {
+  const targets = onlineNodes(index)
+    .filter((node) => targetBlock(guest, node, index) === undefined)
+    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, index.settings.ignoredTies) }));
   const counts = [...new Set(targets.map(({ broken }) => broken))].sort((one, other) => one - other);
   return counts
     .slice(0, -1)
@@ -242,12 +244,13 @@ function targetTiers(guest: Guest, scope: Scope): readonly (readonly string[])[]
 }
 
 /** Explains why the guests of a private network stay, unless a guest has a reason of its own. */
-function withStayingGroups(plan: Plan, limits: readonly Limit[], { index, settings }: Scope): Plan {
+function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterIndex): Plan {
+  const { settings } = index;
   const remedy = `${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part`;
   const explained = new Map<number, SkippedGuest>();
   for (const { guests } of limits.filter(({ nodes }) => nodes.length === 0)) {
     const bound = guests.filter(
-      (guest) => guestBlock(guest, index, settings) !== undefined || !suitsAnotherNode(guest, index),
+      (guest) => guestBlock(guest, index) !== undefined || !suitsAnotherNode(guest, index),
     );
     const networks = new Set(guests.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
     const who = `the guests of the private network ${abbreviateList([...networks])}`;

@@ -19,29 +19,21 @@ import { isLocal, localDisks } from './volumes.ts';
 export const MAX_COMPANIONS = 16;
 
 /** Returns the first reason why a guest may not leave its node now, or undefined if it may. */
-export function guestBlock(
-  guest: Guest,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): GuestBlock | undefined {
-  return ownBlock(guest, index, settings) ?? companionBlock(guest, index, settings, ownBlock);
+export function guestBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  return ownBlock(guest, index) ?? companionBlock(guest, index, ownBlock);
 }
 
 /** Like `guestBlock` for a running guest, but ignores what passes by itself, such as a lock or a cooldown. */
-export function lastingBlock(
-  guest: Guest,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): GuestBlock | undefined {
-  if (isExcludedNode(guest.node, settings.exclusions)) return { kind: 'NodeExcluded' };
-  const own: typeof ownBlock = (each) =>
-    exclusionBlock(each, index, settings) ?? setUpBlock(each, index, settings);
-  return own(guest, index, settings) ?? companionBlock(guest, index, settings, own);
+export function lastingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  if (isExcludedNode(guest.node, index.settings.exclusions)) return { kind: 'NodeExcluded' };
+  const own = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index);
+  return own(guest) ?? companionBlock(guest, index, own);
 }
 
 /** Returns why the guest itself may not migrate, ignoring the guests that HA would move along with it. */
-function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
+function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const { status } = guest;
+  const { settings } = index;
   if (guest.template) return { kind: 'Template' };
   const node = index.node(guest.node);
   if (node === undefined) return { kind: 'NodeUnavailable', availability: 'Missing' };
@@ -50,15 +42,11 @@ function ownBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings):
   // Stopped guests move only when their node is drained.
   const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
   if (!mayMove) return { kind: 'NotRunning', status };
-  return exclusionBlock(guest, index, settings) ?? passingBlock(guest) ?? setUpBlock(guest, index, settings);
+  return exclusionBlock(guest, index) ?? passingBlock(guest) ?? setUpBlock(guest, index);
 }
 
-function exclusionBlock(
-  guest: Guest,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): GuestBlock | undefined {
-  const by = exclusionOf(guest, settings, index);
+function exclusionBlock(guest: Guest, { cluster, settings }: ClusterIndex): GuestBlock | undefined {
+  const by = exclusionOf(guest, settings, cluster);
   return by === undefined ? undefined : { kind: 'Excluded', by };
 }
 
@@ -73,14 +61,15 @@ function passingBlock(guest: Guest): GuestBlock | undefined {
 }
 
 /** Returns the block that follows from how the guest, HA and the policy are set up. */
-function setUpBlock(guest: Guest, index: ClusterIndex, settings: BalanceSettings): GuestBlock | undefined {
+function setUpBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const { status, ha, examination } = guest;
+  const { settings } = index;
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
     return { kind: 'ContainerNeedsRestart', ban: termsOf(settings).containersNever };
   return (
     keptTogether(guest, index) ??
     (ha && haBlock(ha, status, index)) ??
-    (examination && examinationBlock(examination, guest, index, settings)) ??
+    (examination && examinationBlock(examination, guest, index)) ??
     tieBlockEverywhere(guest, index)
   );
 }
@@ -104,7 +93,6 @@ export function examinationBlock(
   examination: GuestExamination,
   { replicationTargets }: Guest,
   index: ClusterIndex,
-  settings: BalanceSettings,
 ): GuestBlock | undefined {
   if (examination.kind === 'Refused') return { kind: 'RefusedByProxmox', detail: examination.detail };
   if (examination.kind === 'Unread') return { kind: 'NotExamined', detail: examination.detail };
@@ -116,10 +104,10 @@ export function examinationBlock(
   const disks = localDisks(examination, index);
   const fixed = disks.find((disk) => disk.fixed !== undefined);
   if (fixed) return { kind: 'FixedDisk', volume: fixed };
-  if (disks.length === 0 || settings.localDisks) return undefined;
+  if (disks.length === 0 || index.settings.localDisks) return undefined;
   // A replicated guest goes to its replication targets only.
   const isReplicated = replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
-  if (isReplicated && settings.replicatedDisks) return undefined;
+  if (isReplicated && index.settings.replicatedDisks) return undefined;
   return { kind: 'LocalDisk', volumes: disks, ...(isReplicated && { isReplicated }) };
 }
 
@@ -132,28 +120,22 @@ export function examinationBlock(
  * - If the group is split across two nodes, the members on one node may only move to the other node.
  * - If Proxmox has reported which guests would move along, that list must match the group.
  */
-function companionBlock(
-  guest: Guest,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-  blockOf: typeof ownBlock,
-): GuestBlock | undefined {
+function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBlock): GuestBlock | undefined {
   const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
   const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
   const unknown = examined(guest)?.dependents?.filter((sid) => !known.has(sid)) ?? [];
   if (unknown.length > 0) return { kind: 'MovesWithOthers', others: unknown };
   if (partners.length === 0) return guest.ha && followerBlock([guest], index);
   const together = { kind: 'MovesWithOthers', others: partners.map((vmid) => `guest ${vmid}`) } as const;
-  if (settings.strategy !== 'Optimize') return together;
+  if (index.settings.strategy !== 'Optimize') return together;
   const companions = index.movesWith(guest.vmid);
   if (companions.length > MAX_COMPANIONS) return { ...together, most: MAX_COMPANIONS };
   const group = [guest, ...guestsOf(partners, index)];
   const moved = [guest, ...guestsOf(companions, index)];
   const allMayMove = moved.every(
-    (each) =>
-      (each === guest || blockOf(each, index, settings) === undefined) && matchesHaDependents(each, group),
+    (each) => (each === guest || blockOf(each, index) === undefined) && matchesHaDependents(each, group),
   );
-  return moved.length > companions.length && allMayMove && isPartToMove(moved, group, settings)
+  return moved.length > companions.length && allMayMove && isPartToMove(moved, group, index.settings)
     ? followerBlock(moved, index)
     : together;
 }

@@ -1,8 +1,7 @@
 import { memoryDemandBytes } from '../load/load.ts';
 import type { TargetBlock } from '../model/block.ts';
-import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
-import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /**
@@ -37,23 +36,18 @@ const WARM_UP_SECONDS = 86_400;
  *   exceeds the overcommit limit. The limit is then raised to the highest overcommit ratio of any node. Plans
  *   made in strict mode stay valid for longer, because configured memory predicts peak usage.
  */
-export function measureOvercommitment(
-  cluster: Cluster,
-  index: Pick<ClusterIndex, 'guest'>,
-  settings: PlacementSettings,
-  isStrictMode = false,
-): Overcommitment {
-  const { memoryOvercommitRatio: maxRatio = Number.POSITIVE_INFINITY } = settings.placement;
-  const configured = measureMemory(cluster, index, settings, configuredMemoryBytes);
+export function measureOvercommitment(index: ClusterIndex, isStrictMode = false): Overcommitment {
+  const { memoryOvercommitRatio: maxRatio = Number.POSITIVE_INFINITY } = index.settings.placement;
+  const configured = measureMemory(index, configuredMemoryBytes);
   const isExceeded = configured.share > maxRatio;
   // If a node is already overcommitted, the limit may be unreachable. In that case, count only recently
   // started guests with their configured memory. Count long-running guests with their current usage, because
   // they are unlikely to grow suddenly.
   const { share, ...commitments } =
-    isExceeded && !isStrictMode ? measureMemory(cluster, index, settings, expectedMemoryBytes) : configured;
+    isExceeded && !isStrictMode ? measureMemory(index, expectedMemoryBytes) : configured;
   return {
     ...commitments,
-    ...measureCpus(cluster, index, settings.placement),
+    ...measureCpus(index),
     limitBytes: ({ stats }) => Math.max(share, maxRatio) * stats.memoryTotalBytes,
     isStrict: isExceeded && isStrictMode,
   };
@@ -63,11 +57,9 @@ export function measureOvercommitment(
  * Measures committed CPUs. If a node already exceeds the limit, its current number of committed CPUs becomes
  * its limit.
  */
-function measureCpus(
-  { guests, incoming }: Cluster,
-  index: Pick<ClusterIndex, 'guest'>,
-  { cpuOvercommitRatio: share }: BalanceSettings['placement'],
-): Pick<Overcommitment, 'guestCommittedCpus' | 'remainingCpus'> {
+function measureCpus(index: ClusterIndex): Pick<Overcommitment, 'guestCommittedCpus' | 'remainingCpus'> {
+  const { guests, incoming } = index.cluster;
+  const share = index.settings.placement.cpuOvercommitRatio;
   const guestCommittedCpus = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
   const committed = new Map<string, number>();
   const present = new Map<string, number>();
@@ -95,11 +87,10 @@ function measureCpus(
  * are neither excluded nor drained.
  */
 function measureMemory(
-  cluster: Cluster,
-  index: Pick<ClusterIndex, 'guest'>,
-  settings: PlacementSettings,
+  index: ClusterIndex,
   guestCommittedBytes: Overcommitment['guestCommittedBytes'],
 ): Pick<Overcommitment, 'guestCommittedBytes' | 'nodeCommittedBytes'> & { readonly share: number } {
+  const { cluster, settings } = index;
   const committed = new Map<string, number>();
   const add = (node: string, bytes: number) => committed.set(node, (committed.get(node) ?? 0) + bytes);
   for (const guest of cluster.guests) add(guest.node, guestCommittedBytes(guest));

@@ -26,13 +26,13 @@ export function whyNoLongerPossible(
   }
   if (guest.node !== migration.source) return `the guest is now on ${guest.node}`;
   const index = indexCluster(cluster, settings);
-  const block = guestBlock(guest, index, settings);
+  const block = guestBlock(guest, index);
   if (block) return describeGuestBlock(block);
   const target = index.node(migration.target);
   if (!target) return `${migration.target} is no longer in the cluster`;
   const companions = companionsOf(guest, index);
   if (!isSameGroup(companions, migration)) return 'Proxmox HA would now move other guests along';
-  const targetsBlock = targetBlock(guest, target, { index, settings }, companions);
+  const targetsBlock = targetBlock(guest, target, index, companions);
   return targetsBlock && describeTargetBlock(targetsBlock, target.name);
 }
 
@@ -65,7 +65,7 @@ export function isConfirmed(
     return (
       guest !== undefined &&
       node?.availability === 'Online' &&
-      guestBlock(guest, index, settings) === undefined &&
+      guestBlock(guest, index) === undefined &&
       ownTargetBlock({ ...guest, node: source }, node, index) === undefined &&
       !(isDrained(source, settings.placement) && examinedGuest(guest)?.ties) &&
       copiedBytes([guest], index).size === 0 &&

@@ -14,7 +14,7 @@ import {
   type HardwareRequirements,
   isNeededToStart,
 } from '../model/guest-examination.ts';
-import type { Placement } from '../model/placement.ts';
+import { NO_PLACEMENT, type Placement } from '../model/placement.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { haTargetBlock } from '../rules/ha-placement.ts';
@@ -39,22 +39,19 @@ const GIGABYTE_PAGES = 'hugepages of 1 GiB';
 export function targetBlock(
   guest: Guest,
   target: ClusterNode,
-  { index, settings }: { readonly index: ClusterIndex; readonly settings: BalanceSettings },
+  index: ClusterIndex,
   companions: readonly Guest[] = [],
 ): TargetBlock | undefined {
   if (target.availability !== 'Online') {
     return { kind: 'TargetUnavailable', why: `is not available: ${target.detail}` };
   }
-  const why = whyNotATarget(target, settings);
+  const why = whyNotATarget(target, index.settings);
   if (why !== undefined) return { kind: 'TargetUnavailable', why };
   const persistentBlock = persistentTargetBlock(guest, target, index, companions);
   if (persistentBlock) return persistentBlock;
   const moved = [guest, ...companions];
-  if (!hasFreeMemory(moved, target, index, settings.placement)) {
-    const isReserved = hasFreeMemory(moved, target, index, {
-      ...settings.placement,
-      memoryReserveFraction: 0,
-    });
+  if (!hasFreeMemory(moved, target, index, index.settings.placement)) {
+    const isReserved = hasFreeMemory(moved, target, index, NO_PLACEMENT);
     return { kind: 'NoRoom', ...(isReserved && { isReserved }) };
   }
   const storage = fullStorage(moved, target.name, index);
@@ -126,7 +123,7 @@ function hasFreeMemory(
 export function availableMemoryBytes(
   target: OnlineNode,
   index: ClusterIndex,
-  { memoryReserveFraction }: Placement,
+  { memoryReserveFraction }: Placement = index.settings.placement,
 ): number {
   const { memoryTotalBytes, memoryUsedBytes } = target.stats;
   const reserved = memoryTotalBytes * memoryReserveFraction;

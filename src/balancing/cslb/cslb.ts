@@ -31,15 +31,14 @@ import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const shares = normalizeWeights(settings.weights);
   const index = indexCluster(cluster, settings);
-  const partitioned = partitionGuests(cluster, index, settings);
-  const all = findParticipants(cluster, settings, partitioned.movable, shares);
+  const partitioned = partitionGuests(index);
+  const all = findParticipants(index, partitioned.movable, shares);
   const imbalance = imbalanceOf(all, settings.tolerance);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const acting = undecided === undefined && !isBalanced(imbalance);
-  const overcommitment = measureOvercommitment(cluster, index, settings);
+  const overcommitment = measureOvercommitment(index);
   const blockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
-    targetBlock(guest, node, { index: indexAfter(after, cluster, index, settings), settings }) ??
-    overcommitmentBlock([guest], node, overcommitment);
+    targetBlock(guest, node, indexAfter(after, index)) ?? overcommitmentBlock([guest], node, overcommitment);
 
   const lighter = acting ? findLighter(all, imbalance) : [];
   const targets = lighter.filter(({ node }) => whyNotATarget(node, settings) === undefined);
@@ -59,10 +58,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     cluster.guests
       .filter((guest) => guest.node === name && guest.status === 'running' && examined(guest))
       .map((guest) => ({ ...guest, examination: undefined }))
-      .filter(
-        (guest) =>
-          !guestBlock(guest, index, settings) && findStranded([guest], targets, blockOf).length === 0,
-      );
+      .filter((guest) => !guestBlock(guest, index) && findStranded([guest], targets, blockOf).length === 0);
   const sources = acting ? findSources(participants, imbalance, shares, heldOn) : [];
   const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
   const choice = chooseWorthwhileMoves(context);
@@ -95,8 +91,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     })),
     predicted,
     skipped,
-    problems: findPlacementProblems(cluster, index, settings),
-    violations: findViolations(cluster, index, settings),
+    problems: findPlacementProblems(index),
+    violations: findViolations(cluster, index),
     evensOut: 'No',
     imbalanceIsNew: false,
     fullNodes: [],
@@ -111,12 +107,8 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
  * guests, such as anti-affinity: two moves that are allowed individually may break such a rule in
  * combination.
  */
-function indexAfter(
-  moves: readonly CslbMove[],
-  cluster: Cluster,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): ClusterIndex {
+function indexAfter(moves: readonly CslbMove[], index: ClusterIndex): ClusterIndex {
+  const { cluster, settings } = index;
   const bound = moves.some(({ guest }) => index.requiredRulesOf(guest.vmid).some(dependsOnOtherGuests));
   if (!bound) return index;
   const places = new Map(moves.map(({ guest, target }) => [guest.vmid, target.node.name]));

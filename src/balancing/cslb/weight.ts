@@ -1,8 +1,9 @@
 import type { Guest, NodeStats } from '../model/cluster.ts';
-import { type Cluster, type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, Resource } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /** How much CPU and memory each contribute to a weight, which is CSLB's load score. The two add up to 1. */
 export type ResourceWeights = Readonly<Record<Resource, number>>;
@@ -145,14 +146,14 @@ export interface Participant extends NodeWeight {
 
 /** Returns the participating nodes with their weights, sorted by name. */
 export function findParticipants(
-  cluster: Cluster,
-  { exclusions }: BalanceSettings,
-  movable: ReadonlyMap<string, readonly Guest[]>,
+  { cluster, settings }: ClusterIndex,
+  movable: readonly Guest[],
   resourceWeights: ResourceWeights,
 ): readonly Participant[] {
+  const byNode = Map.groupBy(movable, ({ node }) => node);
   const participants = onlineNodes(cluster)
-    .filter(({ name }) => !isExcludedNode(name, exclusions))
+    .filter(({ name }) => !isExcludedNode(name, settings.exclusions))
     .sort((left, right) => compareNames(left.name, right.name))
-    .map((node) => ({ node, load: nodeLoad(node.stats), movable: movable.get(node.name) ?? [] }));
+    .map((node) => ({ node, load: nodeLoad(node.stats), movable: byNode.get(node.name) ?? [] }));
   return weighNodes(participants, resourceWeights);
 }

@@ -122,7 +122,7 @@ export function* explainOneByOne(
   settings: BalanceSettings,
 ): Generator<ExplainedGuest, void, void> {
   const index = indexCluster(cluster, settings);
-  const obstaclesOf = obstacleFinder(cluster, index, settings);
+  const obstaclesOf = obstacleFinder(index);
   const targets = targetsOf(plan.migrations);
   const postponed = new Set(plan.postponed);
   const skips = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
@@ -151,7 +151,7 @@ export function* explainOneByOne(
       ...reasonOf(
         guest,
         targets.get(vmid),
-        skips.get(vmid) ?? skipFromExamination(guest, index, settings),
+        skips.get(vmid) ?? skipFromExamination(guest, index),
         postponed.has(vmid),
       ),
       ...(!template && examined(guest) === undefined && { unexamined: true }),
@@ -163,10 +163,10 @@ export function* explainOneByOne(
 }
 
 /** Returns why a running guest cannot migrate, in case its configuration was read only after planning. */
-function skipFromExamination(guest: Guest, index: ClusterIndex, settings: BalanceSettings) {
+function skipFromExamination(guest: Guest, index: ClusterIndex) {
   const examination = examined(guest);
   if (examination === undefined || guest.status === 'stopped') return undefined;
-  const block = examinationBlock(examination, guest, index, settings) ?? tieBlockEverywhere(guest, index);
+  const block = examinationBlock(examination, guest, index) ?? tieBlockEverywhere(guest, index);
   return block && { block: block.kind, reason: describeGuestBlock(block) };
 }
 
@@ -208,19 +208,15 @@ function describeGlobalBlock({ kind }: GuestBlock): string {
  * Returns a function that finds a guest's obstacles. It caches the result for guests in the same situation,
  * because a large cluster has a million guest-node pairs.
  */
-function obstacleFinder(
-  cluster: Cluster,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): (guest: Guest) => readonly Obstacle[] {
+function obstacleFinder(index: ClusterIndex): (guest: Guest) => readonly Obstacle[] {
   const known = new Map<string, readonly Obstacle[]>();
-  const online = onlineNodes(cluster).toSorted((left, right) => compareNames(left.name, right.name));
+  const online = onlineNodes(index).toSorted((left, right) => compareNames(left.name, right.name));
   const cpus = Math.min(...online.map(({ stats }) => stats.cpuThreads));
   const memoryBytes = Math.min(...online.map(({ stats }) => stats.memoryTotalBytes));
 
   function find(guest: Guest): readonly Obstacle[] {
     const examination = examined(guest);
-    const globalBlock = examination && examinationBlock(examination, guest, index, settings);
+    const globalBlock = examination && examinationBlock(examination, guest, index);
     const others = online.map(({ name }) => name).filter((name) => name !== guest.node);
     if (globalBlock)
       return others.length === 0 ? NONE : [{ detail: describeGlobalBlock(globalBlock), nodes: others }];

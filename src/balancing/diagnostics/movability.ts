@@ -83,7 +83,7 @@ export function assessMovability(
   const all = [
     ...cluster.guests
       .filter(({ status, template }) => status === 'running' && !template)
-      .map((guest) => reasonsOf(guest, { index, targets, isKnown }, settings)),
+      .map((guest) => reasonsOf(guest, index, { targets, isKnown })),
     ...cluster.unreadable.map(() => ['Unexamined']),
   ];
   const held = all.filter((reasons) => reasons.length > 0);
@@ -97,7 +97,6 @@ export function assessMovability(
 }
 
 interface Surroundings {
-  readonly index: ClusterIndex;
   readonly targets: readonly OnlineNode[];
   readonly isKnown: (guest: Guest) => boolean;
 }
@@ -105,22 +104,24 @@ interface Surroundings {
 /** Grants one allowance after another, until the guest is free or something else holds it. */
 function reasonsOf(
   guest: Guest,
+  index: ClusterIndex,
   surroundings: Surroundings,
-  settings: BalanceSettings,
   granted: readonly Allowance[] = [],
 ): readonly (Allowance | Hold)[] {
-  const block = lastingBlock(guest, surroundings.index, settings);
-  const grant = (allowance: Allowance) =>
-    reasonsOf(guest, surroundings, { ...settings, ...ALLOWANCES[allowance] }, [...granted, allowance]);
+  const block = lastingBlock(guest, index);
+  const grant = (allowance: Allowance) => {
+    const settings = { ...index.settings, ...ALLOWANCES[allowance] };
+    return reasonsOf(guest, { ...index, settings }, surroundings, [...granted, allowance]);
+  };
   if (block?.kind === 'ContainerNeedsRestart') return grant('Restart');
   if (block?.kind === 'LocalDisk') return grant(block.isReplicated ? 'Replicas' : 'LocalDisks');
   const hold =
-    block === undefined ? targetHold(guest, surroundings) : holdOf(block.kind, guest, surroundings.index);
+    block === undefined ? targetHold(guest, index, surroundings) : holdOf(block.kind, guest, index);
   if (hold === undefined) return granted;
   return hold === 'Unexamined' ? [...granted, hold] : [hold];
 }
 
-function targetHold(guest: Guest, { index, targets, isKnown }: Surroundings): Hold | undefined {
+function targetHold(guest: Guest, index: ClusterIndex, { targets, isKnown }: Surroundings): Hold | undefined {
   const companions = companionsOf(guest, index);
   let hold: Hold | undefined;
   for (const target of targets) {

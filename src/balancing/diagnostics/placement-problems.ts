@@ -3,7 +3,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import { compareNames } from '../model/order.ts';
 import type { PlacementRule } from '../model/placement.ts';
-import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
+import type { PlacementProblem } from '../model/plan.ts';
 import { MAX_TAGS, matchingTags } from '../rules/bind-rules.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests, keepsTogether, RULE_TYPES } from '../rules/rule-types.ts';
@@ -15,14 +15,11 @@ import { findUnmatchedExclusions, listProblem, missingNodes } from './unmatched-
  * Finds exclusions that match nothing, and rules and drains that cannot be satisfied. Problems with
  * exclusions come first, and the others are sorted by subject.
  */
-export function findPlacementProblems(
-  cluster: Cluster,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): readonly PlacementProblem[] {
+export function findPlacementProblems(index: ClusterIndex): readonly PlacementProblem[] {
+  const { cluster, settings } = index;
   const { rules, proxlbTags } = settings.placement;
   const exclusionProblems = [
-    ...findUnhonouredTags(cluster, settings),
+    ...findUnhonouredTags(index),
     ...findUnmatchedExclusions(cluster, settings.exclusions),
   ];
   const nodeProblems = findNodeProblems(cluster, settings);

@@ -1,16 +1,16 @@
-import type { Cluster } from '../model/cluster.ts';
 import { exclusionOf, isExcludedNode } from '../model/exclusions.ts';
 import type { BoundRule } from '../model/placement.ts';
-import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
+import type { PlacementProblem } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
-import { bindRules } from '../rules/bind-rules.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { findTagGroups, pinnedNodes, type TagGroup } from '../rules/proxlb-tags.ts';
 import { listProblem } from './unmatched-exclusions.ts';
 
 /**
  * Reports the ProxLB tags that a plan could violate. An explicit `proxlbTags: false` silences the warning.
  */
-export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings): readonly PlacementProblem[] {
+export function findUnhonouredTags(index: ClusterIndex): readonly PlacementProblem[] {
+  const { cluster, settings } = index;
   const { proxlbTags } = settings.placement;
   const groups = proxlbTags === false ? [] : findTagGroups(cluster, settings);
   if (groups.length === 0) return [];
@@ -28,8 +28,7 @@ export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings):
     );
     return report('skips pin tags that name no node of the cluster', unknown);
   }
-  const rules = bindRules(cluster, settings);
-  const uncovered = groups.filter((group) => !isCovered(group, rules, cluster, settings));
+  const uncovered = groups.filter((group) => !isCovered(group, index));
   const { honourProxlbTags } = termsOf(settings);
   return report(`is not set, so these ProxLB tags are not honoured (${honourProxlbTags})`, uncovered);
 }
@@ -37,9 +36,7 @@ export function findUnhonouredTags(cluster: Cluster, settings: BalanceSettings):
 /** Whether the policy's own exclusions and rules already do what the tag asks for. */
 function isCovered(
   { meaning, guests }: TagGroup,
-  rules: readonly BoundRule[],
-  cluster: Cluster,
-  settings: BalanceSettings,
+  { cluster, settings, placementRules: rules }: ClusterIndex,
 ): boolean {
   const movable = guests
     .filter((guest) => 'status' in guest)

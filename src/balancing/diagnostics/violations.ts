@@ -1,7 +1,7 @@
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
-import type { PlacementSettings, Violation } from '../model/plan.ts';
+import type { Violation } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { PlacedGuest } from '../rules/rule-behavior.ts';
 import { RULE_TYPES } from '../rules/rule-types.ts';
@@ -11,9 +11,9 @@ import { RULE_TYPES } from '../rules/rule-types.ts';
  */
 export function findViolations(
   { guests, unreadable }: Cluster,
-  { placementRules }: ClusterIndex,
-  { placement }: PlacementSettings,
+  { placementRules, settings }: ClusterIndex,
 ): readonly Violation[] {
+  const { placement } = settings;
   const required = placementRules.filter(({ enforcement }) => enforcement === 'Required');
   if (required.length === 0 && placement.drainNodes.length === 0) return [];
   const placed = [...guests.filter(({ template }) => !template), ...unreadable.filter(({ node }) => node)];

@@ -93,7 +93,7 @@ function buildPlacementProblem(
   // Leave the placeholder node out of the index. Otherwise placement rules would count it as a real node, and
   // targets would have to be compatible with its CPU.
   const index = indexCluster(all, settings);
-  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
+  const { movable } = partitionGuests(index);
   const units = [...formUnits(movable, index), { guest, companions: [] }];
   const problem = buildProblem({ ...all, nodes: [...cluster.nodes, place] }, units, index, settings);
   const misplaced = Int16Array.from(problem.units, (unit) => Number(unit.guest === guest));

@@ -143,7 +143,7 @@ function partitionNodes(
   const free: OnlineNode[] = [];
   const blocked: RejectedNode[] = [];
   for (const node of [...cluster.nodes].sort((left, right) => compareNames(left.name, right.name))) {
-    const block = targetBlock(guest, node, { index, settings }) ?? withoutCapacity(node);
+    const block = targetBlock(guest, node, index) ?? withoutCapacity(node);
     if (block === undefined && node.availability === 'Online') free.push(node);
     if (block) blocked.push({ ...loadWith(expected, node), whyNot: describeTargetBlock(block, node.name) });
   }
@@ -175,11 +175,8 @@ function rank(
   const cluster = withGuestOn(expected, first.name);
   const index = indexCluster(cluster, settings);
   const guest = { ...expected.guest, node: first.name };
-  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
-  const others = formUnits(
-    movable.filter(({ vmid }) => vmid !== guest.vmid),
-    index,
-  );
+  const movable = partitionGuests(index).movable.filter(({ vmid }) => vmid !== guest.vmid);
+  const others = formUnits(movable, index);
   // Add the new guest to the movable guests even if it cannot migrate, because it must be tried on each node.
   const problem = buildProblem(cluster, [...others, { guest, companions: [] }], index, settings);
   const assignment = currentAssignment(problem);

@@ -85,8 +85,8 @@ function planOnce(
   whyNotDrained?: string,
 ): Plan {
   const index = indexCluster(cluster, settings);
-  const partitioned = partitionGuests(cluster, index, settings, whyNotDrained);
-  const units = formUnits([...partitioned.movable.values()].flat(), index);
+  const partitioned = partitionGuests(index, whyNotDrained);
+  const units = formUnits(partitioned.movable, index);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
   const unsettledLoad = pursues(settings, 'Balance') ? cluster.unsettledLoad : undefined;
@@ -138,7 +138,7 @@ function planOnce(
     skipped,
     cutShort: wasUp(),
     problems: [
-      ...findPlacementProblems(cluster, index, settings),
+      ...findPlacementProblems(index),
       ...findUnreportedPressure(cluster, settings),
       ...overfillProblems(now.assignment, end.assignment),
     ],

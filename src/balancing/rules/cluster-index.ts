@@ -2,19 +2,19 @@ import type { Cluster, Guest } from '../model/cluster.ts';
 import type { NodeAffinity } from '../model/high-availability.ts';
 import { compareNames, groupPairs } from '../model/order.ts';
 import type { BoundRule } from '../model/placement.ts';
-import type { PlacementSettings } from '../model/plan.ts';
+import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';
 import { bindRules } from './bind-rules.ts';
 import { partnersByRules, withImpliedRules } from './ha-implied-rules.ts';
 
-/** Lookup tables for the nodes, guests, storages and rules of a cluster. */
-export type ClusterIndex = ReturnType<typeof indexCluster>;
+/** A cluster under a policy, with lookup tables for its nodes, guests, storages and rules. */
+export type ClusterIndex = ReturnType<typeof indexCluster<BalanceSettings>>;
 
 /** An HA rule or a placement rule. */
 interface GuestRule {
   readonly vmids: readonly number[];
 }
 
-export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
+export function indexCluster<Settings extends PlacementSettings>(cluster: Cluster, settings: Settings) {
   const nodes = new Map(cluster.nodes.map((node) => [node.name, node]));
   const storages = new Map(cluster.storages.map((storage) => [storage.name, storage]));
   const incoming = new Map<string, number>();
@@ -43,11 +43,10 @@ export function indexCluster(cluster: Cluster, settings: PlacementSettings) {
       .filter((partner) => places.has(partner) && (guestOf(partner) === undefined || guestOf(partner)?.ha))
       .sort((left, right) => left - right);
   return {
+    cluster,
+    settings,
     /** The HA state. Its rules are sorted by name and include the implied ones (`withImpliedRules`). */
     ha: { ...cluster.ha, rules: haRules },
-    caseSensitiveTags: cluster.caseSensitiveTags,
-    /** The settings that the index was made for. */
-    settings,
     /** All nodes, in no particular order. */
     nodes: cluster.nodes,
     node: (name: string) => nodes.get(name),

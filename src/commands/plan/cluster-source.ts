@@ -5,6 +5,7 @@ import type { FailoverFacts } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings, StrategyName } from '../../balancing/model/plan.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { invalidInput, isOperatorError, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { balanceSettings } from '../../policy/settings.ts';
@@ -209,7 +210,7 @@ export async function withClusterAndSettings<T>(
   const policy = source.policy === undefined ? undefined : await readPolicyFile(source.policy, io);
   return withLoadedCluster(source, io, (cluster) => {
     const settings = settingsFor(chosenPolicy(cluster, { policy, proxlbTags: options['proxlb-tags'] }));
-    for (const { subject, reason } of findUnhonouredTags(cluster.inventory.cluster, settings)) {
+    for (const { subject, reason } of findUnhonouredTags(indexCluster(cluster.inventory.cluster, settings))) {
       io.stderr.write(`${printable(`In placement, ${subject} ${reason}.`)}\n`);
     }
     return use(cluster, settings);

@@ -155,9 +155,7 @@ function brokenRules(
   function brokenAfter(migrations: readonly PlannedMigration[]) {
     const targets = targetsOf(migrations);
     const guests = cluster.guests.map((guest) => ({ ...guest, node: targets.get(guest.vmid) ?? guest.node }));
-    return new Map(
-      findViolations({ ...cluster, guests }, index, settings).map((each) => [each.subject, each]),
-    );
+    return new Map(findViolations({ ...cluster, guests }, index).map((each) => [each.subject, each]));
   }
   const draining = drains.flatMap(({ migrations }) => migrations);
   const [drained, finished] = [brokenAfter(draining), brokenAfter([...draining, ...planned])];

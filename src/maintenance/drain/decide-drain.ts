@@ -81,7 +81,7 @@ async function withExamined(
   if (unexamined.length === 0) return cluster;
   const index = indexCluster(cluster, settings);
   const needed = unexamined.filter(({ kubernetesNode: _, ...guest }) => {
-    const block = guestBlock(guest, index, settings);
+    const block = guestBlock(guest, index);
     return block === undefined || !['Passing', 'Excluded'].includes(BLOCK_NATURES[block.kind]);
   });
   // Examine the guests concurrently. Doing it sequentially would exceed the reconcile timeout.

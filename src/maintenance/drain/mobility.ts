@@ -39,13 +39,13 @@ export interface MobilityScope {
 const PROSPECTS: readonly Mobility['nature'][] = ['Free', 'Passing', 'Capacity', 'LeftToHa', 'Lasting'];
 
 export function mobilityOf({ kubernetesNode: _, ...guest }: Guest, scope: MobilityScope): Mobility {
-  const { index, settings } = scope;
-  const own = guestBlock(guest, index, settings);
+  const { index } = scope;
+  const own = guestBlock(guest, index);
   if (own?.kind === 'MovesWithOthers') return groupMobility(guest, own, scope);
   if (own === undefined) return bestTarget(guest, scope);
   if (BLOCK_NATURES[own.kind] !== 'LeftToHa') return blockedBy(own);
   // HA cannot move a guest that is bound to its node either.
-  const bond = guest.examination && examinationBlock(guest.examination, guest, index, settings);
+  const bond = guest.examination && examinationBlock(guest.examination, guest, index);
   if (bond) return blockedBy(bond);
   const best = bestTarget(guest, scope);
   return best.nature === 'Free' ? blockedBy(own) : best;
@@ -56,9 +56,9 @@ function blockedBy(block: GuestBlock): Mobility {
 }
 
 /** A guest that HA keeps together with others stays as long as the one that cannot leave. */
-function groupMobility(guest: Guest, block: GuestBlock, { index, settings }: MobilityScope): Mobility {
+function groupMobility(guest: Guest, block: GuestBlock, { index }: MobilityScope): Mobility {
   const natures = companionsOf(guest, index)
-    .flatMap((each) => guestBlock(each, index, settings) ?? [])
+    .flatMap((each) => guestBlock(each, index) ?? [])
     .filter(({ kind }) => kind !== 'MovesWithOthers')
     .map(({ kind }) => BLOCK_NATURES[kind]);
   const nature = (['Excluded', 'Lasting'] as const).find((each) => natures.includes(each)) ?? 'Passing';
@@ -90,7 +90,7 @@ function mobilityTo(guest: Guest, node: ClusterNode, scope: MobilityScope): Mobi
   const companions = companionsOf(guest, scope.index);
   const persistent =
     node.availability === 'Online' && persistentTargetBlock(guest, node, scope.index, companions);
-  const block = persistent || targetBlock(guest, node, scope, companions);
+  const block = persistent || targetBlock(guest, node, scope.index, companions);
   if (block === undefined) return { nature: 'Free', reason: '' };
   return {
     nature: natureOf(block, guest, node, scope.index),

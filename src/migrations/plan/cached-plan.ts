@@ -130,6 +130,6 @@ function decisiveGuests(plan: Plan, cluster: Cluster, settings: BalanceSettings)
   const blockedGuests = plan.skipped
     .filter(({ vmid, block }) => block !== 'NoGain' && block !== 'NoRoom' && !targets.has(vmid))
     .flatMap(({ vmid }) => index.guest(vmid) ?? [])
-    .filter((guest) => guestBlock(guest, index, settings) === undefined);
+    .filter((guest) => guestBlock(guest, index) === undefined);
   return [...moved, ...blockedGuests];
 }

@@ -104,11 +104,9 @@ describe('what may move in a simulated cluster', () => {
     const index = indexCluster(cluster, wanted);
     return Object.fromEntries(
       guests.map((guest) => {
-        const block = guestBlock(guest, index, wanted);
+        const block = guestBlock(guest, index);
         const targets = cluster.nodes
-          .filter(
-            (node) => node.name !== guest.node && !targetBlock(guest, node, { index, settings: wanted }),
-          )
+          .filter((node) => node.name !== guest.node && !targetBlock(guest, node, index))
           .map(({ name }) => name);
         return [guest.vmid, block?.kind ?? targets.join(' ')];
       }),

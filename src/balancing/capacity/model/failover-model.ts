@@ -49,9 +49,7 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
     /** The nodes on which the policy lets an admin start guests. */
     open: online.filter((node) => hasCapacity(node) && isOpen(node.name, settings)),
     /** The free memory for guests in bytes, by node name. Nodes with unknown statistics are left out. */
-    freeMemory: new Map(
-      online.map((node) => [node.name, availableMemoryBytes(node, index, settings.placement)]),
-    ),
+    freeMemory: new Map(online.map((node) => [node.name, availableMemoryBytes(node, index)])),
     /** The guests for which `sizing` assumes more memory than they use now. */
     resized,
     /**

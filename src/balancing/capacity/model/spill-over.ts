@@ -15,7 +15,7 @@ import { withGuestsMoved } from './what-if.ts';
 export function spillOver(cluster: Cluster, settings: BalanceSettings) {
   const index = indexCluster(cluster, settings);
   const nodes = onlineNodes(cluster);
-  const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index, settings.placement)]));
+  const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index)]));
   const freeOn = (node: OnlineNode) => free.get(node) ?? 0;
   const largestFirst = cluster.guests.toSorted(
     (one, other) => requiredMemoryBytes(other) - requiredMemoryBytes(one),
@@ -25,12 +25,12 @@ export function spillOver(cluster: Cluster, settings: BalanceSettings) {
     let excessBytes = stats.memoryUsedBytes - stats.memoryTotalBytes;
     for (const guest of largestFirst) {
       if (excessBytes <= 0) break;
-      if (guest.node !== name || guest.status !== 'running' || guestBlock(guest, index, settings)) continue;
+      if (guest.node !== name || guest.status !== 'running' || guestBlock(guest, index)) continue;
       if (index.rulesOf(guest.vmid).length + index.requiredRulesOf(guest.vmid).length > 0) continue;
       const target = nodes
         .filter((node) => freeOn(node) >= requiredMemoryBytes(guest))
         .sort((one, other) => freeOn(other) - freeOn(one))
-        .find((node) => targetBlock(guest, node, { index, settings }) === undefined);
+        .find((node) => targetBlock(guest, node, index) === undefined);
       if (target === undefined) continue;
       migrations.push({ guest, source: name, target: target.name });
       free.set(target, freeOn(target) - memoryDemandBytes(guest));

@@ -47,7 +47,7 @@ export function searchPlacement(
   const settings = settingsAfter(given, lost);
   const index = indexCluster(cluster, settings);
   const isLost = ({ node }: Guest) => lost.has(node);
-  const keptApart = findExcessMembers(cluster, index, lost);
+  const keptApart = findExcessMembers(index, lost);
   const unplaced = cluster.guests.filter((guest) => isLost(guest) && !keptApart.has(guest));
   const found = { restarts: [], migrations: [], unplaced: [], isProven: true, keptApart: [...keptApart] };
   if (unplaced.length === 0) return found;
@@ -68,12 +68,8 @@ export function searchPlacement(
   if (direct.unplaced.length === 0) return direct;
   if (search.isStopped()) return { ...direct, isProven: false };
 
-  const movable = [...partitionGuests(cluster, index, settings).movable.values()].flat();
-  const others = formUnits(
-    movable.filter((guest) => !isLost(guest)),
-    index,
-  );
-  const problem = problemFor([...units, ...others]);
+  const others = partitionGuests(index).movable.filter((guest) => !isLost(guest));
+  const problem = problemFor([...units, ...formUnits(others, index)]);
   if (isInfeasible(problem)) return direct;
   const exhaustiveOrder = searchExhaustively(problem, findLoadGoal(problem), search);
   const order = exhaustiveOrder ?? searchRound(problem, search);
@@ -146,12 +142,8 @@ export function joinUnits(guests: readonly Guest[], index: ClusterIndex): readon
  * Returns the guests that must stay down because their required anti-affinity rule has more guests than there
  * are remaining nodes or failure domains. The largest guests are chosen to stay down.
  */
-function findExcessMembers(
-  cluster: Cluster,
-  index: ClusterIndex,
-  lost: ReadonlySet<string>,
-): ReadonlySet<Guest> {
-  const open = onlineNodes(cluster).filter(({ name }) => !lost.has(name));
+function findExcessMembers(index: ClusterIndex, lost: ReadonlySet<string>): ReadonlySet<Guest> {
+  const open = onlineNodes(index).filter(({ name }) => !lost.has(name));
   const waiting = new Set<Guest>();
   for (const { vmids, domainOf } of index.placementRules.filter(isExclusive)) {
     const guests = vmids.flatMap((vmid) => index.guest(vmid) ?? []);

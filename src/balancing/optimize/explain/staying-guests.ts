@@ -51,8 +51,7 @@ export function explainStayingGuests(
   const situation: Situation = {
     reached,
     index,
-    settings,
-    overcommitment: measureOvercommitment(after, index, settings),
+    overcommitment: measureOvercommitment(index),
     targets: emptiestFirst(after, reached),
   };
   return staying.flatMap(({ moved, unit }) => {
@@ -66,7 +65,6 @@ export function explainStayingGuests(
 interface Situation {
   readonly reached: Assignment;
   readonly index: ClusterIndex;
-  readonly settings: BalanceSettings;
   readonly overcommitment: Overcommitment;
   /** All nodes, least utilised first. */
   readonly targets: readonly Target[];
@@ -111,7 +109,7 @@ function skipReasonOf(
   unit: number,
   situation: Situation,
 ): Reason | undefined {
-  const { reached, index, settings, overcommitment, targets } = situation;
+  const { reached, index, overcommitment, targets } = situation;
   const isFull = () => fullNodes(reached).some(({ name }) => name === guest.node);
   if (reached.problem.held[unit] === 1 && isFull()) return SLIGHT_RELIEF;
   const moved = [guest, ...companions];
@@ -122,7 +120,7 @@ function skipReasonOf(
   const blocks = (receiving.length === 0 ? others : receiving).map(({ node, position }) => ({
     ...{ node, position },
     block:
-      targetBlock(guest, node, { index, settings }, companions) ??
+      targetBlock(guest, node, index, companions) ??
       (unmet || node.availability !== 'Online'
         ? undefined
         : (overcommitmentBlock(moved, node, overcommitment) ?? returnBlock(moved, node))),

@@ -14,7 +14,7 @@ import { type Unit, unitGuests } from './unit.ts';
  */
 export function countMisplaced(unit: Unit, index: ClusterIndex, settings: BalanceSettings): number {
   const guests = unitGuests(unit);
-  if (leavesForDrain(unit.guest, index, settings)) return guests.length;
+  if (leavesForDrain(unit.guest, index)) return guests.length;
   if (!pursues(settings, 'Rules')) return 0;
   return guests.filter((guest) => ruleAgainstGuest(guest, index) !== undefined).length;
 }
@@ -59,7 +59,7 @@ export function countStuckGuests(
     (guest) =>
       !movable.has(guest.vmid) &&
       (isDrained(guest.node, settings.placement)
-        ? leavesForDrain(guest, index, settings)
+        ? leavesForDrain(guest, index)
         : ruleForbidding(guest.vmid, guest.node, index) !== undefined),
   ).length;
 }
@@ -70,7 +70,7 @@ export function countUndrainedGuests(
   index: ClusterIndex,
   settings: BalanceSettings,
 ): number {
-  return countedGuests(cluster, settings).filter((guest) => leavesForDrain(guest, index, settings)).length;
+  return countedGuests(cluster, settings).filter((guest) => leavesForDrain(guest, index)).length;
 }
 
 function countedGuests({ guests, unreadable }: Cluster, { exclusions }: BalanceSettings) {

@@ -164,7 +164,7 @@ export function buildProblem(
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
   const rules = findRules(units, names, index);
   const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
-    measureOvercommitment(cluster, index, settings, isStrictMode);
+    measureOvercommitment(index, isStrictMode);
   return {
     isStrict,
     nodes,

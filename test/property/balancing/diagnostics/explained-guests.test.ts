@@ -25,7 +25,7 @@ describe('whatever the cluster, the explanation of each guest', () => {
             ? index.movesWith(guest.vmid).flatMap((vmid) => index.guest(vmid) ?? [])
             : [];
           for (const node of open.filter(({ name }) => name !== guest.node)) {
-            const block = targetBlock(guest, node, { index, settings }, companions);
+            const block = targetBlock(guest, node, index, companions);
             const isLasting = block !== undefined && block.kind !== 'NoRoom' && block.kind !== 'StorageFull';
             const expected = isLasting ? describeTargetBlock(block, 'this node') : undefined;
             const found = obstacles.find((obstacle) => obstacle.nodes.includes(node.name))?.detail;

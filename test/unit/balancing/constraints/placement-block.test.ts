@@ -22,8 +22,8 @@ function blocksOf(
   const index = indexCluster(model, wanted);
   const guest = model.guests.find((each) => each.vmid === vmid);
   if (guest === undefined) throw new Error(`no guest ${vmid}`);
-  const targets = model.nodes.map((node) => targetBlock(guest, node, { index, settings: wanted })?.kind);
-  return { guest: guestBlock(guest, index, wanted)?.kind, pve2: targets[1], pve3: targets[2] };
+  const targets = model.nodes.map((node) => targetBlock(guest, node, index)?.kind);
+  return { guest: guestBlock(guest, index)?.kind, pve2: targets[1], pve3: targets[2] };
 }
 
 describe('a required rule of the policy', () => {

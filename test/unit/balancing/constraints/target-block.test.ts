@@ -55,10 +55,7 @@ function blockIn(situation: Situation): readonly [BlockKind, string] | undefined
   const [, to] = model.nodes;
   if (!moving || !to) throw new Error('the cluster lacks the guest or the target');
   const wanted = settings(situation.settings);
-  const block = targetBlock(moving, to, {
-    index: indexCluster(model, wanted),
-    settings: wanted,
-  });
+  const block = targetBlock(moving, to, indexCluster(model, wanted));
   return block && [block.kind, describeTargetBlock(block, to.name)];
 }
 
