@@ -71,13 +71,13 @@ export interface MigrationLimits {
   readonly historyLimit: number;
 }
 
-export interface OtherMigrations extends MigrationRestrictions, Pick<MigrationRecord, 'hardToMigrate'> {
+export interface OtherMigrations extends MigrationRestrictions {
   /** The migrations in flight. */
   readonly entries: readonly MigrationEntry[];
   /** The guests that maintenances have displaced, each with the UID of its maintenance. */
-  readonly displaced?: BalancePolicyStatus['displaced'];
+  readonly displaced: NonNullable<BalancePolicyStatus['displaced']>;
   /** The UIDs of the maintenances that still exist. */
-  readonly maintenanceUids?: readonly string[];
+  readonly maintenanceUids: readonly string[];
   /** The end times of finished migrations, in Proxmox time. */
   readonly endTimes: readonly number[];
 }
@@ -87,6 +87,9 @@ export const NO_OTHER_MIGRATIONS: OtherMigrations = {
   failingTargets: [],
   cooldowns: [],
   departures: [],
+  hardToMigrate: [],
+  displaced: [],
+  maintenanceUids: [],
   endTimes: [],
 };
 

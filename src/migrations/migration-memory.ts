@@ -1,6 +1,7 @@
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
+import { getOrCreate } from '../lib/collections.ts';
 import type { GuestMove } from './record/companions.ts';
 
 /**
@@ -69,7 +70,7 @@ export interface Run {
   /** A digest of the spec that the plan was made for. The run ends when the spec changes. */
   readonly specDigest: string;
   /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
-  readonly countsTowardsDailyLimit?: boolean;
+  readonly countsTowardsDailyLimit?: boolean | undefined;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */
@@ -82,7 +83,7 @@ export interface Run {
    */
   readonly waitReason?: string | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
-  readonly waitsUntil?: number;
+  readonly waitsUntil?: number | undefined;
 }
 
 export interface EndedMove extends GuestMove {
@@ -105,9 +106,5 @@ export function createMigrationMemory(): MigrationMemory {
 
 /** Returns the state of the migration with this entry ID, and creates it on first use. */
 export function entryMemory({ entries }: MigrationMemory, id: string): EntryMemory {
-  const known = entries.get(id);
-  if (known) return known;
-  const memory: EntryMemory = { arrivals: new Map(), unclearSince: new Map() };
-  entries.set(id, memory);
-  return memory;
+  return getOrCreate(entries, id, () => ({ arrivals: new Map(), unclearSince: new Map() }));
 }

@@ -3,12 +3,8 @@ import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { MigrationContext } from './migration-context.ts';
 
 /** Reads the inventory before acting on the cluster. Throws NotQuorate if the cluster has no quorum. */
-export async function readQuorateInventory({
-  readInventory,
-  signal,
-  ended,
-}: MigrationContext): Promise<Inventory> {
-  const inventory = await readInventory(signal, ended);
+export async function readQuorateInventory(context: MigrationContext): Promise<Inventory> {
+  const inventory = await context.readInventory(context.signal, context.ended);
   if (!inventory.quorate) throw notQuorate();
   return inventory;
 }

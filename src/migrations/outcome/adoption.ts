@@ -5,12 +5,13 @@ import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.t
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
-import { isRequestToHa } from '../../proxmox/responses/upid.ts';
+import { HA_PICKUP_TIMEOUT_MS, HA_USER, isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { companionsField } from '../record/companions.ts';
 import { untrackedMigrations } from '../record/in-flight.ts';
@@ -18,11 +19,6 @@ import { MAX_NAME_LENGTH, withAdopted } from '../record/migration-record.ts';
 
 /** How long to wait for a migrate task to log its target. */
 const LOG_DELAY_MS = 10_000;
-
-/** The user that runs Proxmox HA's migrate tasks, regardless of who requested the migration. */
-const HA_USER = 'root@pam';
-/** The maximum time that HA takes to pick up a migrate request, which is two HA manager cycles. */
-const HA_PICKUP_TIMEOUT_MS = 60_000;
 
 /**
  * Starts tracking ("adopts") running migrations that our Proxmox user started but that no object's status
@@ -93,10 +89,6 @@ function adoptedEntry(
   if (target === undefined) return undefined;
   const guest = inventory.cluster.guests.find((each) => each.vmid === vmid);
   const companions = guest && isRequestToHa(upid) ? companionsOf(guest, inventory) : [];
-  const bytes = companions.reduce(
-    (sum, each) => sum + requiredMemoryBytes(each),
-    guest ? requiredMemoryBytes(guest) : 0,
-  );
   const time = formatTime(startTime);
   return {
     id: `adopted-${createHash('sha256').update(upid).digest('hex').slice(0, 12)}`,
@@ -105,7 +97,7 @@ function adoptedEntry(
     name: shorten(guest?.name ?? '', MAX_NAME_LENGTH),
     source: node,
     target,
-    ...(guest && { memory: formatBytes(bytes) }),
+    ...(guest && { memory: formatBytes(sumBy([guest, ...companions], requiredMemoryBytes)) }),
     ...companionsField(companions),
     state: 'Running',
     identity,

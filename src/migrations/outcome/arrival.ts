@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../lib/collections.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
@@ -15,7 +16,7 @@ export type Arrival =
   /** The guest is down. `message` gives the fix and the cause. */
   | { readonly kind: 'Down'; readonly message: string };
 
-type Present = GuestReading & { readonly kind: 'Present' };
+export type PresentGuest = GuestReading & { readonly kind: 'Present' };
 
 /** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */
 const STARTUP_TIMEOUT_MS = 600_000;
@@ -30,14 +31,13 @@ const STARTUP_TIMEOUT_MS = 600_000;
 export async function readArrival(
   context: Pick<MigrationContext, 'proxmox' | 'signal' | 'clock'>,
   guest: GuestOnNode,
-  reading: Present,
+  reading: PresentGuest,
   { since, unclearSince }: { readonly since: number; readonly unclearSince: Map<number, number> },
 ): Promise<Arrival> {
   const arrival = await evaluateArrival(context, guest, reading, since);
   if (arrival.kind !== 'Unclear') return arrival;
   const now = context.clock.monotonic();
-  const first = unclearSince.get(guest.vmid) ?? now;
-  unclearSince.set(guest.vmid, first);
+  const first = getOrCreate(unclearSince, guest.vmid, () => now);
   return now - first < STARTUP_TIMEOUT_MS ? arrival : neverCameUp(guest, reading);
 }
 
@@ -47,7 +47,7 @@ const TRANSIENT_STATES = ['inmigrate', 'finish-migrate', 'restore-vm', 'save-vm'
 async function evaluateArrival(
   { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
   guest: GuestOnNode,
-  reading: Present,
+  reading: PresentGuest,
   since: number,
 ): Promise<Arrival> {
   const { status, lock, haManaged, haState } = reading;
@@ -76,11 +76,11 @@ async function evaluateArrival(
   }
 }
 
-function neverCameUp(guest: GuestOnNode, reading: Present): Arrival {
+function neverCameUp(guest: GuestOnNode, reading: PresentGuest): Arrival {
   return downArrival(guest, reading, `After its migration it was ${reading.status}.`);
 }
 
-function downArrival({ vmid, type, node }: GuestOnNode, { status }: Present, reason: string): Arrival {
+function downArrival({ vmid, type, node }: GuestOnNode, { status }: PresentGuest, reason: string): Arrival {
   const command = `${type === 'qemu' ? 'qm' : 'pct'} ${remedyFor(status)} ${vmid}`;
   return {
     kind: 'Down',

@@ -1,9 +1,10 @@
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
+import { HA_PICKUP_TIMEOUT_MS } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationEnd, Outcome } from '../record/migration-record.ts';
-import type { Arrival } from './arrival.ts';
+import type { Arrival, PresentGuest } from './arrival.ts';
 
 /**
  * The result of evaluating a migration. The guest's Proxmox tasks show whether our migrate request was
@@ -159,11 +160,6 @@ function stateOf(reading: GuestReading): string {
  */
 const MIN_TIME_ON_TARGET_MS = 25_000;
 /**
- * How long to wait for HA to act before assuming that it has dropped the request. HA normally picks up a
- * request within two HA manager cycles.
- */
-const DROPPED_AFTER_MS = 60_000;
-/**
  * How long to wait for a guest that is on neither the source nor the target node. HA takes a minute to
  * recover a guest.
  */
@@ -204,7 +200,7 @@ function evaluateOnSource(
       'Failed',
       `HA moved the guest to ${targetNode} and back again: one of its rules wants it there.`,
     );
-  if (sinceRequestMs < DROPPED_AFTER_MS) return UNDECIDED;
+  if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))
     return ended('Failed', `The guest was ${describeHaState(haState)} before HA moved it.`);
   if (newerTasks.length === 0)
@@ -249,10 +245,7 @@ export function hasArrived({ target, request }: GuestFindings): boolean {
  * A migration that is killed, or whose cleanup fails, leaves a stale `migrate` lock on the guest. The lock is
  * therefore ignored if all migrate tasks have ended and the guest's HA state is idle.
  */
-function isSettled(
-  { haState, lock }: GuestReading & { readonly kind: 'Present' },
-  newerTasks: readonly MigrateTask[],
-): boolean {
+function isSettled({ haState, lock }: PresentGuest, newerTasks: readonly MigrateTask[]): boolean {
   const isStaleLock =
     lock === 'migrate' && newerTasks.length > 0 && newerTasks.every(({ running }) => !running);
   return (lock === undefined || isStaleLock) && HA_IDLE_STATES.includes(haState);

@@ -1,4 +1,4 @@
-import { isRequestToHa } from '../../proxmox/responses/upid.ts';
+import { HA_USER, isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { Ended, Verdict } from './evaluate-guest.ts';
 
@@ -20,9 +20,7 @@ const NOT_STARTED_AFTER_MS = 120_000;
 const MIN_QUIET_MS = 15_000;
 
 export interface LostResponseFindings {
-  /**
-   * The guest's migrate tasks that started on the source node after we recorded the request, oldest first.
-   */
+  /** The guest's migrate tasks that started on the source node after we recorded the request, oldest first. */
   readonly newerTasks: readonly MigrateTask[];
   /** The first of `newerTasks` that belongs to the requesting user. */
   readonly ownTask: MigrateTask | undefined;
@@ -41,13 +39,8 @@ export type LostResponseVerdict =
   /** No task appeared in time, so the guest's location decides the outcome. */
   | { readonly kind: 'Silent' };
 
-export function evaluateLostResponse({
-  newerTasks,
-  ownTask,
-  matchesTarget,
-  waitedMs,
-  quietMs,
-}: LostResponseFindings): LostResponseVerdict {
+export function evaluateLostResponse(findings: LostResponseFindings): LostResponseVerdict {
+  const { newerTasks, ownTask, matchesTarget, waitedMs, quietMs } = findings;
   const foreign = newerTasks.find(
     (task) => task.user !== ownTask?.user && !isStartedByHa(task, ownTask, newerTasks),
   );
@@ -63,16 +56,13 @@ export function evaluateLostResponse({
   return { kind: isSilent ? 'Silent' : 'Undecided' };
 }
 
-/**
- * Whether HA started this task for our request. HA runs its tasks as root (docs/development/proxmox-api.md
- * §6.4).
- */
+/** Whether HA started this task for our request (docs/development/proxmox-api.md §6.4). */
 function isStartedByHa(
   task: MigrateTask,
   ownTask: MigrateTask | undefined,
   oldestFirst: readonly MigrateTask[],
 ): boolean {
-  if (!ownTask || !isRequestToHa(ownTask.upid) || task.user !== 'root@pam') return false;
+  if (!ownTask || !isRequestToHa(ownTask.upid) || task.user !== HA_USER) return false;
   return !isRequestToHa(task.upid) && oldestFirst.indexOf(task) > oldestFirst.indexOf(ownTask);
 }
 

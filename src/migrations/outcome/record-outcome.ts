@@ -9,6 +9,7 @@ import { withHardToMigrateGuests } from '../record/hard-to-migrate.ts';
 import {
   belongsToPlan,
   type MigrationEnd,
+  type MigrationRecord,
   migrationStartTime,
   STOPPED_GUEST_MEMORY,
   toHistoryEntry,
@@ -81,23 +82,7 @@ export async function recordEnd(
   await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
-    if (ended === status) return status;
-    // A stopped guest's migration does not prove that guests can start on the target node, so it does not
-    // reset that node's failure count.
-    const isInconclusive = end.outcome === 'Succeeded' && entry.memory === STOPPED_GUEST_MEMORY;
-    const now = clock.now();
-    const withCooldowns = movedGuests(entry).reduce(
-      (status, guest) => withCooldown(status, guest, end.outcome, cooldownMs, now),
-      withHardToMigrateGuests(
-        isInconclusive ? ended : withTargetOutcome(ended, entry.target, end),
-        entry,
-        end,
-        now,
-      ),
-    );
-    if (end.outcome !== 'Succeeded') return withCooldowns;
-    const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));
-    return withDepartures(withCooldowns, moves, now);
+    return ended === status ? status : withRestrictions(ended, entry, end, cooldownMs, clock.now());
   });
   memory.entries.delete(entry.id);
   if (entry.upid !== undefined) memory.ended.add(entry.upid);
@@ -105,6 +90,25 @@ export async function recordEnd(
   memory.lastEnd = Math.max(memory.lastEnd ?? 0, end.endTime);
   recordInRun(memory, entry, end);
   announce.ended(entry, end);
+}
+
+/** Returns the status with what the end of a migration means for later plans. */
+function withRestrictions<S extends MigrationRecord>(
+  status: S,
+  entry: MigrationEntry,
+  end: MigrationEnd,
+  cooldownMs: number,
+  now: number,
+): S {
+  const hasSucceeded = end.outcome === 'Succeeded';
+  // A stopped guest's migration does not prove that guests can start on the target node, so it does not
+  // reset that node's failure count.
+  const isInconclusive = hasSucceeded && entry.memory === STOPPED_GUEST_MEMORY;
+  let next = isInconclusive ? status : withTargetOutcome(status, entry.target, end);
+  next = withHardToMigrateGuests(next, entry, end, now);
+  for (const guest of movedGuests(entry)) next = withCooldown(next, guest, end.outcome, cooldownMs, now);
+  const moves = guestMovesOf(entry).map((move) => ({ ...move, millisecondsAgo: 0 }));
+  return hasSucceeded ? withDepartures(next, moves, now) : next;
 }
 
 /**
@@ -119,6 +123,5 @@ function recordInRun(
   const { run } = memory;
   if (!run || !belongsToPlan(entry, run.planId)) return;
   const ended = guestMovesOf(entry).map((move) => ({ ...move, succeeded: outcome === 'Succeeded', endTime }));
-  const { waitsUntil: _, ...rest } = run;
-  memory.run = { ...rest, ended: [...run.ended, ...ended] };
+  memory.run = { ...run, waitsUntil: undefined, ended: [...run.ended, ...ended] };
 }

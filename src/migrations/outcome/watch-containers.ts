@@ -3,7 +3,7 @@ import { isRecent } from '../../lib/clock.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory } from '../migration-memory.ts';
-import { movedGuests } from '../record/companions.ts';
+import { movedGuests, onSource } from '../record/companions.ts';
 import { STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
 
 /**
@@ -47,15 +47,12 @@ export async function watchContainers(context: MigrationContext): Promise<number
 
 async function isStillWatched(context: MigrationContext, entry: HistoryEntry): Promise<boolean> {
   try {
-    const { vmid, type, source: node } = entry;
-    const reading = await context.proxmox.readGuest({ vmid, type, node }, context.signal);
+    const reading = await context.proxmox.readGuest(onSource(entry, entry), context.signal);
     if (reading.kind === 'Absent') return false;
     // HA restarts the container by itself if its HA state is `started`.
-    if (reading.status === 'stopped' && reading.haState !== 'started') {
-      context.announce.containerStopped(entry);
-      return false;
-    }
-    return true;
+    if (reading.status !== 'stopped' || reading.haState === 'started') return true;
+    context.announce.containerStopped(entry);
+    return false;
   } catch (error) {
     if (!isLocalError(error)) throw error;
     return true;

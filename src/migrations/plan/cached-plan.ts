@@ -7,6 +7,7 @@ import type { GuestExamination } from '../../balancing/model/guest-examination.t
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { orAborted, withTimeout } from '../../lib/abort.ts';
+import { descending } from '../../lib/collections.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
@@ -16,18 +17,14 @@ import { type ExaminedPlanOptions, makeExaminedPlan } from './examined-plan.ts';
  * plan, its cached examination may be at most this old. The value is below the default `spec.interval`.
  */
 const MAX_DECISIVE_AGE_MS = 240_000;
-/**
- * How long planning waits for the background cache refresh. This is enough to read all of a small cluster.
- */
+/** How long planning waits for the background cache refresh. This is enough to read all of a small cluster. */
 const BACKGROUND_TIMEOUT_MS = 2_000;
 /**
  * How long planning waits if the cache is empty. The longer wait avoids reporting guests as unreadable right
  * after an operator restart.
  */
 const FIRST_READ_TIMEOUT_MS = 15_000;
-/**
- * How many cached guests one plan may read again, and how often it may be recomputed if they have changed.
- */
+/** How many cached guests one plan may read again, and how often it may be recomputed if they have changed. */
 const MAX_REREADS = 100;
 const MAX_REPLANS = 3;
 
@@ -79,7 +76,7 @@ export async function makeCachedPlan(
   async function reread(guests: readonly Guest[], minAgeMs: number): Promise<boolean> {
     const staleGuests = guests
       .filter((guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs)
-      .sort((left, right) => ageOf(right) - ageOf(left))
+      .sort(descending(ageOf))
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
     const before = staleGuests.map(({ vmid }) => examinations.get(vmid));

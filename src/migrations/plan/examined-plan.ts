@@ -3,6 +3,7 @@ import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { mayHideHugepages, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
+import { indexBy, unique } from '../../lib/collections.ts';
 import { movedGuests } from '../record/companions.ts';
 
 /**
@@ -20,14 +21,17 @@ export interface ExaminationBudget {
   readonly carriedOver: Map<number, GuestExamination>;
 }
 
+export function unlimitedBudget(): ExaminationBudget {
+  return { maxGuests: Number.POSITIVE_INFINITY, carriedOver: new Map() };
+}
+
 export interface ExaminedPlanOptions {
   readonly cluster: Cluster;
   readonly examine: (guest: Guest) => Promise<GuestExamination>;
   readonly makePlan: (cluster: Cluster) => Promise<Plan>;
   /** The settings that `makePlan` uses. */
   readonly settings: BalanceSettings;
-  /** If unset, any number of guests may be examined. */
-  readonly budget?: ExaminationBudget;
+  readonly budget: ExaminationBudget;
 }
 
 /**
@@ -35,13 +39,8 @@ export interface ExaminedPlanOptions {
  * This repeats until every guest to be moved has been examined or the budget is used up. Errors from
  * `examine` and `makePlan` propagate.
  */
-export async function makeExaminedPlan({
-  cluster,
-  examine,
-  makePlan,
-  settings,
-  budget = { maxGuests: Number.POSITIVE_INFINITY, carriedOver: new Map() },
-}: ExaminedPlanOptions): Promise<Plan> {
+export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Plan> {
+  const { cluster, examine, makePlan, settings, budget } = options;
   const examinations = new Map(budget.carriedOver);
   budget.carriedOver.clear();
   let known = withExaminations(cluster, examinations);
@@ -85,9 +84,9 @@ export async function makeExaminedPlan({
 
 /** Returns the guests that the plan moves but that have not been examined, in plan order. */
 function unexaminedOf({ migrations }: Plan, { guests }: Cluster): readonly Guest[] {
-  const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
+  const byVmid = indexBy(guests, ({ vmid }) => vmid);
   const planned = migrations.flatMap((each) => movedGuests(each).map(({ vmid }) => vmid));
-  return [...new Set(planned)]
+  return unique(planned)
     .flatMap((vmid) => byVmid.get(vmid) ?? [])
     .filter(({ examination }) => !examination);
 }

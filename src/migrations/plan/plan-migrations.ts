@@ -7,7 +7,7 @@ import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
-import type { ExaminationBudget } from './examined-plan.ts';
+import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 
 /** What a plan is made with, besides its request. */
@@ -15,7 +15,7 @@ export interface Planning extends ExaminationSource {
   readonly proxmox: ExaminationSource['proxmox'] & Pick<ProxmoxCluster, 'readFailoverFacts'>;
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
-  readonly budget: ExaminationBudget | 'Unlimited';
+  readonly budget: ExaminationBudget;
   makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
@@ -23,38 +23,28 @@ export interface Planning extends ExaminationSource {
 const MAX_EXAMINATIONS = 100;
 
 /**
- * Returns how the operator plans for a BalancePolicy or a NodeMaintenance.
+ * Returns how a command plans. It runs once, so it must read all that it needs.
  *
- * @param tenant The object's namespace. The planner uses it for fair queuing.
+ * @param tenant The namespace that the plan is for, if any. Namespaces take turns in the planner.
  */
-export function operatorPlanning(
-  { proxmox, memory, clock, signal }: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'signal'>,
-  planner: Planner,
-  tenant: string,
-): Planning {
-  return {
-    proxmox,
-    clock,
-    signal,
-    loads: proxmox,
-    budget: { maxGuests: MAX_EXAMINATIONS, carriedOver: memory.examinations },
-    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant, signal }),
-  };
-}
-
-/** Returns how a command plans. It runs once, so it must read all that it needs. */
 export function commandPlanning(
   { proxmox, clock, signal }: Pick<Planning, 'proxmox' | 'clock' | 'signal'>,
   planner: Planner,
+  tenant = '',
 ): Planning {
-  return {
-    proxmox,
-    clock,
-    signal,
-    loads: 'Current',
-    budget: 'Unlimited',
-    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant: '', signal }),
-  };
+  const makePlan: Planning['makePlan'] = (cluster, settings) =>
+    planner.makePlan(cluster, settings, { tenant, signal });
+  return { proxmox, clock, signal, makePlan, loads: 'Current', budget: unlimitedBudget() };
+}
+
+/** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
+export function operatorPlanning(
+  context: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'signal'>,
+  planner: Planner,
+  tenant: string,
+): Planning {
+  const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.memory.examinations };
+  return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget };
 }
 
 /** A plan with its input. */
@@ -92,7 +82,7 @@ export async function planMigrations(planning: Planning, request: PlanRequest): 
     isRequested,
     makePlan,
     settings,
-    ...(budget !== 'Unlimited' && { budget }),
+    budget,
   });
   const examined = withExaminations(cluster, examinations);
   const hasCooldowns = clusterWithCooldowns.guests.some(({ cooldownUntil }) => cooldownUntil !== undefined);

@@ -10,9 +10,9 @@ import { remainingDailyMigrations } from '../record/daily-migrations.ts';
 import { liveDepartures } from '../record/departures.ts';
 import { markDisplaced } from '../record/displaced.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
-import { markHardToMigrate, mergeHardToMigrate } from '../record/hard-to-migrate.ts';
+import { markHardToMigrate } from '../record/hard-to-migrate.ts';
 import { withIncomingMemory } from '../record/in-flight.ts';
-import type { MigrationRecord } from '../record/migration-record.ts';
+import type { MigrationRecord, MigrationRestrictions } from '../record/migration-record.ts';
 
 /** The planner's settings, and those that decide how its input is prepared. */
 export interface PlanSettings extends BalanceSettings {
@@ -28,12 +28,8 @@ export interface PlanSettings extends BalanceSettings {
  * one. Times use the operator's clock, except those of `failingTargets`.
  */
 export interface MigrationHistory
-  extends Required<
-    Pick<
-      MigrationRecord,
-      'cooldowns' | 'departures' | 'failingTargets' | 'hardToMigrate' | 'displaced' | 'dailyMigrations'
-    >
-  > {
+  extends MigrationRestrictions,
+    Required<Pick<MigrationRecord, 'displaced' | 'dailyMigrations'>> {
   /** The migrations that other owners have in flight. */
   readonly inFlight: readonly MigrationEntry[];
 }
@@ -45,9 +41,9 @@ export function historyOf(own: MigrationRecord, others: OtherMigrations): Migrat
     cooldowns: [...(own.cooldowns ?? []), ...others.cooldowns],
     departures: [...(own.departures ?? []), ...others.departures],
     failingTargets: [...(own.failingTargets ?? []), ...others.failingTargets],
-    hardToMigrate: [...(own.hardToMigrate ?? []), ...(others.hardToMigrate ?? [])],
+    hardToMigrate: [...(own.hardToMigrate ?? []), ...others.hardToMigrate],
     // The first entry for a guest counts, and a maintenance knows better than the policy's copy.
-    displaced: [...(others.displaced ?? []), ...(own.displaced ?? [])],
+    displaced: [...others.displaced, ...(own.displaced ?? [])],
     dailyMigrations: own.dailyMigrations ?? [],
   };
 }
@@ -79,7 +75,7 @@ export function planningInput(
     (known) => withIncomingMemory(known, history.inFlight),
     (known) => (samples ? withAverageLoads(known, samples, window) : known),
     (known) => withFailingTargets(known, history.failingTargets, proxmoxTime, settings),
-    (known) => markHardToMigrate(known, mergeHardToMigrate({}, history, now)),
+    (known) => markHardToMigrate(known, history.hardToMigrate, now),
     (known) => markDepartures(known, history, now, proxmoxTime),
     (known) => markDisplaced(known, history.displaced, settings.ignoredTies),
   ];

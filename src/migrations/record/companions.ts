@@ -1,7 +1,8 @@
-import type { HistoryEntry, MigrationEntry, PlanEntry } from '../../api/generated/balance-policy.ts';
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { GuestType } from '../../balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 
@@ -21,10 +22,13 @@ export interface MovedGuest {
   readonly name: string;
 }
 
-type Entry = Pick<MigrationEntry | HistoryEntry | PlanEntry, 'companions'>;
+/** A migration of any form: planned, in flight or ended. */
+interface GuestGroup extends MovedGuest {
+  readonly companions?: readonly MovedGuest[];
+}
 
 /** Returns the `companions` field of an entry, or an empty object if there are no companions. */
-export function companionsField(companions: readonly MovedGuest[] | undefined): Pick<Entry, 'companions'> {
+export function companionsField(companions: GuestGroup['companions']): Pick<MigrationEntry, 'companions'> {
   if (companions === undefined || companions.length === 0) return {};
   return {
     companions: companions.map(({ vmid, type, name }) => ({
@@ -36,10 +40,7 @@ export function companionsField(companions: readonly MovedGuest[] | undefined): 
 }
 
 /** Returns the guest named in the migrate request, followed by its companions. */
-export function movedGuests(
-  migration: MovedGuest & { readonly companions?: readonly MovedGuest[] },
-): readonly MovedGuest[] {
-  const { vmid, type, name, companions = [] } = migration;
+export function movedGuests({ vmid, type, name, companions = [] }: GuestGroup): readonly MovedGuest[] {
   return [{ vmid, type, name }, ...companions];
 }
 
@@ -66,7 +67,7 @@ export function withinCompanionLimit<T extends { readonly companions?: readonly 
 
 /** Returns the total memory of a guest and its companions. */
 export function movedBytes({ memoryBytes, companions }: PlannedMigration): number {
-  return companions.reduce((sum, each) => sum + each.memoryBytes, memoryBytes);
+  return memoryBytes + sumBy(companions, (each) => each.memoryBytes);
 }
 
 /** The source and target nodes of one guest's migration. */
@@ -77,10 +78,7 @@ export interface GuestMove {
 }
 
 /** Returns one move for each guest of the migration. */
-export function guestMovesOf(
-  migration: MovedGuest &
-    Pick<GuestMove, 'source' | 'target'> & { readonly companions?: readonly MovedGuest[] },
-): readonly GuestMove[] {
+export function guestMovesOf(migration: GuestGroup & GuestMove): readonly GuestMove[] {
   const { source, target } = migration;
   return movedGuests(migration).map(({ vmid }) => ({ vmid, source, target }));
 }

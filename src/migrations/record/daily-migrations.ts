@@ -1,4 +1,6 @@
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { partition, sumBy } from '../../lib/collections.ts';
+import { DAY_MS } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord } from './migration-record.ts';
 
@@ -9,7 +11,6 @@ import type { MigrationRecord } from './migration-record.ts';
  */
 
 const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 
 /** Returns the unexpired entries, newest first. Future times become `now`, in case the clock was set back. */
 export function liveDailyMigrations({ dailyMigrations = [] }: MigrationRecord, now: number) {
@@ -19,7 +20,7 @@ export function liveDailyMigrations({ dailyMigrations = [] }: MigrationRecord, n
 }
 
 export function remainingDailyMigrations(status: MigrationRecord, limit: number, now: number): number {
-  return Math.max(0, limit - liveDailyMigrations(status, now).reduce((sum, { count }) => sum + count, 0));
+  return Math.max(0, limit - sumBy(liveDailyMigrations(status, now), ({ count }) => count));
 }
 
 /** Returns when the limit allows a migration again, in milliseconds since the epoch. */
@@ -33,12 +34,10 @@ export function nextDailyMigration(status: MigrationRecord, limit: number, now: 
 }
 
 export function withDailyMigration<S extends MigrationRecord>(status: S, now: number): S {
-  const live = liveDailyMigrations(status, now);
-  const isThisHour = (time: string) => Math.floor(Date.parse(time) / HOUR_MS) === Math.floor(now / HOUR_MS);
-  const count = live.reduce((sum, entry) => sum + (isThisHour(entry.time) ? entry.count : 0), 1);
-  const earlier = live.filter(({ time }) => !isThisHour(time));
-  return {
-    ...status,
-    dailyMigrations: [{ time: formatTime(now), count }, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations),
-  };
+  const [thisHour, earlier] = partition(
+    liveDailyMigrations(status, now),
+    ({ time }) => Math.floor(Date.parse(time) / HOUR_MS) === Math.floor(now / HOUR_MS),
+  );
+  const entry = { time: formatTime(now), count: 1 + sumBy(thisHour, ({ count }) => count) };
+  return { ...status, dailyMigrations: [entry, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations) };
 }

@@ -17,10 +17,7 @@ const RETENTION_MS = 86_400_000;
  */
 const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
-export function liveDepartures(
-  { departures = [] }: Pick<MigrationRecord, 'departures'>,
-  now: number,
-): readonly Departure[] {
+export function liveDepartures({ departures = [] }: MigrationRecord, now: number): readonly Departure[] {
   return departures.filter(({ time }) => now - Date.parse(time) < RETENTION_MS);
 }
 

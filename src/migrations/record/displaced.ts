@@ -3,6 +3,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Displacement } from './migration-record.ts';
 
@@ -89,6 +90,6 @@ function describe(staying: readonly Displacement[], { guests }: Cluster): string
     );
     return `${abbreviateList(names, 10)} ${harm}`;
   });
-  const kinds = [...new Set(staying.flatMap(({ ties }) => ties))].join(', ');
+  const kinds = unique(staying.flatMap(({ ties }) => ties)).join(', ');
   return `Migrate the guests in status.displaced home, or accept the harm with \`migration.ignoreTies: [${kinds}]\`: ${harms.join('; ')}.`;
 }

@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { descending } from '../../lib/collections.ts';
 import { type Downtime, type GuestImpact, LONG_DOWNTIME_MS } from '../../proxmox/tasks/migration-log.ts';
 
 /** Formats a Go-style duration that keeps milliseconds: `45ms`, `9.4s`. */
@@ -34,7 +35,7 @@ export function describeProgress(entry: MigrationEntry): string | undefined {
 export function worstImpact(impacts: readonly GuestImpact[]): GuestImpact {
   const downtimes = impacts
     .flatMap(({ downtime }) => downtime ?? [])
-    .sort((left, right) => right.milliseconds - left.milliseconds);
+    .sort(descending(({ milliseconds }) => milliseconds));
   const downtime = downtimes.find(({ type }) => type === 'qemu') ?? downtimes[0];
   const limitsMs = impacts.flatMap(({ allowedDowntimeMs }) => allowedDowntimeMs ?? []);
   return {

@@ -10,13 +10,10 @@ import type { MigrationEnd, MigrationRecord } from './migration-record.ts';
 /**
  * Maintains `status.failingTargets`, which lists the target nodes of failed migrations. Plans avoid these
  * nodes, so that a broken node harms no more guests and the other nodes are still balanced. The list survives
- * operator restarts. Times are on the Proxmox clock.
+ * operator restarts. If more targets fail than it holds, the problem is cluster-wide, and the policy pauses
+ * with the reason `MigrationsFailing`. Times are on the Proxmox clock.
  */
 
-/**
- * The CRD's limit on entries. If even more targets fail, the problem is cluster-wide, and the policy pauses
- * with the reason `MigrationsFailing`.
- */
 /**
  * The number of failed migrations after which a target node is avoided. One failure is not enough, because
  * its cause is more likely the guest than the node. The guest is put in cooldown instead.

@@ -9,21 +9,14 @@ const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 21_600_000;
 
-export interface FailureBackoff {
-  readonly failures: number;
-  /** When the backoff ends, in epoch milliseconds on the Proxmox clock. */
-  readonly until: number;
-}
-
 /**
  * Returns the backoff that is in effect because of consecutive failed migrations, or undefined if there is
  * none. When the backoff ends, one more plan is tried, and another failure doubles the delay. If all failures
  * involve the same target node, there is no backoff and plans avoid that node (`failing-targets.ts`).
+ *
+ * @returns The number of failures, and when the backoff ends, in epoch milliseconds on the Proxmox clock.
  */
-export function failureBackoff(
-  { history = [] }: Pick<MigrationRecord, 'history'>,
-  proxmoxTime: number,
-): FailureBackoff | undefined {
+export function failureBackoff({ history = [] }: MigrationRecord, proxmoxTime: number) {
   const attempted = history.filter(({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Superseded');
   const succeeded = attempted.findIndex(({ outcome }) => outcome === 'Succeeded');
   const failures = succeeded < 0 ? attempted.length : succeeded;

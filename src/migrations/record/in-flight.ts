@@ -24,11 +24,8 @@ export function migratingGuests(
   entries: readonly MigrationEntry[],
   running: readonly RunningMigration[],
 ): MigratingGuest[] {
-  const others = foreignMigrations(entries, running);
-  return [
-    ...entries.flatMap(guestMovesOf),
-    ...others.map(({ node: source, target }) => ({ source, target })),
-  ];
+  const others = foreignMigrations(entries, running).map(({ node: source, target }) => ({ source, target }));
+  return [...entries.flatMap(guestMovesOf), ...others];
 }
 
 /** Returns the running migration tasks that match none of the status entries, whoever started them. */

@@ -1,14 +1,11 @@
 import type {
-  CooldownEntry,
-  Departure,
-  FailingTarget,
+  BalancePolicyStatus,
   HistoryEntry,
   MigrationEntry,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
-import type { PlannedMigration } from '../../balancing/model/plan.ts';
-import { storedReason } from '../../balancing/model/plan.ts';
+import { type PlannedMigration, storedReason } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -29,19 +26,13 @@ import { formatDowntime } from './downtime.ts';
  * ones, and the other fields hold derived data. Functions that update an entry look it up by ID and do
  * nothing if it is missing, so they are safe to retry after a write conflict.
  */
-export interface MigrationRecord {
-  readonly migrations?: readonly MigrationEntry[];
-  readonly history?: readonly HistoryEntry[];
-  readonly totals?: { readonly succeeded: number; readonly failed: number };
-  readonly cooldowns?: readonly CooldownEntry[];
-  readonly departures?: readonly Departure[];
-  readonly failingTargets?: readonly FailingTarget[];
-  /** The VMs that load balancing must not move, each with the time at which that restriction ends. */
-  readonly hardToMigrate?: { readonly vmid: number; readonly until: string }[];
-  /** The number of balancing migrations that started in each hour of the last day. */
-  readonly dailyMigrations?: { readonly time: string; readonly count: number }[];
+export interface MigrationRecord
+  extends Partial<MigrationRestrictions>,
+    Pick<
+      BalancePolicyStatus,
+      'migrations' | 'history' | 'totals' | 'dailyMigrations' | 'lastEvaluationTime'
+    > {
   readonly displaced?: readonly Displacement[];
-  readonly lastEvaluationTime?: string;
 }
 
 /** A guest that a maintenance has moved away from `home` despite these kinds of ties. */
@@ -56,7 +47,7 @@ export interface Displacement {
  * statuses of several objects.
  */
 export type MigrationRestrictions = Required<
-  Pick<MigrationRecord, 'cooldowns' | 'departures' | 'failingTargets'>
+  Pick<BalancePolicyStatus, 'cooldowns' | 'departures' | 'failingTargets' | 'hardToMigrate'>
 >;
 
 export const MAX_NAME_LENGTH = POLICY_LIMITS['migrations[].name'];
@@ -120,11 +111,9 @@ export function withEntry<S extends MigrationRecord>(
   id: string,
   change: (entry: MigrationEntry) => MigrationEntry,
 ): S {
-  if (!status.migrations?.some((entry) => entry.id === id)) return status;
-  return {
-    ...status,
-    migrations: status.migrations.map((entry) => (entry.id === id ? change(entry) : entry)),
-  };
+  const { migrations } = status;
+  if (!migrations?.some((entry) => entry.id === id)) return status;
+  return { ...status, migrations: migrations.map((entry) => (entry.id === id ? change(entry) : entry)) };
 }
 
 export function withTask<S extends MigrationRecord>(
@@ -199,7 +188,6 @@ export function withEnd<S extends MigrationRecord>(
   };
 }
 
-/** Converts an in-flight entry to a history entry. */
 export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
   return {
     id: entry.id,

@@ -1,6 +1,5 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-
-const DAY_MS = 86_400_000;
+import { DAY_MS } from '../../lib/duration.ts';
 
 /**
  * Counts the migrations of the last day, and those among them that took a guest back to a node that it had left

@@ -1,14 +1,17 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { describeMissingStats } from '../../balancing/diagnostics/missing-stats.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { MigrationContext } from '../migration-context.ts';
+import type { MigrationContext, OtherMigrations } from '../migration-context.ts';
 import type { Run } from '../migration-memory.ts';
 import { readQuorateInventory } from '../quorum.ts';
 import { guestMovesOf, movedGuests } from '../record/companions.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../record/cooldowns.ts';
+import { markDisplaced } from '../record/displaced.ts';
+import { withFailingTargets } from '../record/failing-targets.ts';
 import {
   type ConcurrencyLimits,
   fitsConcurrencyLimits,
@@ -16,11 +19,16 @@ import {
   untrackedMigrations,
   withIncomingMemory,
 } from '../record/in-flight.ts';
-import { whyNoRoomYet } from './awaited-room.ts';
-import { allInFlightEntries, type PreflightResult, type RunContext, runPreflight } from './preflight.ts';
+import { runPreflight } from './preflight.ts';
 import { requestMigration } from './request-migration.ts';
-import { dropRun, endRunIfStopped, removeStep, runStateAt } from './run.ts';
-import { guestRelations, mayStillBecomePossible, NO_RELATIONS, stepReadiness } from './step-order.ts';
+import { dropRun, endRunIfStopped, removeStep } from './run.ts';
+import {
+  guestRelations,
+  mayStillBecomePossible,
+  NO_RELATIONS,
+  runStateAt,
+  stepReadiness,
+} from './step-order.ts';
 
 /** The poll interval while other migrations keep the cluster busy. */
 export const BUSY_CLUSTER_POLL_MS = 10_000;
@@ -36,25 +44,24 @@ export async function continueRun(context: MigrationContext, freshInventory?: In
   if (!run || run.remaining.length === 0) return;
   if (clock.monotonic() < (run.waitsUntil ?? 0)) return;
   const others = context.others();
-  const entries = allInFlightEntries({ context, others });
+  const entries = allInFlightEntries(context, others);
   if (entries.some(({ state }) => state === 'Overdue')) return;
   const { concurrency } = context.limits();
   if (!canStartAny(entries, run, concurrency)) return;
 
   const inventory = freshInventory ?? (await readQuorateInventory(context));
-  const { settings } = run;
   const untracked = untrackedMigrations(entries, inventory.runningMigrations, proxmox.user, memory.ended);
   const reason =
     untracked.length > 0
       ? 'another client is migrating guests as our Proxmox user'
-      : describeMissingStats(inventory.cluster, settings.exclusions);
+      : describeMissingStats(inventory.cluster, run.settings.exclusions);
   if (reason !== undefined) {
     dropRun(context, reason);
     return;
   }
-  await startMigrations({ context, inventory, settings, others }, run);
+  await startMigrations(context, run, inventory, others);
 
-  if (memory.run && canStartAny(allInFlightEntries({ context, others }), memory.run, concurrency)) {
+  if (memory.run && canStartAny(allInFlightEntries(context, others), memory.run, concurrency)) {
     memory.run = { ...memory.run, waitsUntil: clock.monotonic() + BUSY_CLUSTER_POLL_MS };
   }
 }
@@ -62,11 +69,10 @@ export async function continueRun(context: MigrationContext, freshInventory?: In
 /** Whether any pending migration might be able to start. Uses only stored state, without calling Proxmox. */
 function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: ConcurrencyLimits): boolean {
   const ours = migratingGuests(entries, []);
-  const withoutInventory = { relations: NO_RELATIONS, proxmoxTime: 0 };
   return run.remaining.some(
     (step) =>
       fitsConcurrencyLimits(step, ours, limits) &&
-      stepReadiness(step, runStateAt(run, step, entries, withoutInventory)).kind !== 'Waits',
+      stepReadiness(step, runStateAt(run, step, entries, NO_RELATIONS)).kind !== 'Waits',
   );
 }
 
@@ -75,11 +81,15 @@ function canStartAny(entries: readonly MigrationEntry[], run: Run, limits: Concu
  * (`step-order.ts`). For each migration, runs the preflight check, records the migration in the status and
  * then sends the request once (docs/development/architecture.md).
  */
-async function startMigrations(runContext: RunContext, run: Run): Promise<void> {
-  const { context, inventory, settings } = runContext;
+async function startMigrations(
+  context: MigrationContext,
+  run: Run,
+  inventory: Inventory,
+  others: OtherMigrations,
+): Promise<void> {
+  const { settings } = run;
   const { memory, announce } = context;
   const relations = guestRelations(indexCluster(inventory.cluster, settings));
-  const { proxmoxTime } = inventory;
   let waitReason: string | undefined;
   for (const migration of run.remaining) {
     // Check before every migration whether the run must stop. The previous status write may have returned a
@@ -89,10 +99,9 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
       dropRun(context, `${termsOf(settings).cooldowns} is full`);
       return;
     }
-    const state = runStateAt(memory.run ?? run, migration, allInFlightEntries(runContext), {
-      relations,
-      proxmoxTime,
-    });
+    const current = memory.run ?? run;
+    const entries = allInFlightEntries(context, others);
+    const state = runStateAt(current, migration, entries, relations);
     const readiness = stepReadiness(migration, state);
     if (readiness.kind === 'Waits') {
       waitReason ??= `${nameOf(migration)} waits: ${readiness.reason}`;
@@ -103,15 +112,13 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
       removeStep(memory, migration);
       continue;
     }
-    const inFlight = migratingGuests(allInFlightEntries(runContext), inventory.runningMigrations);
+    const inFlight = migratingGuests(entries, inventory.runningMigrations);
     if (!fitsConcurrencyLimits(migration, inFlight, context.limits().concurrency)) continue;
-    const cluster = withIncomingMemory(inventory.cluster, allInFlightEntries(runContext));
-    const reason = whyNoRoomYet(migration, memory.run ?? run, cluster);
-    const preflight: PreflightResult =
-      reason === undefined ? await runPreflight(runContext, migration) : { kind: 'Prevented', reason };
+    const cluster = currentCluster(context, current, inventory, others);
+    const preflight = await runPreflight(context, current, migration, entries, cluster);
     if (
       preflight.kind === 'Prevented' &&
-      guestMovesOf(migration).some((move) => mayStillBecomePossible(move, state))
+      guestMovesOf(migration).some((move) => mayStillBecomePossible(move, state, inventory.proxmoxTime))
     ) {
       waitReason ??= `${nameOf(migration)} waits: ${preflight.reason}`;
       continue;
@@ -123,6 +130,27 @@ async function startMigrations(runContext: RunContext, run: Run): Promise<void> 
     removeStep(memory, migration);
   }
   if (memory.run) memory.run = { ...memory.run, waitReason };
+}
+
+/** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
+function allInFlightEntries(
+  { record }: MigrationContext,
+  others: OtherMigrations,
+): readonly MigrationEntry[] {
+  return [...(record.status.migrations ?? []), ...others.entries];
+}
+
+/** Returns the inventory's cluster, updated with what the migrations since the plan mean for the next one. */
+function currentCluster(
+  context: MigrationContext,
+  { settings }: Run,
+  { cluster, proxmoxTime }: Inventory,
+  others: OtherMigrations,
+): Cluster {
+  const { displaced = [], failingTargets = [] } = context.record.status;
+  const marked = markDisplaced(cluster, [...displaced, ...others.displaced], settings.ignoredTies);
+  const reserved = withIncomingMemory(marked, allInFlightEntries(context, others));
+  return withFailingTargets(reserved, [...failingTargets, ...others.failingTargets], proxmoxTime, settings);
 }
 
 function nameOf({ type, vmid, name }: PlannedMigration): string {

@@ -2,37 +2,18 @@ import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { tieWarnings } from '../../balancing/constraints/node-ties.ts';
 import { whyNoLongerPossible } from '../../balancing/constraints/recheck.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
-import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
+import { withoutZfsCache } from '../../balancing/load/zfs-cache.ts';
+import { type Cluster, onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { isRequestToHa } from '../../proxmox/responses/upid.ts';
+import { HA_PICKUP_TIMEOUT_MS, isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrateTasks } from '../../proxmox/tasks/tasks.ts';
-import type { MigrationContext, OtherMigrations } from '../migration-context.ts';
-import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
-import { markDisplaced } from '../record/displaced.ts';
-import { withFailingTargets } from '../record/failing-targets.ts';
-import { withIncomingMemory } from '../record/in-flight.ts';
-
-/** The inputs for starting the migrations of a plan. */
-export interface RunContext {
-  readonly context: MigrationContext;
-  /** A freshly read inventory. */
-  readonly inventory: Inventory;
-  readonly settings: BalanceSettings;
-  readonly others: OtherMigrations;
-}
-
-/** Returns the in-flight migrations of all BalancePolicies and NodeMaintenances on the Proxmox cluster. */
-export function allInFlightEntries({
-  context,
-  others,
-}: Pick<RunContext, 'context' | 'others'>): readonly MigrationEntry[] {
-  return [...(context.record.status.migrations ?? []), ...others.entries];
-}
+import type { MigrationContext } from '../migration-context.ts';
+import type { Run } from '../migration-memory.ts';
+import { type MovedGuest, movedBytes, movedGuests, onSource } from '../record/companions.ts';
 
 /**
  * Returns whether the guest was running or stopped when the plan was made. A `memoryBytes` of 0 means
@@ -56,39 +37,51 @@ export type PreflightResult =
 
 /**
  * Checks that a planned migration can still start:
+ * - Its target has the room that the plan counted on.
  * - None of its guests is in `status.migrations`, has a running migrate task or has a recent HA request.
  * - Each guest is on the source node, is unlocked, and has the name, status and HA state that the plan
  *   assumed.
  * - The target node is still allowed after each guest's configuration has been read again.
  *
  * An error that affects only this migration is returned as `Prevented`. Cluster-wide errors are thrown.
+ *
+ * @param inFlight The entries of all BalancePolicies and NodeMaintenances on the Proxmox cluster.
+ * @param cluster The freshly read cluster, with the memory of those migrations reserved.
  */
 export async function runPreflight(
-  runContext: RunContext,
+  context: MigrationContext,
+  run: Run,
   migration: PlannedMigration,
+  inFlight: readonly MigrationEntry[],
+  cluster: Cluster,
 ): Promise<PreflightResult> {
+  const reason =
+    whyNoRoomYet(migration, run, cluster) ??
+    checkInFlightEntries(migration, inFlight) ??
+    whyNoLongerPossible(migration, cluster, run.settings);
+  if (reason !== undefined) return { kind: 'Prevented', reason };
   try {
-    return await checkMigration(runContext, migration);
+    return await checkInProxmox(context, migration, cluster, run.settings);
   } catch (error) {
     if (!isLocalOrForbidden(error)) throw error;
     return { kind: 'Prevented', reason: `its preflight check failed (${error.message})` };
   }
 }
 
-async function checkMigration(runContext: RunContext, migration: PlannedMigration): Promise<PreflightResult> {
-  const { settings } = runContext;
-  const { proxmox, signal } = runContext.context;
+async function checkInProxmox(
+  context: MigrationContext,
+  migration: PlannedMigration,
+  cluster: Cluster,
+  settings: BalanceSettings,
+): Promise<PreflightResult> {
+  const { proxmox, signal } = context;
   const prevented = (reason: string, { vmid }: Pick<MovedGuest, 'vmid'> = migration): PreflightResult => ({
     kind: 'Prevented',
     reason: vmid === migration.vmid ? reason : `guest ${vmid}, which moves along: ${reason}`,
   });
-  const cluster = currentCluster(runContext);
-  const reason =
-    checkInFlightEntries(runContext, migration) ?? whyNoLongerPossible(migration, cluster, settings);
-  if (reason !== undefined) return prevented(reason);
   const guests = movedGuests(migration);
   for (const guest of guests) {
-    const reason = await checkGuest(runContext, migration, guest);
+    const reason = await checkGuest(context, migration, guest, cluster);
     if (reason !== undefined) return prevented(reason, guest);
   }
 
@@ -116,30 +109,22 @@ async function checkMigration(runContext: RunContext, migration: PlannedMigratio
 
 // Checking the Proxmox tasks is not enough, because a request that got no response may have no task yet. This
 // function therefore checks the entries in `status.migrations`.
-function checkInFlightEntries(runContext: RunContext, migration: PlannedMigration): string | undefined {
+function checkInFlightEntries(
+  migration: PlannedMigration,
+  inFlight: readonly MigrationEntry[],
+): string | undefined {
   const moved = new Set(movedGuests(migration).map(({ vmid }) => vmid));
-  const open = allInFlightEntries(runContext).find((entry) =>
-    movedGuests(entry).some(({ vmid }) => moved.has(vmid)),
-  );
+  const open = inFlight.find((entry) => movedGuests(entry).some(({ vmid }) => moved.has(vmid)));
   return open && `its migration from ${open.source} to ${open.target} has not finished`;
 }
 
-/** Returns the inventory's cluster, updated with the current in-flight migrations and failing targets. */
-function currentCluster(runContext: RunContext): Cluster {
-  const { context, inventory, others, settings } = runContext;
-  const failing = [...(context.record.status.failingTargets ?? []), ...others.failingTargets];
-  const displaced = [...(context.record.status.displaced ?? []), ...(others.displaced ?? [])];
-  const known = markDisplaced(inventory.cluster, displaced, settings.ignoredTies);
-  const cluster = withIncomingMemory(known, allInFlightEntries(runContext));
-  return withFailingTargets(cluster, failing, inventory.proxmoxTime, settings);
-}
-
 async function checkGuest(
-  { context, inventory }: RunContext,
+  context: MigrationContext,
   migration: PlannedMigration,
   { vmid, type, name }: MovedGuest,
+  cluster: Cluster,
 ): Promise<string | undefined> {
-  const known = inventory.cluster.guests.find((each) => each.vmid === vmid);
+  const known = cluster.guests.find((each) => each.vmid === vmid);
   const guest = await context.proxmox.readGuest(onSource(migration, { vmid, type }), context.signal);
   if (guest.kind === 'Absent') return `the guest is not on ${migration.source} any more`;
   if (!matchesShortened(name, guest.name)) return `VMID ${vmid} is now another guest ('${guest.name}')`;
@@ -156,12 +141,6 @@ async function checkGuest(
   return undefined;
 }
 
-/**
- * An upper bound on the time HA takes to act on a request. Until then the guest's state does not show the
- * request.
- */
-const HA_PICKUP_TIMEOUT_MS = 60_000;
-
 function checkTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
   // Check for running tasks in addition to the guest's lock, because a new task has not taken the lock yet.
   const running = tasks.find((task) => task.running);
@@ -171,4 +150,30 @@ function checkTasks({ tasks, proxmoxTime }: MigrateTasks): string | undefined {
     ({ upid, startTime }) => isRequestToHa(upid) && proxmoxTime - startTime < HA_PICKUP_TIMEOUT_MS,
   );
   return request && `HA may be about to migrate it (${request.upid})`;
+}
+
+/**
+ * Returns why a step must not start although its target has enough free memory, or undefined. The plan counted
+ * on an earlier guest leaving that target, as in an exchange. If that guest is still there, the step would
+ * take the target above `relieveAbove`.
+ */
+function whyNoRoomYet(
+  step: PlannedMigration,
+  { planned, ended, settings }: Run,
+  given: Cluster,
+): string | undefined {
+  const hasLeft = ({ vmid, source }: PlannedMigration) =>
+    ended.some((move) => move.succeeded && move.vmid === vmid && move.source === source);
+  const awaited = planned
+    .slice(0, planned.indexOf(step))
+    .find((earlier) => earlier.source === step.target && !hasLeft(earlier));
+  if (awaited === undefined || settings.strategy !== 'Optimize') return undefined;
+  const cluster = withoutZfsCache(given, settings);
+  const stats = onlineNodes(cluster).find(({ name }) => name === step.target)?.stats;
+  if (stats === undefined) return undefined;
+  const usedBytes = stats.memoryUsedBytes + indexCluster(cluster, settings).incomingBytes(step.target);
+  const addedBytes = movedBytes(step);
+  const fits =
+    addedBytes === 0 || usedBytes + addedBytes <= settings.relieveAbove.memory * stats.memoryTotalBytes;
+  return fits ? undefined : `guest ${awaited.vmid} has not made room on ${step.target}`;
 }

@@ -1,10 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
-import { guestMovesOf } from '../record/companions.ts';
-import type { GuestRelations, RunState } from './step-order.ts';
 
 /**
  * A run is a plan that is being executed. A run is kept only in memory, so its BalancePolicy or
@@ -53,16 +50,6 @@ export function endRunIfStopped(context: MigrationContext): boolean {
 export function removeStep(memory: MigrationMemory, step: PlannedMigration): void {
   const { run } = memory;
   if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== step) };
-}
-
-export function runStateAt(
-  run: Run,
-  step: PlannedMigration,
-  inFlight: readonly MigrationEntry[],
-  { relations, proxmoxTime }: { readonly relations: GuestRelations; readonly proxmoxTime: number },
-): RunState {
-  const before = run.remaining.slice(0, run.remaining.indexOf(step)).flatMap(guestMovesOf);
-  return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations, proxmoxTime };
 }
 
 /**

@@ -1,7 +1,8 @@
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { dependsOnOtherGuests, isExclusive, keepsTogether } from '../../balancing/rules/rule-types.ts';
-import type { EndedMove } from '../migration-memory.ts';
+import type { EndedMove, Run } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
@@ -22,7 +23,16 @@ export interface RunState {
   /** The finished moves of this run, oldest first. */
   readonly ended: readonly EndedMove[];
   readonly relations: GuestRelations;
-  readonly proxmoxTime: number;
+}
+
+export function runStateAt(
+  run: Run,
+  step: PlannedMigration,
+  inFlight: readonly MigrationEntry[],
+  relations: GuestRelations,
+): RunState {
+  const before = run.remaining.slice(0, run.remaining.indexOf(step)).flatMap(guestMovesOf);
+  return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations };
 }
 
 export type Readiness =
@@ -57,8 +67,8 @@ export function readinessOf(step: GuestMove, { before, inFlight, ended, relation
 }
 
 /** Whether a blocked step may become possible after other migrations end and the statistics catch up. */
-export function mayStillBecomePossible(step: GuestMove, state: RunState): boolean {
-  const { before, inFlight, ended, relations, proxmoxTime } = state;
+export function mayStillBecomePossible(step: GuestMove, state: RunState, proxmoxTime: number): boolean {
+  const { before, inFlight, ended, relations } = state;
   const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
     before.some((move) => mayUnblock(move, step, relations)) ||

@@ -11,6 +11,7 @@ import {
   OPTIMIZE_STAYS,
 } from '../../balancing/optimize-advice.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import { countReturns } from '../../migrations/record/returns.ts';
@@ -21,9 +22,7 @@ import { digestOf, specDigest } from '../spec-digest.ts';
 const MAX_AGE_MS = 3_600_000;
 /** How long the advice is cached even if guests move. This limits CPU use in a busy cluster. */
 const MIN_AGE_MS = 900_000;
-/**
- * How soon to retry if the Optimize strategy had too little data, as happens right after operator startup.
- */
+/** How soon to retry if the Optimize strategy had too little data, as happens right after operator startup. */
 const UNDECIDED_RETRY_MS = 240_000;
 
 /** What Optimize would do in the place of Cslb. */
@@ -117,13 +116,13 @@ async function compareWithOptimize(
   try {
     // Give Optimize its own copy of the examinations that are carried over. Planning overwrites that map, and
     // the next Cslb plan needs the original contents.
-    const copied = budget === 'Unlimited' ? budget : { ...budget, carriedOver: new Map(budget.carriedOver) };
+    const copied = { ...budget, carriedOver: new Map(budget.carriedOver) };
     const { plan } = await planFor({ ...spec, strategy: 'Optimize' }, { ...planning, budget: copied });
     return remember({ message: describeOptimizePlan(plan), verdict: verdictOf(plan) }, maxAgeMsOf(plan));
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if planning with Optimize times out, the next reconcile
     // would try it again and time out too.
-    const message = `Optimize could not be compared: ${messageOf(error).replace(/\.$/, '')}`;
+    const message = `Optimize could not be compared: ${asPhrase(messageOf(error))}`;
     const unknown = remember({ message, verdict: 'Other' }, MIN_AGE_MS);
     if (signal.aborted) throw error;
     return unknown;

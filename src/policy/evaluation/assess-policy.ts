@@ -47,7 +47,11 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
   const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
-  const before = mergeHardToMigrate(withDisplaced({ spec, status: updated, inventory, others }), others, now);
+  const before = mergeHardToMigrate(
+    withDisplaced({ spec, status: updated, inventory, others }),
+    others.hardToMigrate,
+    now,
+  );
   const live = await planPolicy(
     planning,
     {

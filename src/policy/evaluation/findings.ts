@@ -78,7 +78,7 @@ export function withFindings(
     nodeLossCondition(spec, live.plan.nodeLoss),
     // A drain ends by deletion, which must not silence the harm that it leaves.
     displacedCondition(
-      outlivingEntries(status, others().maintenanceUids ?? []),
+      outlivingEntries(status, others().maintenanceUids),
       cluster,
       (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced,
     ),

@@ -75,7 +75,7 @@ export function withDisplaced({
   inventory,
   others,
 }: Pick<PolicyRequest, 'spec' | 'status' | 'inventory' | 'others'>): BalancePolicyStatus {
-  const known = [...(others.displaced ?? []), ...outlivingEntries(status, others.maintenanceUids ?? [])];
+  const known = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
   const displaced = stillDisplaced(known, inventory.cluster, spec.migration.ignoreTies).slice(
     0,
     POLICY_LIMITS.displaced,

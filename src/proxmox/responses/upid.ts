@@ -42,6 +42,14 @@ export function isMigrateTask(type: string): boolean {
   return MIGRATE_TASK_TYPES.includes(type);
 }
 
+/** The user that runs Proxmox HA's migrate tasks, regardless of who requested the migration. */
+export const HA_USER = 'root@pam';
+/**
+ * The longest time that HA takes to pick up a migrate request, which is two HA manager cycles. Until then the
+ * guest's state does not show the request.
+ */
+export const HA_PICKUP_TIMEOUT_MS = 60_000;
+
 /** Whether the task hands the migration of a guest over to Proxmox HA. */
 export function isRequestToHa(upid: string): boolean {
   return parseUpid(upid)?.type === 'hamigrate';

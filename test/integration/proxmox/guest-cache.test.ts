@@ -4,6 +4,7 @@ import { explainGuests } from '../../../src/balancing/diagnostics/explained-gues
 import { withExaminations } from '../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { makeCachedPlan } from '../../../src/migrations/plan/cached-plan.ts';
+import { unlimitedBudget } from '../../../src/migrations/plan/examined-plan.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { readReports, reportContents } from '../../../src/resources/report-contents.ts';
@@ -56,6 +57,7 @@ describe('evaluations with cached guests', () => {
           proxmoxTime,
           isRequested,
           settings: wanted,
+          budget: unlimitedBudget(),
           makePlan: async (known) => {
             plans += 1;
             return makePlan(known, wanted);

@@ -4,7 +4,7 @@ import type { GuestExamination } from '../../../../src/balancing/model/guest-exa
 import type { BalanceSettings } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { makeExaminedPlan } from '../../../../src/migrations/plan/examined-plan.ts';
+import { makeExaminedPlan, unlimitedBudget } from '../../../../src/migrations/plan/examined-plan.ts';
 import {
   cluster,
   examined,
@@ -44,6 +44,7 @@ async function evaluated(
       return makePlan(state, wanted);
     },
     settings: wanted,
+    budget: unlimitedBudget(),
   });
   return { plan, plans, looked, moves: plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`) };
 }
@@ -92,6 +93,7 @@ describe('an evaluation', () => {
     const seen: Cluster[] = [];
     await makeExaminedPlan({
       cluster: hidden,
+      budget: unlimitedBudget(),
       examine: async ({ vmid }) => {
         looked.push(vmid);
         return examined({ needs });
@@ -151,6 +153,7 @@ describe('an evaluation', () => {
       throw new OperatorError('Unreachable', 'nobody answers');
     };
     const failing = makeExaminedPlan({
+      budget: unlimitedBudget(),
       cluster: model,
       examine: look,
       makePlan: planned,

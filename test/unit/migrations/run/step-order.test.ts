@@ -24,7 +24,7 @@ function ended(text: string, succeeded = true, secondsAgo = 0): EndedMove {
 }
 
 function stateOf(traits: Partial<RunState>): RunState {
-  return { before: [], inFlight: [], ended: [], relations: NO_RELATIONS, proxmoxTime: NOW, ...traits };
+  return { before: [], inFlight: [], ended: [], relations: NO_RELATIONS, ...traits };
 }
 
 const BOUND: GuestRelations = { ...NO_RELATIONS, shareRule: () => true };
@@ -111,7 +111,7 @@ describe('an obstacle to a migration', () => {
   ];
   for (const [when, course, may] of cases) {
     it(`${may ? 'may pass' : 'stays'} ${when}`, () => {
-      expect(mayStillBecomePossible(step, stateOf(course))).to.equal(may);
+      expect(mayStillBecomePossible(step, stateOf(course), NOW)).to.equal(may);
     });
   }
 });
@@ -140,11 +140,11 @@ describe('a run', () => {
           for (let round = 0; round < 4 * plan.length + 4; round += 1) {
             for (const each of [...remaining]) {
               const before = remaining.slice(0, remaining.indexOf(each));
-              const course = { before, inFlight, ended: done, relations, proxmoxTime: time };
+              const course = { before, inFlight, ended: done, relations };
               const turn = readinessOf(each, course);
               if (turn.kind === 'Waits' || (turn.kind === 'Now' && inFlight.length >= limit)) continue;
               const fate = luck.next().value;
-              if (turn.kind === 'Now' && fate === 'Prevented' && mayStillBecomePossible(each, course))
+              if (turn.kind === 'Now' && fate === 'Prevented' && mayStillBecomePossible(each, course, time))
                 continue;
               if (turn.kind === 'Now' && fate !== 'Prevented') {
                 if (relations === APART || relations === TOGETHER)
