@@ -5,7 +5,7 @@ import type { Command } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { outputFormat, parseOptions } from './option-table.ts';
 import { NODE_SIZE, PERCENTAGE, parseNodeSize, parsePercentage } from './option-values.ts';
-import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
+import { describeClusterOptions, inspectionOptions, withInspectedCluster } from './plan/cluster-source.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { FAILOVER_RESULTS } from './terminal/failover-result.ts';
 import { createCheckProgress } from './terminal/progress.ts';
@@ -65,8 +65,8 @@ Examples:
       growth: parsePercentage(values.growth ?? ''),
       isConfigured: values['configured-memory'],
     };
-    const found = await withClusterAndSettings('check', values, io, (cluster, settings) =>
-      explainCheck(cluster, settings, question, undefined, createCheckProgress(io)),
+    const found = await withInspectedCluster('check', values, io, (cluster) =>
+      explainCheck(cluster, question, { onProgress: createCheckProgress(io) }),
     );
     if (output === 'table') io.stdout.write(formatCheck(found, io));
     else writeReport(checkReport(found), output, found.notes, io);

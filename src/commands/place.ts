@@ -6,7 +6,7 @@ import { DISK_SIZE, MEMORY_SIZE, parseSize } from './option-values.ts';
 import { migrationsReport } from './place/capacity-migrations.ts';
 import { explainChoice, type PlaceRequest } from './place/explained-choice.ts';
 import { formatChoices, receivingNodes } from './place/place-table.ts';
-import { describeClusterOptions, inspectionOptions, withClusterAndSettings } from './plan/cluster-source.ts';
+import { describeClusterOptions, inspectionOptions, withInspectedCluster } from './plan/cluster-source.ts';
 import { styleFor } from './terminal/style.ts';
 import { noteLines, printable } from './terminal/table.ts';
 
@@ -76,11 +76,11 @@ Examples:
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const output = outputFormat(values.output, ['table', 'json']);
     const wanted = readGuestRequest(values);
-    const { choices, room, notes, breaksFailover } = await withClusterAndSettings(
+    const { choices, room, notes, breaksFailover } = await withInspectedCluster(
       'place',
       values,
       io,
-      (cluster, settings) => explainChoice(cluster, settings, wanted),
+      (cluster) => explainChoice(cluster, wanted),
     );
     if (output === 'table') {
       const count = values.count === undefined ? undefined : wanted.count;

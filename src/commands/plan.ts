@@ -9,20 +9,14 @@ import { type OptionValues, outputFormat, parseOptions } from './option-table.ts
 import {
   clusterSource,
   describeClusterOptions,
-  type LoadedCluster,
   PLANNED_CLUSTER_OPTIONS,
   withLoadedCluster,
 } from './plan/cluster-source.ts';
-import { readingOnce } from './plan/loaded-planning.ts';
-import { drainsIn, withoutDrainedNodes } from './plan/maintenance-preview.ts';
+import { type Comparison, comparePlans } from './plan/compare-outcomes.ts';
+import { readingOnce } from './plan/loaded-cluster.ts';
+import { previewMaintenances } from './plan/maintenance-preview.ts';
 import { maintenanceNotes } from './plan/maintenance-text.ts';
-import {
-  type PlanPreview,
-  type PreviewRequest,
-  previewMaintenances,
-  previewPlan,
-  warningsOf,
-} from './plan/plan-preview.ts';
+import { countMigrations, type PlanPreview, previewPlan, warningsOf } from './plan/plan-preview.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { previewMarkdown, previewReport, previewTable } from './plan/preview-output.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
@@ -80,66 +74,56 @@ Examples:
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
     const source = await clusterSource('plan', values, io);
     const output = outputFormat(values.output, OUTPUT_FORMATS);
-    const request = await readRequest(values, io);
+    const { input, earlier, options } = await readRequest(values, io);
     // Maintenances without a policy beside them leave the policy of the configuration file in force.
-    const setUp = request.input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
-    const preview = await withLoadedCluster({ ...source, ...setUp }, io, async (loaded, signal) => {
+    const setUp = input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
+    const preview = await withLoadedCluster({ ...source, ...setUp }, options, io, async (loaded) => {
       const cluster = readingOnce(loaded);
-      if (output === 'html') return writePage(cluster, request, io, signal);
-      const found = await previewPlan(cluster, request, signal);
-      if (output === 'table') io.stdout.write(previewTable(found, tableViewOf(io, styleFor(io))));
-      else if (output === 'markdown') io.stdout.write(previewMarkdown(found));
-      else {
-        const notes = [...found.explained.notes, ...maintenanceNotes(found.maintenances)];
-        writeReport(previewReport(found), output, notes, io);
-      }
-      return found;
+      const scope = { cluster, policy: cluster.policy, subject: input.policy };
+      const maintenances = await previewMaintenances(input.maintenances, scope);
+      const { preview, comparison } = earlier
+        ? await comparePlans(cluster, maintenances, earlier, options)
+        : { preview: await previewPlan(cluster, maintenances, 'ReadIfFew') };
+      await print(preview, comparison, output, io);
+      return preview;
     });
-    const { explained, maintenances } = preview;
     const warnings = values.strict ? warningsOf(preview) : [];
     for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
       io.stderr.write(`${line}\n`);
     if (warnings.length > 0) return 4;
-    const migrates = [explained.made, ...drainsIn(maintenances)].some((each) => each.migrations.length > 0);
-    return values['exit-code'] && migrates ? 3 : 0;
+    return values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0;
   },
 };
 
-async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo): Promise<PreviewRequest> {
-  const { snapshot, policy, compare, output, strategy, 'proxlb-tags': proxlbTags } = values;
+async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo) {
+  const { snapshot, policy, compare, output, 'proxlb-tags': proxlbTags } = values;
   if (compare !== undefined && policy === undefined)
     throw usageError('--compare needs the changed manifests too: add --policy FILE.');
   if (compare !== undefined && output === 'html')
     throw usageError('--compare has no html output: use table, json, yaml or markdown.');
   if (compare === '-' && (snapshot === '-' || policy === '-'))
     throw usageError('only one of --snapshot, --policy and --compare can be read from standard input.');
-  const flags = {
-    ...(proxlbTags && { proxlbTags }),
-    strategy: strategy === undefined ? undefined : strategyOf(strategy),
-  };
-  if (policy === undefined) return { flags, input: { policy, maintenances: [] }, earlier: undefined };
-  const input = await readPlanInput(policy, io);
-  if (input.policy === undefined && (compare !== undefined || input.maintenances.length === 0))
-    throw policyCountError(policy, 0);
-  return { flags, input, earlier: compare === undefined ? undefined : await readPlanInput(compare, io) };
+  const strategy = values.strategy === undefined ? undefined : strategyOf(values.strategy);
+  const input = policy === undefined ? { policy, maintenances: [] } : await readPlanInput(policy, io);
+  const needsPolicy = compare !== undefined || input.maintenances.length === 0;
+  if (policy !== undefined && input.policy === undefined && needsPolicy) throw policyCountError(policy, 0);
+  const earlier = compare === undefined ? undefined : await readPlanInput(compare, io);
+  return { input, earlier, options: { policy: input.policy, strategy, proxlbTags } };
 }
 
-/** Prints the policy's plan as a page, which mentions maintenances in its notes. */
-async function writePage(
-  cluster: LoadedCluster,
-  request: PreviewRequest,
+async function print(
+  preview: PlanPreview,
+  comparison: Comparison | undefined,
+  output: (typeof OUTPUT_FORMATS)[number],
   io: CommandIo,
-  signal: AbortSignal,
-): Promise<PlanPreview> {
-  const { explainForUi, renderPlanHtml } = await import('./ui/plan-feed.ts');
-  const { input, flags } = request;
-  const maintenances = await previewMaintenances(cluster, input, request, signal);
-  const remaining = withoutDrainedNodes(cluster, maintenances);
-  const { explained, view } = await explainForUi(remaining, { ...flags, policy: input.policy }, signal);
-  const omitted = maintenances
-    .filter(({ kind }) => kind !== 'LeftOut')
-    .map(({ name }) => `This page leaves out the preview of '${name}': use --output table.`);
-  const notes = [...explained.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted];
-  io.stdout.write(await renderPlanHtml({ explained, view: { ...view, notes } }));
-  return { explained, maintenances };
+): Promise<void> {
+  if (output === 'table')
+    return io.stdout.write(previewTable(preview, comparison, tableViewOf(io, styleFor(io))));
+  if (output === 'markdown') return io.stdout.write(previewMarkdown(preview, comparison));
+  if (output === 'html') {
+    const { renderPlanHtml } = await import('./ui/plan-feed.ts');
+    return io.stdout.write(await renderPlanHtml(preview));
+  }
+  const notes = [...preview.notes, ...maintenanceNotes(preview.maintenances)];
+  writeReport(previewReport(preview, comparison), output, notes, io);
 }

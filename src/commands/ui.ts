@@ -3,19 +3,17 @@ import { messageOf } from '../lib/errors.ts';
 import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import type { LiveCluster } from './connection/live-cluster.ts';
-import { type SetUp, withSetUpCluster } from './files/set-up.ts';
+import { withSetUpCluster } from './files/set-up.ts';
 import { describeOptions, parseOptions } from './option-table.ts';
-import type { LoadedCluster, PlanOptions } from './plan/cluster-source.ts';
 import {
   clusterSource,
   PLANNED_CLUSTER_OPTIONS,
-  readLiveCluster,
-  readSnapshot,
-  withSetUp,
+  readPolicyOptions,
+  withPolicy,
 } from './plan/cluster-source.ts';
-import { readPlanOptions } from './plan/explained-plan.ts';
+import { type LoadedCluster, readLiveCluster, readSnapshot } from './plan/loaded-cluster.ts';
 import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
-import { createPlanFeed, explainForUi, REFRESH_MS } from './ui/plan-feed.ts';
+import { createPlanFeed, planPage, REFRESH_MS } from './ui/plan-feed.ts';
 import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.ts';
 
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...UI_OPTIONS } as const;
@@ -44,13 +42,13 @@ Examples:
     const source = await clusterSource('ui', values, io);
     const { snapshot } = source;
     const page = { ...values, port: portOf(values) };
-    const planOptions = await readPlanOptions(values, io);
+    const options = await readPolicyOptions(values, io);
+    const governed = (cluster: LoadedCluster) => withPolicy(cluster, source, options);
     if (snapshot === undefined) {
-      await withSetUpCluster(source, io, (cluster) => showLive(cluster, source, planOptions, page, io));
+      await withSetUpCluster(source, io, (cluster) => showLive(cluster, governed, page, io));
     } else {
-      const never = new AbortController().signal;
-      const recorded = withSetUp(await readSnapshot(snapshot, io), source);
-      const plan = await explainForUi(recorded, planOptions, never, await examineRecorded(recorded));
+      const recorded = governed(await readSnapshot(snapshot, io));
+      const plan = await planPage(recorded, await examineRecorded(recorded));
       await serveUi(createPlanFeed(`Recorded in ${basename(snapshot)}`, plan), page, io);
     }
     return 0;
@@ -60,16 +58,14 @@ Examples:
 /** Serves the web UI for a live cluster, and refreshes the plan until the command ends. */
 async function showLive(
   cluster: LiveCluster,
-  setUp: SetUp,
-  planOptions: PlanOptions,
+  governed: (cluster: LoadedCluster) => LoadedCluster,
   page: UiOptionValues,
   io: CommandIo,
 ): Promise<void> {
   const lifetime = new AbortController();
   const first = await readLiveCluster(cluster, lifetime.signal);
   const examinationsOf = examineInBackground(first);
-  const explain = (loaded: LoadedCluster) =>
-    explainForUi(withSetUp(loaded, setUp), planOptions, lifetime.signal, examinationsOf(loaded));
+  const explain = (loaded: LoadedCluster) => planPage(governed(loaded), examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
   cluster.endProgress();
   const follow = async () => {

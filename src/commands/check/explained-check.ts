@@ -9,12 +9,12 @@ import { buildFailoverModel } from '../../balancing/capacity/model/failover-mode
 import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/model/loss.ts';
 import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
-import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
-import type { LoadedCluster } from '../plan/cluster-source.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-cluster.ts';
 
 /**
  * The failure scenario to check. An empty scenario checks the same failures as a BalancePolicy's
@@ -47,11 +47,10 @@ const TOTAL_CPU_MS = 120_000;
  */
 export async function explainCheck(
   loaded: LoadedCluster,
-  settings: BalanceSettings,
   scenario: CheckScenario,
-  cpuMs = TOTAL_CPU_MS,
-  onProgress?: FailoverLimits['onProgress'],
+  { cpuMs = TOTAL_CPU_MS, onProgress }: Pick<FailoverLimits, 'onProgress'> & { readonly cpuMs?: number } = {},
 ) {
+  const settings = settingsOf(loaded);
   const { newNodes = [], growth = 0, isConfigured } = scenario;
   const [examined, { facts, assumption }] = await Promise.all([
     examineRunning(loaded),
@@ -113,25 +112,6 @@ function lossesOf(
   const losses = wholeDomains(cluster, placement);
   if (losses.length === 0) throw invalidInput('--domains: the policy has no placement.domains with nodes.');
   return losses;
-}
-
-/**
- * Reads the configuration and migration preconditions of every running guest, and returns the cluster with
- * that data added.
- */
-export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {
-  const { cluster } = loaded.inventory;
-  const running = cluster.guests.filter(
-    (guest) => !['stopped', 'unknown'].includes(guest.status) && loaded.hasExamination(guest),
-  );
-  const examined = await Promise.all(
-    running.map(async (guest) => {
-      const examination = await loaded.examine(guest);
-      const isLocked = examination.kind === 'Refused' && guest.lock !== undefined;
-      return [guest.vmid, isLocked ? await loaded.examineLocked(guest) : examination] as const;
-    }),
-  );
-  return withExaminations(cluster, new Map(examined));
 }
 
 export function describeUnmatchedExclusions(

@@ -1,3 +1,5 @@
+import { describeLoss } from '../../balancing/capacity/failover-summary.ts';
+import { evaluateNodeLoss, findLostCapacity } from '../../balancing/capacity/node-loss.ts';
 import { hiddenNetworkDetails } from '../../balancing/constraints/node-ties.ts';
 import { isLocal } from '../../balancing/constraints/volumes.ts';
 import { RESOURCE_NAMES } from '../../balancing/load/load-messages.ts';
@@ -14,10 +16,9 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit, PLANNING_CPU_MS } from '../../plan-worker/planning-time.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { describeUnmatchedExclusions, examineRunning } from '../check/explained-check.ts';
-import type { LoadedCluster } from '../plan/cluster-source.ts';
+import { describeUnmatchedExclusions } from '../check/explained-check.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-cluster.ts';
 import { withCommands } from './capacity-migrations.ts';
-import { checkUsedCapacity } from './used-capacity.ts';
 
 /** A new guest as the user describes it. */
 export interface PlaceRequest extends Omit<GuestRequest, 'like'> {
@@ -30,20 +31,20 @@ export interface PlaceRequest extends Omit<GuestRequest, 'like'> {
 }
 
 /** Finds the best node for each new guest, with notes about everything that limits the choice. */
-export async function explainChoice(cluster: LoadedCluster, settings: BalanceSettings, wanted: PlaceRequest) {
+export async function explainChoice(cluster: LoadedCluster, wanted: PlaceRequest) {
+  const settings = settingsOf(cluster);
   const { inventory } = cluster;
   const found = findModelGuest(inventory.cluster, wanted);
   const like =
     found && cluster.hasExamination(found) ? { ...found, examination: await cluster.examine(found) } : found;
   rejectUnknown(inventory, wanted);
-  const expected = modelNewGuest(inventory.cluster, { ...wanted, like }, settings);
+  const request = { ...wanted, like };
+  const expected = modelNewGuest(inventory.cluster, request, settings);
   const choices = placeMany(expected, wanted.count, settings, cpuTimeLimit(PLANNING_CPU_MS));
   const lacksCapacity = choices.some(({ best, overfilled }) => best === undefined || overfilled.length > 0);
-  const room =
-    wanted.makeRoom && lacksCapacity ? await makeRoom(cluster, { ...wanted, like }, settings) : undefined;
+  const room = wanted.makeRoom && lacksCapacity ? await makeRoom(cluster, request, settings) : undefined;
   const places = choices.flatMap(({ best }) => best?.name ?? []);
-  const withNewGuests = (known: Cluster) =>
-    withGuestsOn(modelNewGuest(known, { ...wanted, like }, settings), places);
+  const withNewGuests = (known: Cluster) => withGuestsOn(modelNewGuest(known, request, settings), places);
   const used = places.length === 0 ? undefined : await checkUsedCapacity(cluster, settings, withNewGuests);
   const notes = present([
     used?.note,
@@ -71,6 +72,41 @@ async function makeRoom(loaded: LoadedCluster, request: GuestRequest, settings: 
   const expected = modelNewGuest(cluster, request, settings);
   const room = findCapacityForGuest(expected, settings, cpuTimeLimit(PLANNING_CPU_MS));
   return room && withCommands(room, indexCluster(cluster, settings));
+}
+
+/**
+ * Returns a warning if new guests use up the cluster's failover capacity. `breaksPolicy` is true if the
+ * cluster satisfies `placement.failures` now, but would not after the guests are added.
+ *
+ * @param withNewGuests Adds the new guests to a cluster.
+ */
+async function checkUsedCapacity(
+  loaded: LoadedCluster,
+  settings: BalanceSettings,
+  withNewGuests: (cluster: Cluster) => Cluster,
+): Promise<{ readonly note: string; readonly breaksPolicy: boolean } | undefined> {
+  const { failures } = settings.placement;
+  const compare = (cluster: Cluster) => {
+    const { capacity } = evaluateNodeLoss(cluster, settings, cpuTimeLimit(PLANNING_CPU_MS / 5));
+    const loss =
+      capacity &&
+      findLostCapacity(withNewGuests(cluster), settings, capacity, cpuTimeLimit(PLANNING_CPU_MS / 2));
+    return { hadCapacity: capacity !== undefined, loss };
+  };
+  // Reading every guest's configuration is slow. Skip it if `placement.failures` is unset and a quick check
+  // without the configurations finds no problem.
+  if (failures === undefined && compare(loaded.inventory.cluster).loss === undefined) return undefined;
+  const { hadCapacity, loss } = compare(await examineRunning(loaded));
+  const setting = `placement.failures: ${failures}`;
+  if (loss !== undefined) {
+    const note = `This uses up the failover capacity${failures ? ` (${setting})` : ''}: if ${describeLoss(loss)} afterwards, no place is found for some guests.`;
+    return { note, breaksPolicy: failures !== undefined };
+  }
+  if (hadCapacity || failures === undefined) return undefined;
+  return {
+    note: `Even without new guests, no capacity was found for ${setting}. \`cslb check\` says why.`,
+    breaksPolicy: false,
+  };
 }
 
 function adviceFor({ makeRoom, count }: PlaceRequest): string {

@@ -1,5 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { BrokenRule, Execution, GuestMobility, OwnedMigration, PlanOutcome } from './plan-outcome.ts';
+import type { PlanInput } from '../files/plan-input.ts';
+import { defaultPolicy } from '../files/policy-file.ts';
+import { type PolicyOptions, withFlags } from './cluster-source.ts';
+import type { LoadedCluster } from './loaded-cluster.ts';
+import { type MaintenancePreview, previewMaintenances } from './maintenance-preview.ts';
+import {
+  type BrokenRule,
+  type Execution,
+  executionOf,
+  findOutcome,
+  type GuestMobility,
+  type OwnedMigration,
+  type PlanOutcome,
+} from './plan-outcome.ts';
+import type { PlanPreview } from './plan-preview.ts';
 
 interface Difference<T> {
   readonly added: readonly T[];
@@ -25,8 +39,25 @@ export interface Comparison {
   readonly failover: Versions<PlanOutcome['failover']>;
 }
 
-/** Compares what two versions of the manifests do to the same cluster. */
-export function compareOutcomes(before: PlanOutcome, after: PlanOutcome): Comparison {
+/**
+ * Previews the plan for the cluster's policy and the maintenances, and compares it with that for the earlier
+ * manifests. Their exclusions are not checked, so that a misspelled one cannot fail the change that corrects it.
+ */
+export async function comparePlans(
+  cluster: LoadedCluster,
+  maintenances: readonly MaintenancePreview[],
+  earlier: PlanInput,
+  options: PolicyOptions,
+): Promise<{ readonly preview: PlanPreview; readonly comparison: Comparison }> {
+  const { preview, outcome } = await findOutcome(cluster, maintenances, executionOf(cluster.policy));
+  const policy = withFlags(earlier.policy ?? defaultPolicy(), options);
+  const scope = { cluster, policy: earlier.policy && policy, subject: earlier.policy ?? cluster.policy };
+  const earlierMaintenances = await previewMaintenances(earlier.maintenances, scope);
+  const before = await findOutcome({ ...cluster, policy }, earlierMaintenances, executionOf(earlier.policy));
+  return { preview, comparison: compareOutcomes(before.outcome, outcome) };
+}
+
+function compareOutcomes(before: PlanOutcome, after: PlanOutcome): Comparison {
   const migrations = difference(before.migrations, after.migrations, ({ vmid, target, maintenance }) => [
     vmid,
     target,

@@ -1,9 +1,11 @@
 import { countOf, present } from '../../lib/text/listing.ts';
 import { GUEST, MIGRATION } from '../terminal/guest-columns.ts';
-import { noteLines, printable, wrapWithPrefix } from '../terminal/table.ts';
+import { printable, wrapWithPrefix } from '../terminal/table.ts';
 import type { Comparison } from './compare-outcomes.ts';
+import type { MaintenancePreview } from './maintenance-preview.ts';
 import type { ReportSection } from './markdown.ts';
 import type { Execution, GuestMobility, OwnedMigration, PlanOutcome } from './plan-outcome.ts';
+import type { PlanPreview } from './plan-preview.ts';
 
 const EXECUTIONS: Readonly<Record<Execution['state'], string>> = {
   NoPolicy: 'There is no policy',
@@ -22,7 +24,7 @@ export function describeExecution({ state, windows }: Execution): string {
 }
 
 /** Sums up a comparison in one sentence, which contains no text from users. */
-export function summarizeComparison(comparison: Comparison, isConclusive: boolean): string {
+export function summarizeComparison(comparison: Comparison, preview: PlanPreview): string {
   const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
   const counted = ({ length }: readonly unknown[], noun: string, what: string) =>
     length > 0 && `${countOf(length, noun)} ${what}`;
@@ -43,9 +45,16 @@ export function summarizeComparison(comparison: Comparison, isConclusive: boolea
     failover.changed && `failover ${failover.before.answer} becomes ${failover.after.answer}`,
   ]);
   if (changes.length > 0)
-    return `${isConclusive ? 'Changes' : 'Changes, as far as known'}: ${changes.join('; ')}`;
-  if (!isConclusive) return 'The effect of this change is not known';
+    return `${isConclusive(preview) ? 'Changes' : 'Changes, as far as known'}: ${changes.join('; ')}`;
+  if (!isConclusive(preview)) return 'The effect of this change is not known';
   return 'No difference in the plan for the cluster as it was read';
+}
+
+/** Whether the lack of a difference in the comparison means that the change does nothing. */
+function isConclusive({ plan, doubts, maintenances }: PlanPreview): boolean {
+  const mayActUnseen = (each: MaintenancePreview) =>
+    each.kind === 'Reboot' || (each.kind === 'LeftOut' && each.reason === 'Invalid');
+  return doubts.length === 0 && plan.result.kind !== 'Undecided' && !maintenances.some(mayActUnseen);
 }
 
 /** Lists a comparison in 80 columns, with + for what the change brings and - for what it removes. */
@@ -116,8 +125,4 @@ function describeMigration(migration: OwnedMigration): string {
 function describeGuest({ vmid, name, mobility, reason }: GuestMobility): string {
   const detail = mobility === 'Unknown' ? 'unless its configuration, which was not read, forbids it' : reason;
   return `${vmid} ${printable(name, 40)}${detail === null ? '' : `: ${detail}`}`;
-}
-
-export function textSection(title: string, sentences: readonly string[]): ReportSection {
-  return { title, lines: noteLines(sentences), syntax: 'text' };
 }

@@ -5,8 +5,7 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { commandPlanning, type Planning } from '../../migrations/plan/plan-migrations.ts';
 import { createBlockingPlanner } from '../../plan-worker/planner.ts';
-import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
-import type { LoadedCluster } from './cluster-source.ts';
+import type { LoadedCluster } from './loaded-cluster.ts';
 
 /**
  * Returns how to plan for a loaded cluster, as of the time when it was read.
@@ -14,7 +13,6 @@ import type { LoadedCluster } from './cluster-source.ts';
  */
 export function planningFor(
   cluster: LoadedCluster,
-  signal: AbortSignal,
   onExamined?: (vmid: number, examination: GuestExamination) => void,
 ): Planning {
   const proxmox: Planning['proxmox'] = {
@@ -28,35 +26,10 @@ export function planningFor(
     readFailoverFacts: () => failoverFactsOf(cluster),
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };
-  return commandPlanning({ proxmox, clock, signal }, createBlockingPlanner(cluster.onSearching));
-}
-
-/** Returns a cluster that reads everything at most once, so that all plans for it rest on the same data. */
-export function readingOnce(cluster: LoadedCluster): LoadedCluster {
-  let reboot: ReturnType<LoadedCluster['rebootFacts']> | undefined;
-  let facts: ReturnType<LoadedCluster['failoverFacts']> | undefined;
-  return {
-    ...cluster,
-    examine: oncePerGuest(cluster.examine),
-    examineLocked: oncePerGuest(cluster.examineLocked),
-    rebootFacts() {
-      reboot ??= cluster.rebootFacts();
-      return reboot;
-    },
-    failoverFacts() {
-      facts ??= cluster.failoverFacts();
-      return facts;
-    },
-  };
-}
-
-function oncePerGuest(examine: LoadedCluster['examine']): LoadedCluster['examine'] {
-  const known = new Map<number, Promise<GuestExamination>>();
-  return (guest: GuestOnNode) => {
-    const examination = known.get(guest.vmid) ?? examine(guest);
-    known.set(guest.vmid, examination);
-    return examination;
-  };
+  return commandPlanning(
+    { proxmox, clock, signal: cluster.signal },
+    createBlockingPlanner(cluster.onSearching),
+  );
 }
 
 /** Returns the failover facts. They are unreadable if a snapshot has only some, because a plan needs none. */

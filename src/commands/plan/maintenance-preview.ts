@@ -15,7 +15,7 @@ import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import type { InputMaintenance } from '../files/plan-input.ts';
-import type { LoadedCluster } from './cluster-source.ts';
+import type { LoadedCluster } from './loaded-cluster.ts';
 import { failoverFactsOf, planningFor } from './loaded-planning.ts';
 
 /** What `cslb plan` can say about a NodeMaintenance in its input. */
@@ -57,11 +57,19 @@ interface MaintenanceScope {
   readonly policy: BalancePolicy | undefined;
 }
 
+export async function previewMaintenances(
+  manifests: readonly InputMaintenance[],
+  scope: MaintenanceScope,
+): Promise<readonly MaintenancePreview[]> {
+  const previews: MaintenancePreview[] = [];
+  for (const manifest of manifests) previews.push(await previewManifest(manifest, scope));
+  return previews;
+}
+
 /** Previews a NodeMaintenance as if all its nodes were due, or says why there is nothing to show. */
-export async function previewManifest(
+async function previewManifest(
   { name, object, hasCluster }: InputMaintenance,
   scope: MaintenanceScope,
-  signal: AbortSignal,
 ): Promise<MaintenancePreview> {
   const { cluster, subject } = scope;
   const leftOut = (reason: LeftOutMaintenance['reason'], message: string) =>
@@ -87,12 +95,8 @@ export async function previewManifest(
       : ` If it has already begun, the policy does not use ${node}.`;
     return leftOut('Suspended', `It is suspended, and starts nothing.${held}`);
   }
-  const turns = await turnsOf(
-    spec,
-    selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory)),
-    scope,
-    signal,
-  );
+  const due = selected.filter((each) => !isAllowedOffline(spec, each, cluster.inventory));
+  const turns = await turnsOf(spec, due, scope);
   const shown = { name, hasWindows: spec.windows.length > 0, summary: summarizePreview(turns) };
   if (rebootsNodes(spec.action)) {
     const { permissions } = await cluster.rebootFacts();
@@ -117,7 +121,6 @@ async function turnsOf(
   spec: NodeMaintenanceSpec,
   nodes: readonly string[],
   { cluster, policy }: MaintenanceScope,
-  signal: AbortSignal,
 ): Promise<readonly NodeTurn[]> {
   // A manifest has no age yet, which matters only among several policies.
   const metadata = { name: '', namespace: '', uid: '', resourceVersion: '' };
@@ -135,7 +138,7 @@ async function turnsOf(
       surveys: new Map(surveys),
     },
     {
-      planning: planningFor(cluster, signal),
+      planning: planningFor(cluster),
       checkShutdown: async (_, vmids) => ({ ...NO_SHUTDOWN, vmids }),
     },
   );

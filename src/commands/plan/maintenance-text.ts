@@ -1,11 +1,10 @@
 import { needsPerson } from '../../api/remedies.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import { viewPreview } from '../../presentation/view-preview.ts';
-import type { TableView } from '../terminal/plan-lines.ts';
+import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { previewLines } from '../terminal/preview-lines.ts';
 import { noteLines } from '../terminal/table.ts';
 import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
-import { migrationLines } from './plan-table.ts';
 
 /** Says what became of a NodeMaintenance in the input. */
 export function describeMaintenance(preview: MaintenancePreview): string {
@@ -61,7 +60,7 @@ export function maintenanceLines(
       ...noteLines([`NodeMaintenance '${each.name}':`]),
       ...previewLines(viewPreview(each.summary), view.style),
       ...(each.kind === 'Drain' && each.migrations.length > 0
-        ? ['', ...migrationLines(each.migrations, view)]
+        ? ['', ...plannedLines(each.migrations, view)]
         : []),
     ])
     .slice(1);

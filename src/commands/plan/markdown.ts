@@ -8,7 +8,7 @@ export interface ReportSection {
   readonly title: string;
   readonly lines: readonly string[];
   /** With `diff`, lines that start with + or - are coloured. */
-  readonly syntax: 'text' | 'diff';
+  readonly syntax?: 'text' | 'diff';
 }
 
 /** GitHub accepts 65,536 characters in a comment. The rest is for titles, fences and a workflow's own text. */
@@ -27,7 +27,7 @@ export function formatMarkdown(headline: string, sections: readonly ReportSectio
   return [`### ${headline}\n`, ...blocks].join('\n');
 }
 
-function formatSection({ title, lines, syntax }: ReportSection, maxBytes: number): string {
+function formatSection({ title, lines, syntax = 'text' }: ReportSection, maxBytes: number): string {
   const kept: string[] = [];
   let bytes = 0;
   for (const line of lines) {

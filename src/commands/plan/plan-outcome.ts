@@ -11,17 +11,16 @@ import {
   type Violation,
 } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { examineRunning, explainCheck } from '../check/explained-check.ts';
+import { explainCheck } from '../check/explained-check.ts';
 import type { PlanInput } from '../files/plan-input.ts';
-import type { PlanOptions } from './cluster-source.ts';
-import { type LoadedCluster, settingsFor } from './cluster-source.ts';
-import { type ExplainedPlan, explainPlan } from './explained-plan.ts';
+import { examineRunning, type LoadedCluster, settingsOf } from './loaded-cluster.ts';
 import {
   type DrainPreview,
   drainsIn,
   type MaintenancePreview,
   withoutDrainedNodes,
 } from './maintenance-preview.ts';
+import { type PlanPreview, previewPlan } from './plan-preview.ts';
 
 /** What one version of the manifests does to a cluster, in the terms in which two versions are compared. */
 export interface PlanOutcome {
@@ -58,12 +57,6 @@ export interface BrokenRule extends Violation {
   readonly isRepairedByPlan: boolean;
 }
 
-/** One version of the manifests. */
-export interface ManifestVersion {
-  readonly policy: PlanInput['policy'];
-  readonly maintenances: readonly MaintenancePreview[];
-}
-
 const HIDDEN_GUESTS = 'The credentials may not see every guest: grant VM.Audit on /vms.';
 
 /**
@@ -72,22 +65,21 @@ const HIDDEN_GUESTS = 'The credentials may not see every guest: grant VM.Audit o
  */
 export async function findOutcome(
   loaded: LoadedCluster,
-  { policy, maintenances }: ManifestVersion,
-  flags: Omit<PlanOptions, 'policy'>,
-  signal: AbortSignal,
-): Promise<{ readonly explained: ExplainedPlan; readonly outcome: PlanOutcome }> {
-  const cluster = withoutDrainedNodes(loaded, maintenances);
-  const examined = await examineRunning(cluster);
+  maintenances: readonly MaintenancePreview[],
+  execution: Execution,
+): Promise<{ readonly preview: PlanPreview; readonly outcome: PlanOutcome }> {
+  const examined = await examineRunning(withoutDrainedNodes(loaded, maintenances));
   const examinations = new Map(
     examined.guests.flatMap(({ vmid, examination }) => (examination ? [[vmid, examination] as const] : [])),
   );
-  const explained = await explainPlan(cluster, { ...flags, policy }, signal, examinations);
-  const settings = settingsFor(explained.policy);
+  const preview = await previewPlan(loaded, maintenances, examinations);
+  const { cluster, plan } = preview;
+  const hasPolicy = execution.state !== 'NoPolicy';
   const drains = drainsIn(maintenances);
-  const planned = policy === undefined ? [] : explained.made.migrations;
-  const { nodes, guests } = explained.guests;
+  const planned = hasPolicy ? plan.migrations : [];
+  const { nodes, guests } = preview.guests;
   const outcome: PlanOutcome = {
-    execution: executionOf(policy),
+    execution,
     drains: drains.map(({ name, node }) => ({ maintenance: name, node })),
     migrations: [
       ...drains.flatMap(({ migrations, name }) => ownedBy(name, migrations)),
@@ -95,17 +87,17 @@ export async function findOutcome(
     ],
     guests: guests.map((guest) => {
       const drain = drains.find(({ node }) => node === guest.node);
-      const byPolicy = () => (policy === undefined ? 'there is no policy' : whyStays(guest, nodes));
+      const byPolicy = () => (hasPolicy ? whyStays(guest, nodes) : 'there is no policy');
       const reason = drain ? whyStaysInDrain(guest, drain) : byPolicy();
       const mobility = reason !== null ? 'Stays' : guest.unexamined ? 'Unknown' : 'Movable';
       return { vmid: guest.vmid, name: guest.name ?? '', mobility, reason };
     }),
-    brokenRules: brokenRules(examined, settings, drains, planned),
-    failover: failoverDuring(drains, await explainCheck(cluster, settings, {})),
+    brokenRules: brokenRules(examined, settingsOf(cluster), drains, planned),
+    failover: failoverDuring(drains, await explainCheck(cluster, {})),
   };
   const { facts } = await cluster.failoverFacts();
-  const doubts = facts.seesAllGuests ? explained.doubts : [...explained.doubts, HIDDEN_GUESTS];
-  return { explained: { ...explained, doubts }, outcome };
+  const doubts = facts.seesAllGuests ? preview.doubts : [...preview.doubts, HIDDEN_GUESTS];
+  return { preview: { ...preview, doubts }, outcome };
 }
 
 export function executionOf(policy: PlanInput['policy']): Execution {

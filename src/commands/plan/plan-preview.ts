@@ -1,76 +1,88 @@
-import { present } from '../../lib/text/listing.ts';
-import type { PlanInput } from '../files/plan-input.ts';
-import { defaultPolicy } from '../files/policy-file.ts';
-import type { LoadedCluster, PlanOptions } from './cluster-source.ts';
-import { withFlags } from './cluster-source.ts';
-import { type Comparison, compareOutcomes } from './compare-outcomes.ts';
-import { describeProblem, type ExplainedPlan, explainPlan } from './explained-plan.ts';
-import { type MaintenancePreview, previewManifest, withoutDrainedNodes } from './maintenance-preview.ts';
+import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
+import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
+import { withExaminations } from '../../balancing/model/cluster.ts';
+import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
+import { sumBy } from '../../lib/collections.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
+import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
+import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
+import { type Examinations, examineAll, type LoadedCluster, PLAN_TERMS } from './loaded-cluster.ts';
+import { planningFor } from './loaded-planning.ts';
+import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
-import { findOutcome } from './plan-outcome.ts';
 
-/** Everything that `cslb plan` has found out. */
+const MAX_NOTES_PER_KIND = 5;
+/** Each examination takes two or three requests. */
+const MAX_OTHER_EXAMINATIONS = 100;
+const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
+
+/** What a command has found out about a plan. The table, Markdown, JSON and the web UI all render this. */
 export interface PlanPreview {
-  readonly explained: ExplainedPlan;
+  /** The cluster as its policy sees it while the maintenances hold their nodes. */
+  readonly cluster: LoadedCluster;
+  readonly plan: Plan;
   readonly maintenances: readonly MaintenancePreview[];
-  readonly comparison?: Comparison;
+  readonly guests: ExplainedGuests;
+  readonly movability: Movability;
+  /** Everything that limits the plan. */
+  readonly notes: readonly string[];
+  /** The notes that neither the plan's summary nor its conditions repeat. */
+  readonly notesBesideStatus: readonly string[];
+  /** Why the plan may differ from the one for a quorate cluster that was read in full. */
+  readonly doubts: readonly string[];
 }
 
-export interface PreviewRequest {
-  readonly input: PlanInput;
-  /** The manifests before the change, if there is one to show. */
-  readonly earlier: PlanInput | undefined;
-  readonly flags: Omit<PlanOptions, 'policy'>;
-}
-
-/** Plans for the policy and the maintenances of the input, and compares the result with the earlier one. */
+/**
+ * Makes the plan of a policy that has no status yet.
+ *
+ * @param earlier The guests that were already examined. Planning reads only some guests, so these explain why
+ *   the others stay. With `ReadIfFew`, the others are read after planning, unless there are many.
+ */
 export async function previewPlan(
-  cluster: LoadedCluster,
-  request: PreviewRequest,
-  signal: AbortSignal,
+  loaded: LoadedCluster,
+  maintenances: readonly MaintenancePreview[],
+  earlier: Examinations | 'ReadIfFew',
 ): Promise<PlanPreview> {
-  const { input, earlier, flags } = request;
-  const { policy } = input;
-  const maintenances = await previewMaintenances(cluster, input, request, signal);
-  if (earlier === undefined) {
-    const remaining = withoutDrainedNodes(cluster, maintenances);
-    return { explained: await explainPlan(remaining, { ...flags, policy }, signal), maintenances };
-  }
-  const after = await findOutcome(cluster, { policy, maintenances }, flags, signal);
-  // The earlier policy is the one in force, so a misspelled exclusion in it must not fail the change that
-  // corrects it.
-  const governed = { ...cluster, policy: earlier.policy ?? defaultPolicy() };
-  const version = {
-    policy: earlier.policy,
-    maintenances: await previewMaintenances(cluster, earlier, request, signal),
+  const cluster = withoutDrainedNodes(loaded, maintenances);
+  const { inventory } = cluster;
+  const { spec } = cluster.policy;
+  const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
+  const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
+  const { plan, settings, clusterWithCooldowns } = await planPolicy(
+    planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination)),
+    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false, terms: PLAN_TERMS },
+    {},
+  );
+  const isUndecided = plan.result.kind === 'Undecided';
+  const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || isUndecided);
+  // The remarks come first, because what is read from here on has no bearing on the plan.
+  const remarks = {
+    notes: [...notesOnInput(plan, cluster, plan.problems), ...notesOnResult(plan)],
+    notesBesideStatus: notesOnInput(plan, cluster, besideStatus),
+    doubts: doubtsAbout(cluster, examinations),
   };
-  const before = await findOutcome(governed, version, flags, signal);
+  const others = earlier === 'ReadIfFew' ? await examineOthers(cluster, examinations) : [];
+  const known = withExaminations(clusterWithCooldowns, new Map([...examinations, ...others]));
+  const movability = assessMovability(known, settings, { hasVmPreconditions: cluster.unseen().length === 0 });
   return {
-    explained: after.explained,
+    cluster,
+    plan,
     maintenances,
-    comparison: compareOutcomes(before.outcome, after.outcome),
+    guests: explainGuests(known, plan, settings),
+    movability,
+    ...remarks,
   };
 }
 
-/** Previews the maintenances of `version`, which is the request's input or its earlier one. */
-export async function previewMaintenances(
-  cluster: LoadedCluster,
-  version: PlanInput,
-  { input, flags }: PreviewRequest,
-  signal: AbortSignal,
-): Promise<readonly MaintenancePreview[]> {
-  // Maintenances without a policy beside them inherit from the one of the configuration file or the snapshot.
-  const given = input.policy === undefined ? cluster.policy : version.policy;
-  const policy = given && withFlags(given, { proxlbTags: flags.proxlbTags });
-  const scope = { cluster, policy, subject: version.policy ?? input.policy };
-  const previews: MaintenancePreview[] = [];
-  for (const each of version.maintenances) previews.push(await previewManifest(each, scope, signal));
-  return previews;
+/** Counts the migrations of the policy and of the drains. */
+export function countMigrations({ plan, maintenances }: PlanPreview): number {
+  return sumBy([plan, ...drainsIn(maintenances)], ({ migrations }) => migrations.length);
 }
 
 /** Returns the findings on which `--strict` fails. */
-export function warningsOf({ explained, maintenances }: PlanPreview): readonly string[] {
-  const { made: plan, doubts } = explained;
+export function warningsOf({ plan, doubts, maintenances }: PlanPreview): readonly string[] {
   return present([
     ...doubts,
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
@@ -79,10 +91,83 @@ export function warningsOf({ explained, maintenances }: PlanPreview): readonly s
   ]);
 }
 
-/** Whether the lack of a difference in the comparison means that the change does nothing. */
-export function isConclusive({ explained, maintenances }: PlanPreview): boolean {
-  const mayActUnseen = (each: MaintenancePreview) =>
-    each.kind === 'Reboot' || (each.kind === 'LeftOut' && each.reason === 'Invalid');
-  const { doubts, made } = explained;
-  return doubts.length === 0 && made.result.kind !== 'Undecided' && !maintenances.some(mayActUnseen);
+/** Examines the running guests that planning has not read, if that takes only a moment. */
+async function examineOthers(
+  { inventory, hasExamination, examine }: LoadedCluster,
+  examinations: Examinations,
+) {
+  const { guests } = inventory.cluster;
+  const others = guests.filter(
+    (each) => each.status === 'running' && !examinations.has(each.vmid) && hasExamination(each),
+  );
+  return others.length > MAX_OTHER_EXAMINATIONS ? [] : await examineAll(others, examine);
+}
+
+function doubtsAbout(
+  { inventory, hasExamination }: LoadedCluster,
+  examinations: Examinations,
+): readonly string[] {
+  const unread = inventory.cluster.guests.flatMap((guest) => {
+    const examination = examinations.get(guest.vmid);
+    if (examination?.kind === 'Unread') return [`${guest.vmid} (${examination.detail})`];
+    return guest.status === 'running' && !hasExamination(guest)
+      ? [`${guest.vmid} (not in the snapshot)`]
+      : [];
+  });
+  return present([
+    !inventory.quorate && NO_QUORUM,
+    dataProblem(inventory.cluster)?.message,
+    unread.length > 0 &&
+      `${countOf(unread.length, 'guest')} could not be read: ${abbreviateList(unread, 3)}.`,
+  ]);
+}
+
+function notesOnInput(
+  plan: Plan,
+  { inventory, unseen, assumed, hasExamination }: LoadedCluster,
+  listed: Plan['problems'],
+): readonly string[] {
+  const { cluster, quorate } = inventory;
+  const absent = cluster.nodes.flatMap((node) =>
+    node.availability === 'Online' ? [] : [`${node.name} takes no part: ${node.detail}.`],
+  );
+  const unreadable = cluster.unreadable.map(({ vmid, detail }) => `Guest ${vmid} is left alone: ${detail}.`);
+  const problems = listed.map(describeProblem);
+  const unexamined = plan.migrations
+    .filter(({ vmid, type, source }) => !hasExamination({ vmid, type, node: source }))
+    .map(({ vmid }) => String(vmid));
+  return present([
+    ...unseen(),
+    !quorate && NO_QUORUM,
+    ...shortened(absent, 'more nodes take no part.'),
+    ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
+    assumed(),
+    unexamined.length > 0 &&
+      (unexamined.length === plan.migrations.length
+        ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
+        : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
+    ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
+    quorate &&
+      plan.postponed &&
+      `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,
+  ]);
+}
+
+function describeProblem({ kind, subject, reason }: PlacementProblem): string {
+  return `In ${fieldOf(kind)}, ${subject} ${reason}.`;
+}
+
+function notesOnResult(plan: Plan): readonly string[] {
+  return present([
+    plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
+    describeUnmet(plan),
+    ...describePlanningTimeout(plan),
+    plan.result.kind === 'Exhausted' && `${plan.result.reason}.`,
+    plan.advice?.message,
+  ]);
+}
+
+function shortened(messages: readonly string[], more: string): readonly string[] {
+  if (messages.length <= MAX_NOTES_PER_KIND) return messages;
+  return [...messages.slice(0, MAX_NOTES_PER_KIND), `${messages.length - MAX_NOTES_PER_KIND} ${more}`];
 }

@@ -1,11 +1,11 @@
 import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
-import type { Imbalance, NodeAssessment, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
-import { plannedSteps } from '../../presentation/view-migrations.ts';
+import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { LOADS } from '../terminal/guest-columns.ts';
-import { movabilityLines, planLines, type TableView } from '../terminal/plan-lines.ts';
+import { movabilityLines, plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import {
   type ItemColumn,
@@ -16,7 +16,7 @@ import {
   wrapText,
   wrapWithPrefix,
 } from '../terminal/table.ts';
-import type { ExplainedPlan } from './explained-plan.ts';
+import type { PlanPreview } from './plan-preview.ts';
 
 const MAX_NAMED_GUESTS = 3;
 
@@ -24,15 +24,16 @@ const MAX_NAMED_GUESTS = 3;
  * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
  * the cluster is balanced and what the migrations would change.
  */
-export function formatPlan(explained: ExplainedPlan, view: TableView): string {
-  const { made: plan, notes, movabilitySummary } = explained;
+export function formatPlan(preview: PlanPreview, view: TableView): string {
+  const { cluster, plan, notes, movability } = preview;
+  const movabilitySummary = summarizeMovability(movability, cluster.allowanceTerms);
   const { style } = view;
   const summary = movabilityLines(movabilitySummary, view);
   return paragraphs([
     movabilitySummary?.isFew ? summary : [],
     nodeLines(plan.nodes, style),
-    plan.migrations.length > 0 ? migrationLines(plan.migrations, view) : [],
-    stayingLines(explained, view),
+    plannedLines(plan.migrations, view),
+    stayingLines(preview, view),
     movabilitySummary?.isFew ? [] : summary,
     noteLines(notes),
     wrapText(verdict(plan, style)),
@@ -60,20 +61,16 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
   return tableOf(nodes, columns, style);
 }
 
-export function migrationLines(migrations: readonly PlannedMigration[], view: TableView): readonly string[] {
-  return planLines(plannedSteps(migrations), view);
-}
-
 /** Groups the guests that stay by their reason, and names the first of each group, or all in a verbose view. */
-export function stayingLines({ made, guests }: ExplainedPlan, { isVerbose }: TableView): string[] {
-  const listed = new Set(made.skipped.map(({ vmid }) => vmid));
+export function stayingLines({ plan, guests }: PlanPreview, { isVerbose }: TableView): string[] {
+  const listed = new Set(plan.skipped.map(({ vmid }) => vmid));
   // The plan does not know about the guests that were examined after it was made.
   const later = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
     name !== undefined && detail !== undefined && reason in BLOCK_REASONS && !listed.has(vmid)
       ? [{ vmid, name, reason: detail }]
       : [],
   );
-  const skipped = [...made.skipped, ...later].sort((left, right) => left.vmid - right.vmid);
+  const skipped = [...plan.skipped, ...later].sort((left, right) => left.vmid - right.vmid);
   if (skipped.length === 0) return [];
   const groups = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
     ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
@@ -109,14 +106,19 @@ export function verdict(plan: Plan, style: Style): string {
     plan.idleBelow !== undefined && describeIdleness(plan.idleBelow),
     plan.fullNodes.length > 0 && describeFullNodes(plan.fullNodes),
   ]).join('; ');
-  if (plan.result.kind === 'Balanced' && plan.violations?.length)
-    return `${style('yellow', 'Not as required')}: ${found}; ${outlook}.`;
-  if (plan.result.kind === 'Balanced') return `${style('green', 'Balanced')}: ${found}; ${outlook}.`;
+  return `${styledResult(plan, style)}: ${found}; ${outlook}.`;
+}
+
+function styledResult(
+  { result, violations = [], imbalance, fullNodes, idleBelow }: Plan,
+  style: Style,
+): string {
+  if (result.kind === 'Balanced')
+    return violations.length > 0 ? style('yellow', 'Not as required') : style('green', 'Balanced');
+  const { value = 0, tolerance, resources } = imbalance;
   const isLoadFine =
-    plan.fullNodes.length === 0 &&
-    resources.length > 0 &&
-    (plan.idleBelow !== undefined || (value ?? 0) <= tolerance);
-  return `${style('yellow', isLoadFine ? 'Not as required' : 'Not balanced')}: ${found}; ${outlook}.`;
+    fullNodes.length === 0 && resources.length > 0 && (idleBelow !== undefined || value <= tolerance);
+  return style('yellow', isLoadFine ? 'Not as required' : 'Not balanced');
 }
 
 function spreads(resources: Imbalance['resources']): string {

@@ -1,30 +1,32 @@
+import { unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
-import { movabilityText } from '../../presentation/movability-summary.ts';
-import type { TableView } from '../terminal/plan-lines.ts';
+import { movabilityText, summarizeMovability } from '../../presentation/movability-summary.ts';
+import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
-import {
-  comparisonSections,
-  describeExecution,
-  summarizeComparison,
-  textSection,
-} from './comparison-text.ts';
-import { drainsIn, type MaintenancePreview } from './maintenance-preview.ts';
+import type { Comparison } from './compare-outcomes.ts';
+import { comparisonSections, describeExecution, summarizeComparison } from './comparison-text.ts';
+import { readTimeOf } from './loaded-cluster.ts';
+import type { MaintenancePreview } from './maintenance-preview.ts';
 import { maintenanceLines, maintenanceNotes } from './maintenance-text.ts';
 import { formatMarkdown } from './markdown.ts';
 import { executionOf } from './plan-outcome.ts';
-import { isConclusive, type PlanPreview, warningsOf } from './plan-preview.ts';
+import { countMigrations, type PlanPreview, warningsOf } from './plan-preview.ts';
 import { migrationReport, planReport } from './plan-report.ts';
-import { formatPlan, migrationLines, nodeLines, stayingLines, verdict } from './plan-table.ts';
+import { formatPlan, nodeLines, stayingLines, verdict } from './plan-table.ts';
 
 const PLAIN_VIEW: TableView = { columns: 80, style: plainStyle, isVerbose: false };
 
 /** Formats the plan and its drains for the terminal, or the comparison if there is one. */
-export function previewTable(preview: PlanPreview, view: TableView): string {
-  const { explained, maintenances, comparison } = preview;
+export function previewTable(
+  preview: PlanPreview,
+  comparison: Comparison | undefined,
+  view: TableView,
+): string {
+  const { notes, doubts, maintenances } = preview;
   const aboutMaintenances = noteLines(maintenanceNotes(maintenances));
   if (comparison === undefined) {
-    const plan = formatPlan(explained, view);
+    const plan = formatPlan(preview, view);
     if (maintenances.length === 0) return plan;
     return `${plan}\n${paragraphs([maintenanceLines(maintenances, view), aboutMaintenances])}`;
   }
@@ -32,53 +34,52 @@ export function previewTable(preview: PlanPreview, view: TableView): string {
   return paragraphs([
     ...sections.map(({ title, lines }) => [view.style('bold', `${title}:`), ...lines]),
     maintenanceLines(maintenances, view),
-    noteLines([...new Set([...explained.notes, ...explained.doubts])]),
+    noteLines(unique([...notes, ...doubts])),
     aboutMaintenances,
-    noteLines([`${summarizeComparison(comparison, isConclusive(preview))}.`]),
+    noteLines([`${summarizeComparison(comparison, preview)}.`]),
   ]);
 }
 
 /** Formats a review comment: the comparison if there is one, and then the whole plan. */
-export function previewMarkdown(preview: PlanPreview): string {
-  const { explained, maintenances, comparison } = preview;
-  const { made, policy, notes, time, movabilitySummary: summary } = explained;
+export function previewMarkdown(preview: PlanPreview, comparison: Comparison | undefined): string {
+  const { cluster, plan, maintenances, movability, notes } = preview;
+  const summary = summarizeMovability(movability, cluster.allowanceTerms);
   const warnings = warningsOf(preview);
-  const count = [made, ...drainsIn(maintenances)].reduce((sum, each) => sum + each.migrations.length, 0);
   const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
-  const headline = [
+  const headline = present([
     comparison
-      ? summarizeComparison(comparison, isConclusive(preview))
-      : `Plan: ${countOf(count, 'migration')}`,
-    ...(leftOut > 0 ? [`${countOf(leftOut, 'NodeMaintenance')} left out`] : []),
-    ...(warnings.length > 0 ? [countOf(warnings.length, 'warning')] : []),
-  ].join('; ');
-  const block = (title: string, lines: readonly string[]) => ({ title, lines, syntax: 'text' }) as const;
+      ? summarizeComparison(comparison, preview)
+      : `Plan: ${countOf(countMigrations(preview), 'migration')}`,
+    leftOut > 0 && `${countOf(leftOut, 'NodeMaintenance')} left out`,
+    warnings.length > 0 && countOf(warnings.length, 'warning'),
+  ]).join('; ');
+  const text = (title: string, sentences: readonly string[]) => ({ title, lines: noteLines(sentences) });
   return formatMarkdown(headline, [
-    textSection('Warnings', warnings),
-    textSection('Maintenances', maintenanceNotes(maintenances)),
+    text('Warnings', warnings),
+    text('Maintenances', maintenanceNotes(maintenances)),
     ...(comparison
       ? comparisonSections(comparison)
-      : [textSection('Whether the plan runs', [describeExecution(executionOf(policy))])]),
-    block('Drains and reboots', maintenanceLines(maintenances, PLAIN_VIEW)),
-    textSection(
-      "The policy's plan",
-      present([verdict(made, plainStyle), summary && movabilityText(summary)]),
-    ),
-    block('Its migrations', made.migrations.length > 0 ? migrationLines(made.migrations, PLAIN_VIEW) : []),
-    block('Guests that stay', stayingLines(explained, PLAIN_VIEW)),
-    block('Nodes', nodeLines(made.nodes, plainStyle)),
-    textSection('Notes', [
-      `The cluster was read at ${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC.`,
+      : [text('Whether the plan runs', [describeExecution(executionOf(cluster.policy))])]),
+    { title: 'Drains and reboots', lines: maintenanceLines(maintenances, PLAIN_VIEW) },
+    text("The policy's plan", present([verdict(plan, plainStyle), summary && movabilityText(summary)])),
+    { title: 'Its migrations', lines: plannedLines(plan.migrations, PLAIN_VIEW) },
+    { title: 'Guests that stay', lines: stayingLines(preview, PLAIN_VIEW) },
+    { title: 'Nodes', lines: nodeLines(plan.nodes, plainStyle) },
+    text('Notes', [
+      `The cluster was read at ${readTimeOf(cluster)}.`,
       ...notes.filter((note) => !warnings.includes(note)),
     ]),
   ]);
 }
 
 /** Returns the output of `cslb plan --output json|yaml`. */
-export function previewReport({ explained, maintenances, comparison }: PlanPreview): object {
+export function previewReport(
+  { plan, movability, maintenances }: PlanPreview,
+  comparison: Comparison | undefined,
+): object {
   return {
-    ...planReport(explained.made),
-    movability: explained.movability,
+    ...planReport(plan),
+    movability,
     ...(maintenances.length > 0 && { maintenances: maintenances.map(maintenanceReport) }),
     ...(comparison && { comparison }),
   };

@@ -1,7 +1,9 @@
+import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { STOPPED_GUEST_MEMORY } from '../../migrations/record/migration-record.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
 import { type MovabilitySummary, movabilityText } from '../../presentation/movability-summary.ts';
+import { plannedSteps } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
 import type { Style } from './style.ts';
@@ -60,6 +62,11 @@ export function planLines(steps: readonly StepView[], view: TableView): readonly
     remark: ({ type, memory, state }) =>
       type === 'lxc' && state === 'Waiting' && memory !== STOPPED_GUEST_MEMORY ? 'It restarts.' : undefined,
   });
+}
+
+/** Formats the migrations of a plan that was just made, if it has any. */
+export function plannedLines(migrations: readonly PlannedMigration[], view: TableView): readonly string[] {
+  return migrations.length === 0 ? [] : planLines(plannedSteps(migrations), view);
 }
 
 /**

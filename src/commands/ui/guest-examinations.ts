@@ -1,20 +1,13 @@
-import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
-import type { LoadedCluster } from '../plan/cluster-source.ts';
+import { type Examinations, examineAll, type LoadedCluster } from '../plan/loaded-cluster.ts';
 
-type Examinations = ReadonlyMap<number, GuestExamination>;
-
-/**
- * Examines every guest that a snapshot has data for. Examining a guest means reading its configuration and
- * migration preconditions.
- */
-export async function examineRecorded({
+/** Examines every guest that a snapshot has data for. */
+export function examineRecorded({
   inventory,
   hasExamination,
   examine,
 }: LoadedCluster): Promise<Examinations> {
-  const guests = inventory.cluster.guests.filter(hasExamination);
-  return new Map(await Promise.all(guests.map(async (guest) => [guest.vmid, await examine(guest)] as const)));
+  return examineAll(inventory.cluster.guests.filter(hasExamination), examine);
 }
 
 /**

@@ -1,8 +1,6 @@
 import { type ConditionUpdate, withConditions } from '../../api/condition-updates.ts';
-import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
-import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
@@ -21,15 +19,16 @@ import type { ClusterView, FailoverView, NodeView } from '../../presentation/clu
 import { viewCluster } from '../../presentation/view-cluster.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
-import { type LoadedCluster, type PlanOptions, settingsFor } from '../plan/cluster-source.ts';
-import { type ExplainedPlan, explainPlan } from '../plan/explained-plan.ts';
+import { type Examinations, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
+import { maintenanceNotes } from '../plan/maintenance-text.ts';
+import { type PlanPreview, previewPlan } from '../plan/plan-preview.ts';
 import { pageAssets } from './assets.ts';
 import { savedDocument } from './document.ts';
 import { publishState, type UiFeed } from './feed.ts';
 
 /** What the web UI shows without the operator. */
 export interface PlanPage {
-  readonly explained: ExplainedPlan;
+  readonly preview: PlanPreview;
   readonly view: ClusterView;
 }
 
@@ -61,63 +60,52 @@ export const REFRESH_MS = 30_000;
  */
 const FAILOVER_CPU_MS = 2_000;
 
-/**
- * Makes a plan, and adds the result of `cslb check` if the policy has `placement.failures`.
- *
- * @param examinations Guest configurations and migration preconditions that were already read, by VMID. They
- *   make the failover check cheap, so each node then gets a failover result even without
- *   `placement.failures`.
- */
-export async function explainForUi(
-  loaded: LoadedCluster,
-  planOptions: PlanOptions,
-  signal: AbortSignal,
-  examinations?: ReadonlyMap<number, GuestExamination>,
-): Promise<PlanPage> {
-  const explained = await explainPlan(loaded, planOptions, signal, examinations);
-  const failover = await checkFailover(loaded, explained.policy, examinations);
-  return { explained, view: viewOfflinePlan(explained, loaded, failover) };
+/** Makes a plan for a cluster whose guests were examined as far as `examinations` has them. */
+export async function planPage(cluster: LoadedCluster, examinations: Examinations): Promise<PlanPage> {
+  const preview = await previewPlan(cluster, [], examinations);
+  const examine: LoadedCluster['examine'] = async ({ vmid }) =>
+    examinations.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
+  // The check is cheap without reading guests, so each node gets a verdict even without `placement.failures`.
+  return { preview, view: viewOfflinePlan(preview, await checkFailover({ ...cluster, examine })) };
 }
 
-async function checkFailover(
-  loaded: LoadedCluster,
-  policy: BalancePolicy,
-  examinations: ReadonlyMap<number, GuestExamination> | undefined,
-): Promise<FailoverResult> {
-  const isRequired = policy.spec.placement.failures !== undefined;
-  if (!isRequired && examinations === undefined) return {};
-  const examine: LoadedCluster['examine'] = async ({ vmid }) =>
-    examinations?.get(vmid) ?? { kind: 'Unread', detail: 'it has not been read yet' };
-  const facts = await loaded.failoverFacts();
-  const check = await explainCheck(
-    { ...loaded, ...(examinations && { examine }), failoverFacts: async () => facts },
-    settingsFor(policy),
-    {},
-    FAILOVER_CPU_MS,
-  );
+/** Renders a plan as a self-contained HTML file. */
+export async function renderPlanHtml(preview: PlanPreview): Promise<string> {
+  const { cluster } = preview;
+  const view = viewOfflinePlan(preview, requiresFailover(cluster) ? await checkFailover(cluster) : {});
+  const state = createPlanFeed(`Read ${readTimeOf(cluster)}`, { preview, view }).state();
+  return savedDocument(await pageAssets(), { state, guests: { [view.id]: [contentsOf(preview)] } });
+}
+
+function requiresFailover({ policy }: LoadedCluster): boolean {
+  return policy.spec.placement.failures !== undefined;
+}
+
+async function checkFailover(cluster: LoadedCluster): Promise<FailoverResult> {
+  const check = await explainCheck(cluster, {}, { cpuMs: FAILOVER_CPU_MS });
   const verdicts = nodeVerdicts(check).map((verdict) => ({
     ...verdict,
-    message: present([verdict.message, facts.assumption]).join(' '),
+    message: present([verdict.message, check.assumption]).join(' '),
   }));
   const { answer, message } = check;
-  return { verdicts, failover: isRequired ? { answer, message } : undefined };
+  return { verdicts, failover: requiresFailover(cluster) ? { answer, message } : undefined };
 }
 
 /** Returns the conditions of a BalancePolicy with this plan, except for `SurvivesNodeLoss`. */
-function conditionsOf(
-  { made, policy }: ExplainedPlan,
-  { inventory, unseen }: LoadedCluster,
-): readonly ConditionUpdate[] {
+function conditionsOf({
+  plan,
+  cluster: { inventory, policy, unseen },
+}: PlanPreview): readonly ConditionUpdate[] {
   const { cluster, quorate } = inventory;
   // Use `Acting`, because other activities add advice about the policy's mode to the condition messages. That
   // advice does not apply without the operator.
   const activity = { kind: 'Acting' } as const;
   const { spec } = policy;
   return [
-    ...evaluatedConditions(made, activity, dataProblem(cluster)).map((each) =>
+    ...evaluatedConditions(plan, activity, dataProblem(cluster)).map((each) =>
       each.type === 'Ready' && !quorate ? NO_QUORUM : each,
     ),
-    drainedCondition({ spec, cluster, seesAllGuests: unseen().length === 0, plan: made, activity }),
+    drainedCondition({ spec, cluster, seesAllGuests: unseen().length === 0, plan, activity }),
   ];
 }
 
@@ -130,7 +118,7 @@ export interface PlanFeed extends UiFeed {
 
 export function createPlanFeed(source: string, first: PlanPage): PlanFeed {
   let latest = first;
-  let samples = withSample([], first.explained);
+  let samples = withSample([], first.preview);
   const published = publishState({
     source,
     clusters: [first.view],
@@ -140,10 +128,10 @@ export function createPlanFeed(source: string, first: PlanPage): PlanFeed {
   const { publish, state } = published;
   return {
     ...published,
-    guests: async () => [contentsOf(latest.explained)],
+    guests: async () => [contentsOf(latest.preview)],
     show(page) {
       latest = page;
-      samples = withSample(samples, page.explained);
+      samples = withSample(samples, page.preview);
       const loadSeries = viewLoadSeries({ loadSeries: samples }, REFRESH_MS);
       publish({ clusters: [{ ...page.view, loadSeries }], outage: null });
     },
@@ -154,42 +142,35 @@ export function createPlanFeed(source: string, first: PlanPage): PlanFeed {
   };
 }
 
-/** Renders a plan as a self-contained HTML file. */
-export async function renderPlanHtml(page: PlanPage): Promise<string> {
-  const date = new Date(page.explained.time).toISOString().slice(0, 16).replace('T', ' ');
-  const state = createPlanFeed(`Read ${date} UTC`, page).state();
-  const guests = Object.fromEntries(state.clusters.map(({ id }) => [id, [contentsOf(page.explained)]]));
-  return savedDocument(await pageAssets(), { state, guests });
-}
-
-function contentsOf({ name, guests }: ExplainedPlan): ReportContents {
-  return reportContents(name, guests.nodes, guests.guests);
+function contentsOf({ cluster, guests }: PlanPreview): ReportContents {
+  return reportContents(cluster.name, guests.nodes, guests.guests);
 }
 
 /**
  * Builds the cluster view for a plan that was made without the operator. The plan is converted to a
  * BalancePolicy status, so that `viewCluster` can be reused.
  */
-function viewOfflinePlan(
-  plan: ExplainedPlan,
-  loaded: LoadedCluster,
-  { failover, verdicts }: FailoverResult,
-): ClusterView {
-  const { name, made, time, movability } = plan;
+function viewOfflinePlan(preview: PlanPreview, { failover, verdicts }: FailoverResult): ClusterView {
+  const { cluster, plan, maintenances, movability } = preview;
+  const { name } = cluster;
+  const time = cluster.inventory.proxmoxTime;
   const evaluated = formatTime(time);
   const verdict = failover ? [{ ...FAILOVER_CONDITIONS[failover.answer], message: failover.message }] : [];
-  const spec = { ...plan.policy.spec, clusterRef: { name } };
+  const spec = { ...cluster.policy.spec, clusterRef: { name } };
   const status = {
-    ...planStatusFields(made, 'offline', evaluated),
-    conditions: withConditions([], [...conditionsOf(plan, loaded), ...verdict], 0, time),
-    evaluation: evaluationOf(made, undefined, time),
+    ...planStatusFields(plan, 'offline', evaluated),
+    conditions: withConditions([], [...conditionsOf(preview), ...verdict], 0, time),
+    evaluation: evaluationOf(plan, undefined, time),
     lastEvaluationTime: evaluated,
     movability,
   };
   const view = viewCluster(
-    { name, policy: { spec, status }, maintenances: [], reports: [contentsOf(plan)] },
+    { name, policy: { spec, status }, maintenances: [], reports: [contentsOf(preview)] },
     time,
   );
+  const omitted = maintenances
+    .filter(({ kind }) => kind !== 'LeftOut')
+    .map((each) => `This page leaves out the preview of '${each.name}': use --output table.`);
   const nodes = verdicts ? view.nodes.map((node) => withVerdict(node, verdicts)) : view.nodes;
   return {
     ...view,
@@ -197,8 +178,8 @@ function viewOfflinePlan(
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why: made.result.kind !== 'Undecided' ? summarize(made, SHOWN_SEPARATELY) : '',
-    notes: plan.notesBesideStatus,
+    why: plan.result.kind !== 'Undecided' ? summarize(plan, SHOWN_SEPARATELY) : '',
+    notes: [...preview.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted],
     failover,
   };
 }
@@ -212,11 +193,11 @@ function withVerdict(node: NodeView, verdicts: readonly NodeVerdict[]): NodeView
   return { ...node, failover: { answer: verdict.answer, message: verdict.message, guestsDown } };
 }
 
-function withSample(samples: readonly string[], { made, policy, time }: ExplainedPlan): readonly string[] {
-  const { drainNodes } = policy.spec.placement;
+function withSample(samples: readonly string[], { plan, cluster }: PlanPreview): readonly string[] {
+  const { drainNodes } = cluster.policy.spec.placement;
   return appendLoadSample(samples, {
-    timeMs: time,
-    nodes: made.nodes,
+    timeMs: cluster.inventory.proxmoxTime,
+    nodes: plan.nodes,
     drainNodes,
     intervalMs: REFRESH_MS,
     migrated: 0,

@@ -1,7 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { type LoadedCluster, readSnapshot } from '../../../src/commands/plan/cluster-source.ts';
-import { explainPlan } from '../../../src/commands/plan/explained-plan.ts';
+import {
+  type Examinations,
+  type LoadedCluster,
+  readSnapshot,
+} from '../../../src/commands/plan/loaded-cluster.ts';
+import { previewPlan } from '../../../src/commands/plan/plan-preview.ts';
 import { examineInBackground, examineRecorded } from '../../../src/commands/ui/guest-examinations.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
@@ -21,9 +25,8 @@ describe('what cslb ui reports of a guest with a device that no plan wants to mo
     seen = await readSnapshot(labs.save('lab.json', stdout), recordedIo());
   });
 
-  async function report(examinations: Parameters<typeof explainPlan>[3]) {
-    const wanted = { policy: undefined, strategy: undefined };
-    return (await explainPlan(seen, wanted, new AbortController().signal, examinations)).guests.guests[0];
+  async function report(examinations: Examinations) {
+    return (await previewPlan(seen, [], examinations)).guests.guests[0];
   }
 
   it('is the device, for a snapshot', async () => {

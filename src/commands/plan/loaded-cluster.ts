@@ -1,0 +1,223 @@
+import { basename } from 'node:path';
+import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
+import {
+  type Cluster,
+  type FailoverFacts,
+  type Guest,
+  withExaminations,
+} from '../../balancing/model/cluster.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
+import { getOrCreate } from '../../lib/collections.ts';
+import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
+import { printableJson } from '../../lib/text/untrusted-text.ts';
+import { balanceSettings } from '../../policy/settings.ts';
+import type { AllowanceTerms } from '../../presentation/movability-summary.ts';
+import { createReadOnlyUser } from '../../proxmox/access/read-only-user.ts';
+import { examineGuest } from '../../proxmox/guests/examine-guest.ts';
+import { createTargetChecks } from '../../proxmox/guests/target-checks.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
+import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
+import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
+import { bind, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
+import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
+import type { CommandIo } from '../command.ts';
+import type { LiveCluster } from '../connection/live-cluster.ts';
+import { nameOf, readText } from '../files/manifest-file.ts';
+import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
+import { snapshotLimit } from '../files/snapshot-limit.ts';
+import { type RebootFacts, readRebootFacts } from './reboot-facts.ts';
+
+/** How messages name settings: by flag if the setting has one, and otherwise by policy field. */
+export const PLAN_TERMS: SettingTerms = {
+  ...SPEC_TERMS,
+  chooseOptimize: 'try --strategy Optimize',
+  honourProxlbTags: 'use --proxlb-tags',
+};
+
+/** A cluster as a command has read it, live or from a snapshot. */
+export interface LoadedCluster {
+  /** The cluster's name, or the name of the snapshot file. */
+  readonly name: string;
+  readonly inventory: Inventory;
+  /** The policy in force: that of the options, the configuration file or the snapshot, or else the default one. */
+  readonly policy: BalancePolicy;
+  /** Cancels the reads below, and the search for a plan. */
+  readonly signal: AbortSignal;
+  /** Whether the guest's configuration and migration preconditions are available. */
+  hasExamination(guest: GuestOnNode): boolean;
+  /** Reads the guest's configuration and migration preconditions, which show whether it can leave its node. */
+  examine(guest: GuestOnNode): Promise<GuestExamination>;
+  /**
+   * Like `examine`, but for a locked guest. Reads only the configuration, which is enough to determine the
+   * nodes on which the guest can restart.
+   */
+  examineLocked(guest: GuestOnNode): Promise<GuestExamination>;
+  /**
+   * Reads the quorum votes, the Ceph state and the user's privileges. If a snapshot lacks this data, defaults
+   * are returned and `assumption` holds a warning.
+   */
+  failoverFacts(): Promise<{ readonly facts: FailoverFacts; readonly assumption?: string }>;
+  /** Reads what a NodeMaintenance needs to know besides the failover facts. */
+  rebootFacts(): Promise<RebootFacts>;
+  /** Returns a note that lists the API paths that the snapshot lacks, for which harmless defaults were used. */
+  assumed(): string | undefined;
+  /** Returns notes about data that the credentials may not read. */
+  unseen(): readonly string[];
+  /** How the user allows restarts and copies, if not in a BalancePolicy. */
+  readonly allowanceTerms?: AllowanceTerms;
+  /** Is called often while a plan is searched for. */
+  readonly onSearching?: () => void;
+}
+
+export function settingsOf({ policy }: LoadedCluster): BalanceSettings {
+  return { ...balanceSettings(policy.spec), terms: PLAN_TERMS };
+}
+
+/** Formats when the cluster was read, such as `2026-01-31 12:00 UTC`. */
+export function readTimeOf({ inventory }: LoadedCluster): string {
+  return `${new Date(inventory.proxmoxTime).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+export async function readLiveCluster(
+  { name, client }: LiveCluster,
+  signal: AbortSignal,
+): Promise<LoadedCluster> {
+  return {
+    ...readsOf(await readInventoryOnce(client, signal), client, signal),
+    name,
+    policy: defaultPolicy(),
+    hasExamination: () => true,
+    assumed: () => undefined,
+  };
+}
+
+/**
+ * Loads a cluster from a snapshot file; `-` is standard input.
+ * @throws OperatorError `InvalidInput` if the file is not a snapshot
+ */
+export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedCluster> {
+  const text = await readText(file, io, snapshotLimit());
+  const parse = async (): Promise<unknown> => JSON.parse(printableJson(text));
+  const json = await orInvalidInput(parse(), (why) => `${nameOf(file)}: is not valid JSON: ${why}.`);
+  const { inventory, reader } = await readInventoryIn(json, file);
+  const reads = readsOf(inventory, reader, NEVER_ABORTED);
+  const hasFailoverFacts = ['/cluster/config/nodes', '/cluster/config/qdevice', '/access/permissions'].some(
+    reader.has,
+  );
+  return {
+    ...reads,
+    name: file === '-' ? 'cluster' : basename(file, '.json'),
+    policy: reader.policy === undefined ? defaultPolicy() : checkPolicy(nameOf(file), reader.policy),
+    // A container needs only its configuration, because Proxmox VE 8 has no migration precondition endpoint
+    // for containers.
+    hasExamination: (guest) =>
+      reader.has(guestPath(guest, 'config')) &&
+      (guest.type === 'lxc' ||
+        reader.has(guestPath(guest, 'migrate')) ||
+        reader.wasLocked(guestPath(guest, 'migrate'))),
+    failoverFacts: hasFailoverFacts ? reads.failoverFacts : async () => assumeFailoverFacts(inventory),
+    assumed() {
+      const paths = reader.assumed().join(', ');
+      return paths === '' ? undefined : `Not in the snapshot and assumed to be harmless: ${paths}.`;
+    },
+  };
+}
+
+/** Returns the failover facts for a snapshot of an earlier release, which did not record them. */
+function assumeFailoverFacts({
+  cluster: { nodes },
+  quorate,
+}: Inventory): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
+  const members = nodes.map(({ name, availability }) => ({
+    node: name,
+    votes: 1,
+    isOnline: availability !== 'Offline',
+  }));
+  return {
+    facts: {
+      quorum: { kind: 'Read', value: { members, qdevice: undefined, ...(!quorate && { isLost: true }) } },
+      ceph: { kind: 'Read', value: undefined },
+      seesAllGuests: true,
+    },
+    assumption: 'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
+  };
+}
+
+async function readInventoryIn(json: unknown, file: string) {
+  try {
+    const reader = createSnapshotReader(json);
+    return { inventory: await readInventoryOnce(reader), reader };
+  } catch (error) {
+    // The responses come from the file, so any error in them means that the file is invalid.
+    throw isOperatorError(error) ? invalidInput(`${nameOf(file)}: ${error.message}`, error) : error;
+  }
+}
+
+/** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
+function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal) {
+  const { reader, configReader, notes } = createReadOnlyUser(given);
+  const targetChecks = createTargetChecks(reader);
+  targetChecks.setCluster(inventory.cluster);
+  const bound = bind(given, signal);
+  return {
+    inventory,
+    signal,
+    failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
+    rebootFacts: () => readRebootFacts(bound, inventory.cluster),
+    examine: (guest: GuestOnNode) => examineGuest(reader, guest, signal, targetChecks),
+    examineLocked: (guest: GuestOnNode) => examineGuest(configReader, guest, signal, targetChecks),
+    unseen: notes,
+  };
+}
+
+/** Returns a cluster that reads everything at most once, so that all plans for it rest on the same data. */
+export function readingOnce(cluster: LoadedCluster): LoadedCluster {
+  let reboot: ReturnType<LoadedCluster['rebootFacts']> | undefined;
+  let facts: ReturnType<LoadedCluster['failoverFacts']> | undefined;
+  return {
+    ...cluster,
+    examine: oncePerGuest(cluster.examine),
+    examineLocked: oncePerGuest(cluster.examineLocked),
+    rebootFacts() {
+      reboot ??= cluster.rebootFacts();
+      return reboot;
+    },
+    failoverFacts() {
+      facts ??= cluster.failoverFacts();
+      return facts;
+    },
+  };
+}
+
+function oncePerGuest(examine: LoadedCluster['examine']): LoadedCluster['examine'] {
+  const known = new Map<number, Promise<GuestExamination>>();
+  return (guest) => getOrCreate(known, guest.vmid, () => examine(guest));
+}
+
+/** Guests' configurations and migration preconditions, by VMID. */
+export type Examinations = ReadonlyMap<number, GuestExamination>;
+
+export async function examineAll(
+  guests: readonly Guest[],
+  examine: (guest: Guest) => Promise<GuestExamination>,
+): Promise<Examinations> {
+  return new Map(await Promise.all(guests.map(async (guest) => [guest.vmid, await examine(guest)] as const)));
+}
+
+/** Returns the cluster with the examination of every running guest. */
+export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {
+  const { cluster } = loaded.inventory;
+  const running = cluster.guests.filter(
+    (guest) => !['stopped', 'unknown'].includes(guest.status) && loaded.hasExamination(guest),
+  );
+  const examinations = await examineAll(running, async (guest) => {
+    const examination = await loaded.examine(guest);
+    const isLocked = examination.kind === 'Refused' && guest.lock !== undefined;
+    return isLocked ? await loaded.examineLocked(guest) : examination;
+  });
+  return withExaminations(cluster, examinations);
+}
