@@ -20,8 +20,8 @@ export async function knownFingerprints(
   file: string,
   { stderr }: Pick<CommandIo, 'stderr'>,
 ): Promise<readonly string[]> {
-  const text = await orInvalidInput(readIfPresent(file), (why) => `${file}: cannot be read: ${why}.`);
-  const lines = (text ?? '').split('\n').filter((line) => line.trim() !== '');
+  const text = (await orInvalidInput(readIfPresent(file), (why) => `${file}: cannot be read: ${why}.`)) ?? '';
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
   const known = lines.map((line) => {
     const [fingerprint = '', endpoint = ANY_ENDPOINT] = line.trim().split(/\s+/).reverse();
     return { endpoint, fingerprint };
@@ -35,8 +35,10 @@ export async function knownFingerprints(
   );
   if (added.length > 0) {
     const newLines = added.map(({ endpoint, fingerprint }) => `${endpoint} ${fingerprint}\n`).join('');
+    // A file that was edited by hand may lack its last line break.
+    const lead = text === '' || text.endsWith('\n') ? '' : '\n';
     await orInvalidInput(
-      makePrivateDirectory(dirname(file)).then(() => appendFile(file, newLines, { mode: 0o600 })),
+      makePrivateDirectory(dirname(file)).then(() => appendFile(file, lead + newLines, { mode: 0o600 })),
       (why) => `${file}: cannot be written, so no certificate can be remembered: ${why}.`,
     );
   }

@@ -124,6 +124,19 @@ describe('how commands connect to a cluster', () => {
     expect(added).to.deep.equal(second);
   });
 
+  it('keeps the last known certificate of a file without a final line break when it adds one', async () => {
+    const lab = await labs.start();
+    const env = withoutCa(lab);
+    const file = join(labs.folder, 'state', 'cslb', 'known-certificates');
+    await plan(env, ['--trust-on-first-use']);
+    const own = readFileSync(file, 'utf8');
+    const other = `https://127.0.0.1:1 ${new X509Certificate(lab.simulator.caCertificate).fingerprint256}`;
+    writeFileSync(file, other);
+    await plan(env, ['--trust-on-first-use']);
+
+    expect(readFileSync(file, 'utf8')).to.equal(`${other}\n${own}`);
+  });
+
   it('accepts any certificate only with --insecure, and warns', async () => {
     const lab = await labs.start();
     const { code, stderr } = await plan(lab.env, ['--insecure']);
