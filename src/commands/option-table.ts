@@ -169,9 +169,14 @@ export function parseOptionValue(
           .map(check)
       : check(text);
   }
-  if (/^(1|true|yes|on)$/i.test(text)) return true;
+  if (isTrueText(text)) return true;
   if (/^(0|false|no|off)$/i.test(text)) return false;
   throw usageError(`${variable} must be true or false, not '${text}'.`);
+}
+
+/** Whether the text of a variable or a configuration file turns a flag on. */
+export function isTrueText(text: string): boolean {
+  return /^(1|true|yes|on)$/i.test(text);
 }
 
 /**

@@ -5,6 +5,7 @@ import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import { isTrueText } from '../option-table.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import {
   fileHeader,
@@ -34,7 +35,7 @@ export async function openConfigFile(
   return {
     name: file,
     stored,
-    isDryRun: document.get('dry_run') === true,
+    isDryRun: isTrueText(String(document.get('dry_run'))),
     wasSingleNode: existing?.wasSingleNode ?? false,
     async save({ endpoints, tokenId, tokenSecret, ca }) {
       set('proxmox_node', endpoints);

@@ -108,6 +108,12 @@ describe('cslb init and tokens that expire', () => {
       .and.not.include('dry_run');
   });
 
+  it('asks again to remove a `dry_run` that the file still has', async () => {
+    const cluster = await start();
+    await init(cluster);
+    expect((await init(cluster)).stderr).to.include('remove `dry_run`');
+  });
+
   it('replaces an expired token without being asked', async () => {
     const cluster = await start();
     await init(cluster, '--token-days', '30');
