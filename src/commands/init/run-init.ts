@@ -236,10 +236,14 @@ async function applyChanges(
   return access;
 }
 
-async function reportExpiry({ reader, options, destination, io }: InitContext, { tokenId }: ClusterAccess) {
+async function reportExpiry(
+  { reader, options, destination, io }: InitContext,
+  { tokenId, tokenSecret }: ClusterAccess,
+) {
   const known = await unlessError(readTokenExpiry(reader, tokenId).then((expiresAt) => ({ expiresAt })));
   const { expiresAt } = known ?? {};
-  await destination.saveExpiry?.(expiresAt);
+  // If the expiry cannot be read, a stored one remains true for as long as the token is the same.
+  if (known || tokenSecret !== destination.stored?.tokenSecret) await destination.saveExpiry?.(expiresAt);
   if (expiresAt !== undefined) {
     report(
       io,

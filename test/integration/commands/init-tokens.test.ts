@@ -114,6 +114,18 @@ describe('cslb init and tokens that expire', () => {
     expect((await init(cluster)).stderr).to.include('remove `dry_run`');
   });
 
+  it('keeps the stored expiry of a token if it cannot be read again', async () => {
+    const cluster = await start();
+    await init(cluster, '--token-days', '30');
+    const before = config();
+    cluster.simulator.control.addFault({
+      matches: { method: 'GET', path: /^\/access\/users\/cslb/ },
+      effect: { kind: 'answer', status: 403, reason: 'Permission check failed', body: undefined },
+    });
+    expect((await init(cluster)).code).to.equal(0);
+    expect(config()).to.include('token_expires').and.equal(before);
+  });
+
   it('replaces an expired token without being asked', async () => {
     const cluster = await start();
     await init(cluster, '--token-days', '30');
