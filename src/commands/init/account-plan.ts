@@ -1,9 +1,10 @@
+import { DAY_MS, formatDuration } from '../../lib/duration.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { type AccountChange, type Accounts, userOfToken } from '../../proxmox/access/account.ts';
 import { PRIVILEGES_BY_FEATURE } from '../../proxmox/access/missing-privileges.ts';
 import type { TokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { type ClusterAccess, PENDING_SECRET } from './destination.ts';
-import { tokenLifetimeMs } from './token-lifetime.ts';
+import type { InitOptions } from './init-options.ts';
 
 /**
  * The value of a Proxmox user's `comment` field that marks the user as created by the init command. Later
@@ -11,22 +12,17 @@ import { tokenLifetimeMs } from './token-lifetime.ts';
  */
 export const USER_COMMENT = 'Created by cslb init';
 
-export type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
+const DEFAULT_LIFETIME_MS = 365 * DAY_MS;
+
+type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
 type StoredToken = Pick<ClusterAccess, 'tokenId' | 'tokenSecret'>;
 
-interface AccountRequest {
-  /** The value of `--account`. */
-  readonly account: string | undefined;
-  readonly features: readonly Feature[];
+/** What decides about the token, besides the options. */
+interface TokenFacts {
   readonly stored: StoredToken | undefined;
-  /** The name for a new token. It must be unique, so that each installation has its own token. */
-  readonly tokenName: string;
-  readonly tokenComment: string;
-  /** The value of `--token-days`. */
-  readonly tokenDays: number | undefined;
-  readonly tokenPolicy: TokenPolicy;
-  /** Whether `--replace-token` was given. An expired token is replaced in any case. */
-  readonly replacesToken: boolean;
+  /** The comment for a new token. */
+  readonly comment: string;
+  readonly policy: TokenPolicy;
 }
 
 export interface AccountPlan extends StoredToken {
@@ -35,35 +31,45 @@ export interface AccountPlan extends StoredToken {
   readonly replaced?: string;
 }
 
+/** Returns the features whose privileges every token must have. */
+export function featuresOf({ maintenance }: InitOptions): readonly Feature[] {
+  return maintenance ? ['balance', 'maintenance'] : ['balance'];
+}
+
+/** A token of `init` can also see VNets and start guests, which only some clusters need. A supplied one need not. */
+function grantedFeatures(options: InitOptions): readonly Feature[] {
+  return [...featuresOf(options), 'sdn', ...(options.maintenance ? (['shutdown'] as const) : [])];
+}
+
 /**
  * Returns the Proxmox role, user, token and ACL changes that are still needed, in execution order.
  * @throws OperatorError `InvalidInput` if a required user or role already exists and cannot be reused
  */
-export function planAccount(accounts: Accounts, request: AccountRequest): AccountPlan {
-  const { stored } = request;
+export function planAccount(accounts: Accounts, options: InitOptions, facts: TokenFacts): AccountPlan {
+  const { stored } = facts;
   const owner = accounts.users.find(({ name }) => stored && name === userOfToken(stored.tokenId));
   const isOwnerManaged = owner?.comment === USER_COMMENT;
   const isWorking = stored && stored.tokenSecret !== PENDING_SECRET && findToken(accounts, stored.tokenId);
-  if (isWorking && request.account !== undefined && owner?.name !== `${request.account}@pve`) {
+  if (isWorking && options.account !== undefined && owner?.name !== `${options.account}@pve`) {
     throw invalidInput(
       `The set-up already uses token ${stored.tokenId}: omit --account, or delete that token in Proxmox VE first.`,
     );
   }
   // A token that was supplied with --token-id is kept, and its permissions are left alone.
   if (isWorking && !isOwnerManaged) {
-    if (request.replacesToken)
+    if (options.replacesToken)
       throw invalidInput(
         `The token ${stored.tokenId} was not created by init: create its successor yourself, and pass it with --token-id.`,
       );
     return { tokenId: stored.tokenId, tokenSecret: stored.tokenSecret, changes: [] };
   }
-  const account = request.account ?? (isOwnerManaged ? owner.name.replace(/@pve$/, '') : 'cslb');
+  const account = options.account ?? (isOwnerManaged ? owner.name.replace(/@pve$/, '') : 'cslb');
   const user = `${account}@pve`;
   const userChanges = planUser(accounts, user);
-  const token = planToken(accounts, user, request);
+  const token = planToken(accounts, user, options, facts);
   const isGranted = (role: string) =>
     token.changes.length === 0 && [user, token.tokenId].every((id) => hasRole(accounts, id, role));
-  const ungranted = request.features
+  const ungranted = grantedFeatures(options)
     .map((feature) => ({ feature, role: `${account}-${feature}` }))
     .filter(({ role }) => !isGranted(role));
   const grant = { kind: 'Grant', tokenId: token.tokenId, roles: ungranted.map(({ role }) => role) } as const;
@@ -132,19 +138,19 @@ function planUser({ users }: Accounts, user: string): readonly AccountChange[] {
   );
 }
 
-function planToken(accounts: Accounts, user: string, request: AccountRequest): AccountPlan {
-  const { stored, tokenName, tokenComment: comment } = request;
+function planToken(
+  accounts: Accounts,
+  user: string,
+  options: InitOptions,
+  { stored, comment, policy }: TokenFacts,
+): AccountPlan {
   const own = stored && userOfToken(stored.tokenId) === user ? stored : undefined;
   const existing = own && findToken(accounts, own.tokenId);
   const isUsed = existing !== undefined && own?.tokenSecret !== PENDING_SECRET;
-  if (own && isUsed && !request.replacesToken && !hasExpired(existing, accounts))
+  if (own && isUsed && !options.replacesToken && !hasExpired(existing, accounts))
     return { tokenId: own.tokenId, tokenSecret: own.tokenSecret, changes: [] };
-  const tokenId = own && !isUsed ? own.tokenId : `${user}!${tokenName}`;
-  const lifetimeMs = tokenLifetimeMs({
-    days: request.tokenDays,
-    policy: request.tokenPolicy,
-    succeedsExpiring: existing?.expiresAt !== undefined,
-  });
+  const tokenId = own && !isUsed ? own.tokenId : `${user}!${options.tokenName}`;
+  const lifetimeMs = tokenLifetimeMs(options.tokenDays, policy, existing?.expiresAt !== undefined);
   const expiresAt = lifetimeMs && accounts.proxmoxTime + lifetimeMs;
   const create = { kind: 'CreateToken', tokenId, comment, expiresAt } as const;
   if (isUsed) return { tokenId, tokenSecret: PENDING_SECRET, changes: [create], replaced: existing.id };
@@ -155,4 +161,23 @@ function planToken(accounts: Accounts, user: string, request: AccountRequest): A
     tokenSecret: PENDING_SECRET,
     changes: existing ? [{ kind: 'DeleteToken', tokenId }, create] : [create],
   };
+}
+
+/**
+ * Returns how many milliseconds a new token lasts, or undefined if it does not expire.
+ * @param succeedsExpiring Whether the token succeeds one that expires.
+ * @throws OperatorError `InvalidInput` if the datacenter's policy forbids the requested lifetime
+ */
+function tokenLifetimeMs(
+  days: number | undefined,
+  policy: TokenPolicy,
+  succeedsExpiring: boolean,
+): number | undefined {
+  const { requiresExpiry, maxLifetimeMs = Number.POSITIVE_INFINITY } = policy;
+  if (days === undefined)
+    return requiresExpiry || succeedsExpiring ? Math.min(DEFAULT_LIFETIME_MS, maxLifetimeMs) : undefined;
+  if (days * DAY_MS <= maxLifetimeMs) return days * DAY_MS;
+  const limit =
+    maxLifetimeMs < DAY_MS ? formatDuration(maxLifetimeMs) : `${Math.floor(maxLifetimeMs / DAY_MS)} days`;
+  throw invalidInput(`The datacenter's token policy allows at most ${limit}: lower or omit --token-days.`);
 }

@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { type Document, parseDocument } from 'yaml';
-import { invalidInput } from '../../lib/errors.ts';
+import { invalidInput, isOperatorError } from '../../lib/errors.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
+import type { CommandIo } from '../command.ts';
 import { isTrueText } from '../option-table.ts';
+import { plan } from '../plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import {
   fileHeader,
@@ -14,6 +16,7 @@ import {
   readOwnFile,
   writePrivateFile,
 } from './private-file.ts';
+import { printSection } from './progress.ts';
 
 const INITIAL_SETTINGS = `
 strategy: Optimize
@@ -24,7 +27,8 @@ dry_run: true # Remove this line to migrate guests.
 export async function openConfigFile(
   file: string,
   cluster: ClusterName,
-): Promise<Omit<Destination, 'finish'> & { readonly isDryRun: boolean }> {
+  io: CommandIo,
+): Promise<Destination> {
   await rejectPackageConfig(file);
   const existing = await readOwnFile(file, cluster, '--config-file');
   const document = existing?.document ?? parseDocument(fileHeader(cluster.identity) + INITIAL_SETTINGS);
@@ -35,7 +39,6 @@ export async function openConfigFile(
   return {
     name: file,
     stored,
-    isDryRun: isTrueText(String(document.get('dry_run'))),
     wasSingleNode: existing?.wasSingleNode ?? false,
     async save({ endpoints, tokenId, tokenSecret, ca }) {
       set('proxmox_node', endpoints);
@@ -50,8 +53,32 @@ export async function openConfigFile(
       set('token_expires', time);
       await write();
     },
+    async finish(access) {
+      await showFirstPlan(file, access, io);
+      const isDryRun = isTrueText(String(document.get('dry_run')));
+      const next = isDryRun ? 'Next, remove `dry_run` from the file and run:' : 'To migrate guests, run:';
+      printSection(io, `Nothing was migrated. ${next}`, [
+        commandLine('cslb', 'balance', '--config-file', file),
+      ]);
+    },
     undo: `${commandLine('rm', '-f', file)} ${shellQuote(file)}.ca-*.pem`,
   };
+}
+
+/**
+ * Runs `cslb plan` with the new configuration file. `CSLB_` environment variables are ignored,
+ * because they may hold the admin's credentials, which would override the token in the file.
+ */
+async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
+  const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
+  io.stderr.write('\n');
+  await plan.run(['--config-file', file], { ...io, env }).catch((error: unknown) => {
+    if (!isOperatorError(error, 'Unreachable')) throw error;
+    throw invalidInput(
+      `This machine cannot reach ${endpoints.join(', ')}: run the command again with an --endpoint that it can reach.`,
+      error,
+    );
+  });
 }
 
 /**

@@ -5,7 +5,6 @@ import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { CommandIo } from '../command.ts';
 import { backendOf } from '../connection/connection-options.ts';
 import { planAccount } from './account-plan.ts';
-import { accountRequest } from './account-request.ts';
 import type { InitOptions } from './init-options.ts';
 import { report } from './progress.ts';
 
@@ -27,21 +26,13 @@ export function printDryRun(
       '--dry-run cannot read the token to replace: omit it, because init asks before it changes anything.',
     );
   if (options.login['token-id'] !== undefined) {
-    report(
-      io,
-      'warning',
-      "these commands apply only if --token-id is an admin's token; any other token is stored as it is",
-    );
+    const warning =
+      "these commands apply only if --token-id is an admin's token; any other token is stored as it is";
+    report(io, 'warning', warning);
   }
-  const { changes, tokenId } = planAccount(
-    { roles: [], users: [], acl: [], proxmoxTime: io.clock.now() },
-    {
-      ...accountRequest(options),
-      tokenPolicy: NO_TOKEN_POLICY,
-      stored: undefined,
-      tokenComment: `For ${program}`,
-    },
-  );
+  const accounts = { roles: [], users: [], acl: [], proxmoxTime: io.clock.now() };
+  const facts = { stored: undefined, comment: `For ${program}`, policy: NO_TOKEN_POLICY };
+  const { changes, tokenId } = planAccount(accounts, options, facts);
   const { login, endpoints } = options;
   const isHttps = backendOf(login) === 'https';
   const repeated = Object.entries({

@@ -1,14 +1,15 @@
+import { randomBytes } from 'node:crypto';
 import { usageError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
 import { endpointOf } from '../connection/connection.ts';
-import {
-  backendOf,
-  CONNECTION_OPTIONS,
-  type ConnectionSettings,
-  connectionSettings,
-} from '../connection/connection-options.ts';
-import { type OptionValues, variablesOf } from '../option-table.ts';
+import { backendOf, CONNECTION_OPTIONS, connectionSettings } from '../connection/connection-options.ts';
+import { type OptionValues, patternFormat, variablesOf } from '../option-table.ts';
 import { MAX_ENDPOINTS } from './discovery.ts';
+
+const ACCOUNT = patternFormat(
+  "a name of letters, digits and dashes that does not start with 'pve'",
+  /^(?!pve)[a-z][a-z\d-]{0,39}$/i,
+);
 
 /** The options that `cslb init` and `kubectl cslb init` share. */
 export const INIT_OPTIONS = {
@@ -23,15 +24,12 @@ export const INIT_OPTIONS = {
   endpoint: { value: 'HOST', many: true, help: 'store these endpoints instead of the discovered ones' },
   account: {
     value: 'NAME',
-    form: {
-      name: "a name of letters, digits and dashes that does not start with 'pve'",
-      matches: (text: string) => /^(?!pve)[a-z][a-z\d-]{0,39}$/i.test(text),
-    },
+    form: ACCOUNT,
     help: 'the Proxmox user to create, and the prefix of its roles; default cslb',
   },
   'token-days': {
     value: 'DAYS',
-    form: { name: 'a number of days from 1 to 9999', matches: (text: string) => /^[1-9]\d{0,3}$/.test(text) },
+    form: patternFormat('a number of days from 1 to 9999', /^[1-9]\d{0,3}$/),
     help: 'let a new token expire; default: never, or within a year if the datacenter requires it or the old token expires',
   },
   'replace-token': { help: 'store a new token with the same roles; the old one stays valid' },
@@ -51,6 +49,8 @@ const {
  * admin's credentials are never sent to an unverified server.
  */
 export const LOGIN_OPTIONS = loginOptions;
+
+const DEFAULT_LOGIN = { 'proxmox-user': 'root@pam' };
 
 export const LOGIN_HELP = `The login is root@pam by default. A token that can manage users or permissions is used like an admin's password, and
 is not stored. Any other token is stored as it is, and nothing is created in Proxmox VE.`;
@@ -72,14 +72,8 @@ export function readInitOptions(
   // Accept `--ca-file` even with the ssh and local backends, because the CA is stored for later HTTPS
   // connections.
   const { 'ca-file': caFile, ...others } = values;
-  const login: ConnectionSettings = {
-    ...connectionSettings(
-      { ...others, 'proxmox-node': hosts },
-      { ...io, env },
-      { 'proxmox-user': 'root@pam' },
-    ),
-    ...(caFile !== undefined && { 'ca-file': caFile }),
-  };
+  const settings = connectionSettings({ ...others, 'proxmox-node': hosts }, { ...io, env }, DEFAULT_LOGIN);
+  const login = { ...settings, 'ca-file': caFile ?? settings['ca-file'] };
   const [host = 'localhost'] = hosts;
   if (hosts.length > 1 || (hosts.length === 0 && backendOf(login) !== 'local')) {
     throw usageError('init needs one HOST: the name or address of any node of the cluster.');
@@ -93,6 +87,8 @@ export function readInitOptions(
     login,
     endpoints,
     account: values.account,
+    /** The name for a new token. It is random, so that each installation has its own token. */
+    tokenName: `init-${randomBytes(4).toString('hex')}`,
     tokenDays: values['token-days'] === undefined ? undefined : Number(values['token-days']),
     replacesToken: values['replace-token'] === true,
     totp: values.totp,

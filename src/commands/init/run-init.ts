@@ -21,20 +21,19 @@ import {
 import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
 import { readTokenExpiry, readTokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
+import { inspectCertificate } from '../../proxmox/client/tls-agent.ts';
 import { type ClusterMember, readClusterStatus } from '../../proxmox/responses/cluster.ts';
 import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
 import { readText } from '../files/manifest-file.ts';
 import { accountWarnings, undoCommands } from './account-advice.ts';
-import { planAccount } from './account-plan.ts';
-import { accountRequest, featuresOf } from './account-request.ts';
+import { type AccountPlan, featuresOf, planAccount } from './account-plan.ts';
 import { type ClusterAccess, type Destination, type OpenDestination, PENDING_SECRET } from './destination.ts';
 import { discoverEndpoints, MAX_ENDPOINTS } from './discovery.ts';
 import type { InitOptions } from './init-options.ts';
 import { logIn, type Session } from './login.ts';
 import { confirm, printList, printSection, report } from './progress.ts';
-import { verifyNewEndpoints } from './verify-endpoints.ts';
 
 interface InitContext extends Session {
   readonly options: InitOptions;
@@ -51,7 +50,7 @@ export async function runInit(options: InitOptions, io: CommandIo, open: OpenDes
     const context = { ...session, options, io, destination };
     const { changes, undo, replaced, ...token } = await planCredentials(context);
     const planned = { ...token, ...(await chooseEndpoints(context, nodes)) };
-    if (options.endpoints) await verifyNewEndpoints(planned, destination, io);
+    if (options.endpoints) await verifyNewEndpoints(context, planned);
     report(io, 'done', `cluster ${cluster.name}: ${planned.endpoints.join(', ')}`);
     const hasChanges = await confirmChanges(context, changes, planned);
     const access = await (replaced === undefined ? setUpToken : replaceToken)(context, changes, planned);
@@ -83,26 +82,19 @@ async function readCluster(reader: BoundReader) {
   return { name, identity, formerIdentities, nodes };
 }
 
-async function planCredentials({ client, reader, existingToken, options, destination, io }: InitContext) {
+async function planCredentials(
+  context: InitContext,
+): Promise<AccountPlan & { readonly undo?: ReturnType<typeof undoCommands> }> {
+  const { client, reader, existingToken, options, destination, io } = context;
   if (existingToken) {
     if (options.replacesToken)
       throw usageError("--replace-token needs an admin's login: omit it to store the token of --token-id.");
     await requirePrivileges(reader, options);
-    return {
-      tokenId: existingToken.id,
-      tokenSecret: existingToken.secret,
-      changes: [],
-      undo: undefined,
-      replaced: undefined,
-    };
+    return { tokenId: existingToken.id, tokenSecret: existingToken.secret, changes: [] };
   }
-  const [accounts, tokenPolicy] = await Promise.all([readAccounts(reader), readTokenPolicy(reader)]);
-  const plan = planAccount(accounts, {
-    ...accountRequest(options),
-    tokenPolicy,
-    stored: destination.stored,
-    tokenComment: `Stored in ${destination.name}`,
-  });
+  const [accounts, policy] = await Promise.all([readAccounts(reader), readTokenPolicy(reader)]);
+  const comment = `Stored in ${destination.name}`;
+  const plan = planAccount(accounts, options, { stored: destination.stored, comment, policy });
   const missing = await missingAdminPrivileges(reader, plan.changes);
   for (const warning of accountWarnings(accounts, plan)) report(io, 'warning', warning);
   if (missing.length === 0) return { ...plan, undo: undoCommands(accounts, plan) };
@@ -123,29 +115,51 @@ async function chooseEndpoints(
   const caFile = options.login['ca-file'];
   const givenCa = https?.connection.caCertificates ?? (caFile && (await readText(caFile, io, SMALL_FILE)));
   if (givenCa !== undefined) checkCaCertificates(givenCa, '--ca-file');
-  if (stored?.endpoints.length && !options.endpoints) {
-    if (givenCa !== undefined && givenCa.trim() !== stored.ca) {
-      report(io, 'warning', '--ca-file differs from the stored CA, which is replaced only with --endpoint');
-    }
-    if (!wasSingleNode) return { endpoints: stored.endpoints, ca: stored.ca };
-    const found = discoverEndpoints({
-      ...(await readClusterCertificates(reader, nodes)),
-      login: https,
-      ca: stored.ca,
-    });
-    const added = found.ca?.trim() === stored.ca ? found.endpoints : [];
-    const endpoints = new Set([...(endpointsInUse ?? stored.endpoints), ...added]);
-    return { endpoints: [...endpoints].slice(0, MAX_ENDPOINTS), ca: stored.ca };
+  const discover = async (ca: string | undefined, endpoints?: readonly string[]) =>
+    discoverEndpoints({ ...(await readClusterCertificates(reader, nodes)), login: https, endpoints, ca });
+  if (!stored?.endpoints.length || options.endpoints) {
+    const { endpoints, ca, warnings } = await discover(givenCa, options.endpoints ?? endpointsInUse);
+    for (const warning of warnings) report(io, 'warning', warning);
+    return { endpoints, ca: ca?.trim() };
   }
-  const certificates = await readClusterCertificates(reader, nodes);
-  const { endpoints, ca, warnings } = discoverEndpoints({
-    ...certificates,
-    login: https,
-    endpoints: options.endpoints ?? endpointsInUse,
-    ca: givenCa,
-  });
-  for (const warning of warnings) report(io, 'warning', warning);
-  return { endpoints, ca: ca?.trim() };
+  if (givenCa !== undefined && givenCa.trim() !== stored.ca) {
+    report(io, 'warning', '--ca-file differs from the stored CA, which is replaced only with --endpoint');
+  }
+  if (!wasSingleNode) return { endpoints: stored.endpoints, ca: stored.ca };
+  const found = await discover(stored.ca);
+  const added = found.ca?.trim() === stored.ca ? found.endpoints : [];
+  const endpoints = new Set([...(endpointsInUse ?? stored.endpoints), ...added]);
+  return { endpoints: [...endpoints].slice(0, MAX_ENDPOINTS), ca: stored.ca };
+}
+
+/**
+ * Tests endpoints with a TLS handshake before they replace existing ones. The user may override a failure at
+ * the prompt, because pods may reach addresses that this machine cannot.
+ * @throws OperatorError `Usage` unless the test passes or the user overrides it
+ */
+async function verifyNewEndpoints(
+  { destination, io }: InitContext,
+  { endpoints, ca }: ClusterAccess,
+): Promise<void> {
+  const current = destination.endpointsInUse ?? destination.stored?.endpoints ?? [];
+  if (current.length === 0 || isDeepStrictEqual(current, endpoints)) return;
+  const failures = present(await Promise.all(endpoints.map((endpoint) => testEndpoint(endpoint, ca))));
+  if (failures.length === 0) return;
+  for (const failure of failures) report(io, 'warning', failure);
+  await confirm(
+    io,
+    `Replace ${current.join(', ')} anyway?`,
+    'Nothing was changed: correct --endpoint, or run the command in a terminal to confirm it.',
+  );
+}
+
+/** Returns why the endpoint is unusable, or undefined if its certificate is valid. */
+async function testEndpoint(endpoint: string, ca: string | undefined): Promise<string | undefined> {
+  const certificate = await inspectCertificate(endpoint, ca);
+  if (!certificate) return `${endpoint} cannot be reached from this machine`;
+  return certificate.isTrusted
+    ? undefined
+    : `${endpoint} has a certificate for another name or from another CA, or an expired one`;
 }
 
 function isStored({ stored }: Destination, access: ClusterAccess): boolean {
@@ -244,18 +258,11 @@ async function reportExpiry(
   const { expiresAt } = known ?? {};
   // If the expiry cannot be read, a stored one remains true for as long as the token is the same.
   if (known || tokenSecret !== destination.stored?.tokenSecret) await destination.saveExpiry?.(expiresAt);
+  const warn = (message: string) => report(io, 'warning', message);
   if (expiresAt !== undefined) {
-    report(
-      io,
-      'warning',
-      `the token expires at ${formatTime(expiresAt)}; before then, run init with --replace-token`,
-    );
+    warn(`the token expires at ${formatTime(expiresAt)}; before then, run init with --replace-token`);
   } else if (known && options.tokenDays !== undefined) {
-    report(
-      io,
-      'warning',
-      'the token never expires: --token-days applies only to a new one (--replace-token)',
-    );
+    warn('the token never expires: --token-days applies only to a new one (--replace-token)');
   }
 }
 

@@ -11,8 +11,9 @@ import {
   type OptionTable,
   optionsInEnvironment,
   parseOptions,
+  patternFormat,
 } from '../option-table.ts';
-import { type ListenAddress, parseAddress } from './http-server.ts';
+import { parseAddress } from './http-server.ts';
 
 /** Kubernetes writes the pod's namespace here. */
 const IN_CLUSTER_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace';
@@ -23,14 +24,11 @@ const ADDRESS: OptionFormat = {
   name: 'an address such as :8081 or 127.0.0.1:8081, or 0 for none',
   matches: (text) => text === '0' || parseAddress(text) !== undefined,
 };
-const CONFIG_MAP: OptionFormat = {
-  name: 'the namespace and name of a ConfigMap, such as pve-cslb-system/checkpoints',
-  matches: (text) => /^([a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9.]{0,252})?$/.test(text),
-};
-const LEASE_NAME: OptionFormat = {
-  name: 'the name of a Lease',
-  matches: (text) => /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(text),
-};
+const CONFIG_MAP = patternFormat(
+  'the namespace and name of a ConfigMap, such as pve-cslb-system/checkpoints',
+  /^([a-z0-9][-a-z0-9]{0,62}\/[a-z0-9][-a-z0-9.]{0,252})?$/,
+);
+const LEASE_NAME = patternFormat('the name of a Lease', /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/);
 const DURATION: OptionFormat = {
   name: 'a duration such as 15s',
   matches: (text) => parseDuration(text) !== undefined,
@@ -38,19 +36,13 @@ const DURATION: OptionFormat = {
 
 /** The operator's flags. Each has an environment variable: `LOG_LEVEL` for `--log-level`. */
 export const FLAGS = {
-  kubeconfig: {
-    value: 'FILE',
-    help: 'default: ~/.kube/config, or the ServiceAccount of the pod',
-  },
+  kubeconfig: { value: 'FILE', help: 'default: ~/.kube/config, or the ServiceAccount of the pod' },
   context: {
     value: 'NAME',
     variables: ['KUBE_CONTEXT'],
     help: 'a context of the kubeconfig; default: its current one',
   },
-  'watch-namespaces': {
-    value: 'NAMES',
-    help: 'the namespaces to watch, separated by commas; default: all',
-  },
+  'watch-namespaces': { value: 'NAMES', help: 'the namespaces to watch, separated by commas; default: all' },
   'log-level': {
     value: 'LEVEL',
     choices: LOG_LEVELS,
@@ -136,15 +128,15 @@ export function readFlags(args: readonly string[], env: Environment) {
     ...(configMap && { checkpointConfigMap: parseKey(configMap) }),
     /** The leader election settings. Undefined if leader election is disabled. */
     leaderElection: values['leader-elect'] === 'false' ? undefined : leaderElection(values, env),
-    /** The listen addresses. Each is undefined if its server is disabled. */
-    healthAddress: addressIn(values['health-address'] ?? ':8081'),
-    metricsAddress: addressIn(values['metrics-address'] ?? ':8080'),
+    /** The listen addresses. Each is undefined for `0`, which disables its server. */
+    healthAddress: parseAddress(values['health-address'] ?? ':8081'),
+    metricsAddress: parseAddress(values['metrics-address'] ?? ':8080'),
   };
 }
 
 function readValues(args: readonly string[], env: Environment): Values {
   // As in Go, a boolean flag may have a value.
-  const form = { name: 'true or false', matches: (text: string) => text === 'true' || text === 'false' };
+  const form = patternFormat('true or false', /^(true|false)$/);
   const table: OptionTable = {
     ...FLAGS,
     'leader-elect': { ...FLAGS['leader-elect'], value: 'BOOLEAN', form },
@@ -164,10 +156,6 @@ function namesIn(text = ''): readonly string[] {
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
-}
-
-function addressIn(text: string): ListenAddress | undefined {
-  return text === '0' ? undefined : parseAddress(text);
 }
 
 /** The flags that this reads have no `form`, because any value is harmless without leader election. */

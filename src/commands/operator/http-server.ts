@@ -64,9 +64,7 @@ export async function listen(server: Server, { host, port }: ListenAddress) {
     port: (server.address() as AddressInfo).port,
     /** Stops the server and closes all connections immediately. */
     async close(): Promise<void> {
-      const closed = new Promise<void>((resolve) => {
-        server.close(() => resolve());
-      });
+      const closed = once(server.close(), 'close');
       server.closeAllConnections();
       await closed;
     },
