@@ -1,7 +1,7 @@
 import { usageError } from '../lib/errors.ts';
 import type { Command } from './command.ts';
 import { bashCompletion } from './completion/bash-completion.ts';
-import { loadCompletionSpec, type Program } from './completion/completed-program.ts';
+import { type CompletedProgram, loadCompletionSpec } from './completion/completed-program.ts';
 import { fishCompletion } from './completion/fish-completion.ts';
 import { zshCompletion } from './completion/zsh-completion.ts';
 import { parseOptions } from './option-table.ts';
@@ -13,7 +13,7 @@ const SHELLS = new Map([
 ]);
 
 /** Returns a program's `completion` command. */
-export function completionOf(program: Program): Command {
+export function completionOf(program: CompletedProgram): Command {
   const { name, aliases = {} } = program;
   const programs = [name, ...Object.keys(aliases)].join(' and ');
   return {

@@ -50,7 +50,6 @@ Examples:
 `,
   options: FLAGS,
   async run(args, io) {
-    const scaleV8 = tuneV8();
     const flags = readFlags(args, io.env);
     const logger = createJsonLogger(flags.logLevel, io.stdout);
     io.beforeCrash((error, origin) =>
@@ -58,9 +57,8 @@ Examples:
     );
     const kubeConfig = loadKubeConfig(flags);
     const ended = new AbortController();
-    const servers: HttpServer[] = [];
     try {
-      await run({ flags, io, logger, kubeConfig, servers, scaleV8, ended: ended.signal });
+      await runOperator(flags, kubeConfig, logger, io, ended.signal);
       return 0;
     } catch (error) {
       // Usage errors go to the terminal, and all other errors to the log.
@@ -70,27 +68,20 @@ Examples:
       return 1;
     } finally {
       ended.abort();
-      await Promise.all(servers.map((server) => server.close()));
       await kubeConfig.close();
     }
   },
 };
 
-/** The dependencies of one run of the command. */
-interface Run {
-  readonly flags: OperatorFlags;
-  readonly io: CommandIo;
-  readonly logger: Logger;
-  readonly kubeConfig: KubeConnection;
-  /** The servers to close at shutdown. */
-  readonly servers: HttpServer[];
-  /** Adjusts V8's flags to the number of PveClusters. */
-  readonly scaleV8: (clusters: number) => void;
-  /** Aborted after everything else has stopped. */
-  readonly ended: AbortSignal;
-}
-
-async function run({ flags, io, logger, kubeConfig, servers, scaleV8, ended }: Run): Promise<void> {
+/** @param ended Aborted after everything else has stopped. */
+async function runOperator(
+  flags: OperatorFlags,
+  kubeConfig: KubeConnection,
+  logger: Logger,
+  io: CommandIo,
+  ended: AbortSignal,
+): Promise<void> {
+  const scaleV8 = tuneV8();
   const { leaderElection } = flags;
   const signal = io.stopSignal();
   const instance = io.env.POD_NAME ?? hostname();
@@ -156,6 +147,7 @@ async function run({ flags, io, logger, kubeConfig, servers, scaleV8, ended }: R
   });
   const lease = elector &&
     leaderElection && { elector, leaseDurationMs: leaderElection.timing.leaseDurationMs };
+  const servers: HttpServer[] = [];
   async function open(flag: string, address: ListenAddress | undefined, routes: HttpRoutes): Promise<void> {
     if (!address) return;
     const server = await serve(flag, address, routes);
@@ -163,14 +155,16 @@ async function run({ flags, io, logger, kubeConfig, servers, scaleV8, ended }: R
     const { host = 'all' } = address;
     logger.info({ host, port: server.port, paths: Object.keys(routes) }, 'Serving HTTP');
   }
-  await open('--health-address', flags.healthAddress, healthRoutes({ eventLoop, operator, lease, signal }));
-  await open('--metrics-address', flags.metricsAddress, metricsRoutes(metrics));
-  await operator.run();
+  try {
+    await open('--health-address', flags.healthAddress, healthRoutes({ eventLoop, operator, lease, signal }));
+    await open('--metrics-address', flags.metricsAddress, metricsRoutes(metrics));
+    await operator.run();
+  } finally {
+    await Promise.all(servers.map((server) => server.close()));
+  }
 }
 
-/**
- * Returns a signal that is aborted `GRACE_MS` after `signal` is aborted. Aborting `ended` cancels the timer.
- */
+/** Returns a signal that is aborted `GRACE_MS` after `signal`. Aborting `ended` cancels the timer. */
 function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   const grace = new AbortController();
   whenAborted(signal, () => {

@@ -2,7 +2,7 @@ import type { CommandEntry, Operand } from '../command.ts';
 import type { Option, OptionTable } from '../option-table.ts';
 
 /** A program that takes a command as its first argument. */
-export interface Program {
+export interface CompletedProgram {
   readonly name: string;
   readonly commands: readonly CommandEntry[];
   /** Maps alternative executable names to subcommands. For example, `pve-cslb` runs `balance`. */
@@ -28,7 +28,7 @@ const COMMON_OPTIONS: OptionTable = {
 };
 
 /** Loads all commands of a program, with the options and operands that a shell can complete. */
-export async function loadCompletionSpec({ name, commands, aliases = {} }: Program) {
+export async function loadCompletionSpec({ name, commands, aliases = {} }: CompletedProgram) {
   const completed = commands.map(async ({ name, summary, load }) => {
     const { options, operand } = await load();
     const all = Object.entries<Option>({ ...options, ...COMMON_OPTIONS });

@@ -1,9 +1,8 @@
 import { meaningOf } from '../../api/block-reasons.ts';
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { present } from '../../lib/text/listing.ts';
-import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
+import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
@@ -12,7 +11,7 @@ import type { StoredPolicy } from '../../resources/kinds.ts';
 import { movabilityLines, planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
-import { selectedClusters, selectedPolicies } from './shared/selection.ts';
+import { readPoliciesAndMaintenances } from './shared/selection.ts';
 
 const MAX_MIGRATIONS = 12;
 
@@ -21,12 +20,10 @@ export const currentPlan = policyCommand({
   about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
-    const [policies, clusters] = await Promise.all([selectedPolicies(request), selectedClusters(request)]);
-    return outputPerPolicy(policies, request.style, (policy) => ({
+    const objects = await readPoliciesAndMaintenances(request);
+    return outputPerPolicy(objects.policies, request.style, (policy) => ({
       lines: [
-        ...clusters
-          .filter((facts) => facts.policy && objectKey(facts.policy) === objectKey(policy))
-          .flatMap((facts) => maintenanceLines(facts, tableViewOf(request.io, request.style))),
+        ...maintenanceLines(factsOfPolicy(policy, objects), tableViewOf(request.io, request.style)),
         ...withMovability(policyLines(policy, request), policy, request),
       ],
       report: { plan: policy.status?.plan ?? null },

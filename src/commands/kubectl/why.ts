@@ -108,13 +108,13 @@ function factsAbout(
     }));
   // Ignore the GuestReport if the guest is migrating or planned to migrate. Also ignore it if the current
   // plan has already migrated the guest, because the report is then stale.
-  const guest = moving.length === 0 && !isDone && guests.find((each) => each.vmid === vmid);
+  const reported = guests.find((each) => each.vmid === vmid);
+  const guest = moving.length === 0 && !isDone && reported;
   const staying = guest
     ? // During a cooldown, drop the report's reason, because `cooldownFacts` has more detail.
       reportedFacts(guest, nodes, advice).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
   const found = [...moving, ...cooldownFacts, ...staying];
-  const reported = guests.find((each) => each.vmid === vmid);
   const isAdvised = reported !== undefined && concernsGuest(advice, reported);
   const isNamed = found.length > 0 || isDone;
   const subject = found.length === 0 && isDone ? `The last migration of guest ${vmid}` : 'Its last migration';

@@ -75,10 +75,8 @@ function namesOf(policies: readonly StoredPolicy[]): string {
  * @throws OperatorError `InvalidInput` if there is neither a policy nor a maintenance
  */
 export async function selectedClusters(selection: Selection): Promise<readonly StoredClusterFacts[]> {
-  const objects = await readPoliciesAndMaintenances(selection, true);
-  return groupByCluster({ ...objects, clusters: [] }).filter(
-    ({ policy }) => policy || selection.policyName === undefined,
-  );
+  const objects = await readPoliciesAndMaintenances(selection, { orMaintenances: true });
+  return groupByCluster(objects).filter(({ policy }) => policy || selection.policyName === undefined);
 }
 
 /**
@@ -92,7 +90,7 @@ export async function readVisibleObjects(
 ): Promise<VisibleObjects> {
   const { client, scope, io } = selection;
   const now = io.clock.now();
-  const objects = await readPoliciesAndMaintenances(selection, orMaintenances);
+  const objects = await readPoliciesAndMaintenances(selection, { orMaintenances });
   // GuestReports are large, so they are read only to name the guests of an offline node.
   const degraded = objects.policies.filter(({ status }) =>
     status?.nodes?.some(({ role }) => role === 'Offline'),
@@ -106,7 +104,8 @@ export async function readVisibleObjects(
   return { ...objects, clusters: clusters ?? [], reports: reports.flat(), unreadableKinds, lease };
 }
 
-async function readPoliciesAndMaintenances(selection: Selection, orMaintenances: boolean) {
+/** Like `readVisibleObjects`, but reads no other kinds. */
+export async function readPoliciesAndMaintenances(selection: Selection, { orMaintenances = false } = {}) {
   const listed = await listIfPermitted<StoredMaintenance>(
     selection.client,
     NODE_MAINTENANCES,
@@ -116,7 +115,7 @@ async function readPoliciesAndMaintenances(selection: Selection, orMaintenances:
   const policies = await selectedPolicies(selection, {
     mayBeEmpty: orMaintenances && maintenances.length > 0,
   });
-  return { policies, maintenances, unreadableKinds: listed ? [] : [NODE_MAINTENANCES.kind] };
+  return { policies, maintenances, clusters: [], unreadableKinds: listed ? [] : [NODE_MAINTENANCES.kind] };
 }
 
 /**
