@@ -6,9 +6,8 @@ import { asSentence } from '../lib/text/sentence.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
 import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
-import { howToUncordon } from './drain/kubernetes-drain.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
-import { howToUnlock, type ReleaseFailure, releaseHold } from './drain/release-hold.ts';
+import { howToRelease, type ReleaseFailure, releaseHold } from './drain/release-hold.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
@@ -168,7 +167,7 @@ export function describeLeftovers(
   { record: { object, status }, nodeAccess }: BaseMaintenanceContext,
   release?: ReleaseFailure,
 ): string {
-  const holds = status.hold ? [howToUnlock(), ...howToUncordon(nodeAccess, object)] : [];
+  const holds = status.hold ? howToRelease(nodeAccess, object) : [];
   const guests = hasOpenReboot(status) && howToStart(status.reboot);
   return present([guests, ...(release ? [release.message] : holds)]).join(' ');
 }

@@ -307,7 +307,7 @@ async function reboot(
   node: MaintainedNode,
   { facts, inventory, lockTime }: Decision,
 ): Promise<number> {
-  const drainWait = await drainKubernetesNodes(context, facts);
+  const drainWait = await drainKubernetesNodes(context, facts.targets);
   if (drainWait?.isLate)
     return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
   const postponed = drainWait

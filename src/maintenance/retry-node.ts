@@ -2,7 +2,7 @@ import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { RETRY_NODES } from '../api/resource.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { requestAnnotation } from '../resources/request-annotation.ts';
-import { withoutCordons } from './drain/cordon-record.ts';
+import { withoutCordons } from './drain/release-hold.ts';
 import { bootedOldKernel } from './state/candidates.ts';
 import type { MaintenanceContext } from './state/maintenance-context.ts';
 import { activeNode, awaitsGuests, inState, withNode } from './state/node-entries.ts';

@@ -40,7 +40,7 @@ export class RequestFailure extends Error {
   }
 }
 
-export function asSentence({ message }: RequestFailure): string {
+export function describeFailure({ message }: RequestFailure): string {
   return `${capitalize(message)}.`;
 }
 

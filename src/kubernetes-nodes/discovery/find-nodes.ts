@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
-import { asSentence, RequestFailure } from '../access/api-server.ts';
+import { describeFailure, RequestFailure } from '../access/api-server.ts';
 import type { NodeAccess, NodeSource } from '../access/node-access.ts';
 import { matchNodes, type NodeMatch } from './match-nodes.ts';
 import { createVmIdentifier, type IdentifyVms } from './system-uuids.ts';
@@ -80,7 +80,7 @@ export async function findNodes(
       ...missing.filter((node) => !listFor(node)?.failure),
     ],
     unreadable: missing.filter((node) => listFor(node)?.failure),
-    problem: failure && asSentence(failure),
+    problem: failure && describeFailure(failure),
   };
   kubernetesNodes.set(key, found);
   return found;

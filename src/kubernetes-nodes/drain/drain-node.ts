@@ -1,6 +1,7 @@
+import { indexBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { asSentence, orFailure, type RequestFailure } from '../access/api-server.ts';
+import { describeFailure, orFailure, type RequestFailure } from '../access/api-server.ts';
 import type { DrainAuthority, MachineAuthority } from '../access/node-api.ts';
 import type { NodeStore } from '../access/node-store.ts';
 import { type DrainMark, describeNode, type KubernetesNode, ownsCordon } from '../model/kubernetes-node.ts';
@@ -19,6 +20,12 @@ export interface DrainTarget {
   readonly machine: MachineTarget | undefined;
 }
 
+export interface TargetWithPods extends DrainTarget {
+  readonly pods: readonly Pod[];
+  /** The annotation of the drain under way. Absent until the node is cordoned. */
+  readonly mark?: DrainMark;
+}
+
 export interface MachineTarget {
   readonly node: KubernetesNode;
   readonly store: NodeStore;
@@ -30,6 +37,10 @@ export interface DrainWait {
   readonly message: string;
   /** Whether only a person can end the wait. */
   readonly stalled: boolean;
+}
+
+export function waitAfter(failure: RequestFailure): DrainWait {
+  return { message: describeFailure(failure), stalled: failure.isDenied };
 }
 
 /** The maximum number of concurrent evictions. It is above a kubelet's default pod limit. */
@@ -80,12 +91,44 @@ export function wasScheduledDespiteCordon(pod: Pod, mark: DrainMark | undefined)
 }
 
 /** The pods that have to leave before the shutdown. */
-export function leavingPods(pods: readonly Pod[], mark: DrainMark | undefined): readonly Pod[] {
+function leavingPods({ pods, mark }: TargetWithPods): readonly Pod[] {
   return pods.filter((pod) => !pod.isNodeAgent && !pod.isFinished && !wasScheduledDespiteCordon(pod, mark));
 }
 
+/**
+ * Takes the next step of a node's drain. Returns undefined once it is empty. A dry run shows whether a failed
+ * drain could now finish, before the node is cordoned again.
+ */
+export async function drainNode(
+  target: TargetWithPods,
+  options: { readonly dryRun: boolean },
+  signal: AbortSignal,
+): Promise<DrainWait | undefined> {
+  const leaving = leavingPods(target);
+  const awaited = options.dryRun ? leaving.filter(({ isTerminating }) => isTerminating) : leaving;
+  return (
+    checkControllers(target.node, leaving) ??
+    (await evictPods(target, leaving, options, signal)) ??
+    waitForPods(target.node, awaited) ??
+    (await waitForVolumes(target, signal))
+  );
+}
+
+/**
+ * Finds what would stop the drain halfway: volumes that cannot be listed, pods without a controller, or a
+ * missing permission to evict pods.
+ */
+export async function checkStart(
+  target: TargetWithPods,
+  signal: AbortSignal,
+): Promise<DrainWait | undefined> {
+  await target.authority.listAttachedVolumes(target.node.name, signal);
+  const leaving = leavingPods(target);
+  return checkControllers(target.node, leaving) ?? (await checkEvictionPermission(target, leaving, signal));
+}
+
 /** Reports pods without a controller, which an eviction would delete for good. */
-export function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): DrainWait | undefined {
+function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): DrainWait | undefined {
   const bare = leaving.filter(({ controller, isTerminating }) => controller === undefined && !isTerminating);
   const [first] = bare;
   if (!first) return undefined;
@@ -113,13 +156,13 @@ export async function evictPods(
  * may grant the permission in some namespaces only. Other rejections, such as a PodDisruptionBudget's, are
  * left to the drain, which retries them.
  */
-export async function checkEvictionPermission(
+async function checkEvictionPermission(
   target: DrainTarget,
   pods: readonly Pod[],
   signal: AbortSignal,
 ): Promise<DrainWait | undefined> {
   const staying = pods.filter(({ isTerminating }) => !isTerminating);
-  const samples = [...new Map(staying.map((pod) => [pod.namespace, pod])).values()];
+  const samples = [...indexBy(staying, ({ namespace }) => namespace).values()];
   const rejections = await findRejections(target, samples, { dryRun: true }, signal);
   // Without a response from the API server, the permission is unknown. A 500 is its response to two budgets.
   const obstacles = rejections.filter(
@@ -157,7 +200,7 @@ function waitForEvictions(node: KubernetesNode, rejections: readonly Rejection[]
   const [first] = denied;
   if (first) {
     const pods = nameAll(denied.map(({ pod }) => pod));
-    const message = `Pods cannot leave ${describeNode(node)}: ${pods}. ${asSentence(first.failure)} docs/guides/kubernetes-nodes.md lists the permissions.`;
+    const message = `Pods cannot leave ${describeNode(node)}: ${pods}. ${describeFailure(first.failure)} docs/guides/kubernetes-nodes.md lists the permissions.`;
     return { message, stalled: true };
   }
   const named = rejections.map(({ pod, failure }) => `${pod.key} (${describeRejection(failure)})`);
@@ -171,7 +214,7 @@ function describeRejection({ status, message }: RequestFailure): string {
   return message;
 }
 
-export function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWait | undefined {
+function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWait | undefined {
   if (pods.length === 0) return undefined;
   return { message: `Pods are leaving ${describeNode(node)}: ${nameAll(pods)}.`, stalled: false };
 }
@@ -180,9 +223,8 @@ export function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWa
  * Returns a reason to wait while the node has attached volumes that no remaining pod uses. Kubernetes is
  * about to detach such volumes.
  */
-export async function waitForVolumes(
-  { node, authority }: DrainTarget,
-  pods: readonly Pod[],
+async function waitForVolumes(
+  { node, authority, pods }: TargetWithPods,
   signal: AbortSignal,
 ): Promise<DrainWait | undefined> {
   const attached = new Set(await authority.listAttachedVolumes(node.name, signal));

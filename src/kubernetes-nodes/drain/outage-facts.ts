@@ -3,15 +3,11 @@ import { type NamespacedName, objectKey } from '../../kubernetes/client/kubernet
 import type { DrainAuthority } from '../access/node-api.ts';
 import { etcdMembers, type KubernetesNode, unavailableReason } from '../model/kubernetes-node.ts';
 import type { Pod } from '../model/pod.ts';
-import type { DrainTarget } from './drain-node.ts';
+import type { TargetWithPods } from './drain-node.ts';
 import { asCordoned, whyConstrained, whyExcluded, whyFull } from './scheduling.ts';
 import { hostKubelets, type KubernetesView, runsOnHost } from './shutdown-targets.ts';
 
 /** Collects the facts needed to assess whether a Proxmox host's reboot would break a Kubernetes cluster. */
-
-export interface TargetWithPods extends DrainTarget {
-  readonly pods: readonly Pod[];
-}
 
 interface Reboot {
   readonly host: string;
@@ -58,10 +54,7 @@ export async function readKubernetesClusters(
   return clusters;
 }
 
-export function findOwnPod<T extends TargetWithPods>(
-  targets: readonly T[],
-  ownPod: NamespacedName | undefined,
-) {
+export function findOwnPod(targets: readonly TargetWithPods[], ownPod: NamespacedName | undefined) {
   const key = ownPod && objectKey({ metadata: ownPod });
   return targets
     .filter(({ node }) => node.cluster === '')

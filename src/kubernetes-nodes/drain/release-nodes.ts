@@ -1,9 +1,9 @@
-import { asSentence, orFailure, RequestFailure } from '../access/api-server.ts';
+import { orFailure, RequestFailure } from '../access/api-server.ts';
 import type { NodeSource } from '../access/node-access.ts';
 import type { DrainAuthority } from '../access/node-api.ts';
 import { describeNode, type KubernetesNode } from '../model/kubernetes-node.ts';
 import { holderOf, isSkippedByOperator } from '../model/machine.ts';
-import type { DrainWait } from './drain-node.ts';
+import { type DrainWait, waitAfter } from './drain-node.ts';
 
 /**
  * Undoes a drain's changes to Nodes and Cluster API Machines. Their annotations record what to undo, so no
@@ -32,8 +32,7 @@ export async function releaseNode(
   if (!write) return { message: `${name} may no longer be changed by the operator.`, stalled: true };
   const failure = await orFailure(write);
   source.store.invalidate();
-  if (!(failure instanceof RequestFailure) || failure.status === 404) return undefined;
-  return { message: asSentence(failure), stalled: failure.isDenied };
+  return failure instanceof RequestFailure && failure.status !== 404 ? waitAfter(failure) : undefined;
 }
 
 /**

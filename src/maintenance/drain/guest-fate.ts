@@ -11,12 +11,14 @@ import { BLOCK_NATURES } from './block-natures.ts';
 import { type Mobility, type MobilityScope, mobilityOf } from './mobility.ts';
 
 /** What becomes of a guest that the drain's plan does not move. */
-export type Fate =
-  /** It may go down with its node. `stay` applies if something else forbids that. */
-  | { readonly kind: 'ShutDown'; readonly stay: Stay }
-  /** HA moves it while the node shuts down. `stay` applies if no node has room for it. */
-  | { readonly kind: 'LeftToHa'; readonly stay: Stay }
-  | { readonly kind: 'Stays'; readonly stay: Stay };
+export interface Fate {
+  /**
+   * - `ShutDown`: it may go down with its node. `stay` applies if something else forbids that.
+   * - `LeftToHa`: HA moves it while the node shuts down. `stay` applies if no node has room for it.
+   */
+  readonly kind: 'ShutDown' | 'LeftToHa' | 'Stays';
+  readonly stay: Stay;
+}
 
 /** Why a guest keeps its node from being drained. */
 export interface Stay {
@@ -26,13 +28,8 @@ export interface Stay {
   readonly remedies: readonly Remedy[];
 }
 
-export type DrainSpec = Pick<
-  NodeMaintenanceSpec,
-  'action' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove' | 'nodesThatMayBeOff'
->;
-
 export interface FateScope {
-  readonly spec: DrainSpec;
+  readonly spec: NodeMaintenanceSpec;
   readonly haOnReboot: HaOnReboot;
   readonly allowed: MobilityScope;
   /** The same with `NO_PERMISSIONS`. */
@@ -67,15 +64,15 @@ const COMBINATIONS: readonly (readonly Permission[])[] = [
 const NO_ROOM_FOR_HA = { block: 'NoRoom', reason: 'no node that HA allows has room for its memory' } as const;
 
 /** Whether the spec lets any guest that cannot move go down with its node. */
-export function allowsShutdown({ guestsThatCannotMove, haGuestsThatCannotMove }: DrainSpec): boolean {
+export function allowsShutdown({
+  guestsThatCannotMove,
+  haGuestsThatCannotMove,
+}: NodeMaintenanceSpec): boolean {
   return guestsThatCannotMove === 'Shutdown' || haGuestsThatCannotMove === 'Shutdown';
 }
 
 /** Whether the maintenance may let a guest that cannot move go down with its node. */
-export function mayShutDown(
-  { ha }: Pick<Guest, 'ha'>,
-  { spec, haOnReboot }: Pick<FateScope, 'spec' | 'haOnReboot'>,
-): boolean {
+export function mayShutDown({ ha }: Guest, spec: NodeMaintenanceSpec, haOnReboot: HaOnReboot): boolean {
   if (ha === undefined) return spec.guestsThatCannotMove === 'Shutdown';
   return spec.haGuestsThatCannotMove === 'Shutdown' && haOnReboot === 'Freeze';
 }
@@ -89,7 +86,8 @@ export function fateOf(
   const mobility = mobilityOf(guest, scope.allowed);
   const lacksRoom = BLOCK_NATURES[skipped.block] === 'Capacity';
   const bound = (stay: Stay): Fate => ({
-    kind: guest.status === 'running' && mayShutDown(guest, scope) ? 'ShutDown' : 'Stays',
+    kind:
+      guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
     stay,
   });
   const stays = (remedy: Remedy, phrase = skipped.reason): Fate => ({
@@ -118,10 +116,7 @@ export function fateOf(
     case 'LeftToHa': {
       if (!rebootsNodes(scope.spec.action)) return bound(haStay(mobility, 'UseHaMaintenance'));
       if (scope.haOnReboot !== 'Migrate') return bound(haStay(mobility, 'LetHaMigrate'));
-      return {
-        kind: 'LeftToHa',
-        stay: lackOfRoom(guest, NO_ROOM_FOR_HA),
-      };
+      return { kind: 'LeftToHa', stay: lackOfRoom(guest, NO_ROOM_FOR_HA) };
     }
   }
 }

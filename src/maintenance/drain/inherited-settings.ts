@@ -2,9 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
+import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { compareAge } from '../../physical-cluster/cluster-locks.ts';
@@ -35,9 +37,8 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
     .map(({ spec }) => spec);
   const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
   const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
-  const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) => [
-    ...new Set(all.flatMap(({ exclusions }) => listOf(exclusions))),
-  ];
+  const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) =>
+    unique(all.flatMap(({ exclusions }) => listOf(exclusions)));
   const exclusions: Required<PolicySpec['exclusions']> = {
     nodes: union(({ nodes }) => nodes),
     vmids: union(({ vmids }) => vmids),
@@ -50,7 +51,7 @@ export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
   // Honour ProxLB tags if any policy does, because these tags can exclude guests too.
   const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
   const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);
-  const drainNodes = [...new Set(all.flatMap(({ placement }) => placement.drainNodes))];
+  const drainNodes = unique(all.flatMap(({ placement }) => placement.drainNodes));
   return {
     ...oldest,
     exclusions,
@@ -85,17 +86,24 @@ function withRequiredRules(
 /**
  * Excludes the nodes that policies keep empty, because an admin may switch them off at any time. They are not
  * passed on as `drainNodes`, or the maintenance would migrate their guests too.
- *
- * @param nodes The names of the nodes that could otherwise receive guests.
  */
-export function withoutDrainedTargets(spec: PolicySpec, nodes: readonly string[]): PolicySpec {
-  const drained = nodes.filter((name) => matchesAnyGlob(spec.placement.drainNodes, name));
+function withoutDrainedTargets(spec: PolicySpec, targets: Cluster['nodes']): PolicySpec {
+  const drained = targets
+    .map(({ name }) => name)
+    .filter((name) => matchesAnyGlob(spec.placement.drainNodes, name));
   return { ...spec, exclusions: { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...drained] } };
 }
 
 /** Returns the settings that empty a node. */
-export function drainSettings(spec: PolicySpec, node: string, action: MaintenanceAction): PlanSettings {
-  const settings = maintenanceSettings(spec, { ...spec.placement, drainNodes: [node] }, [
+export function drainSettings(
+  spec: PolicySpec,
+  node: string,
+  action: MaintenanceAction,
+  nodes: Cluster['nodes'],
+): PlanSettings {
+  const targets = nodes.filter(({ name }) => name !== node);
+  const placement = { ...spec.placement, drainNodes: [node] };
+  const settings = maintenanceSettings(withoutDrainedTargets(spec, targets), placement, [
     'Rules',
     'Drain',
     'Preferences',
@@ -105,7 +113,12 @@ export function drainSettings(spec: PolicySpec, node: string, action: Maintenanc
 }
 
 /** Returns the settings that migrate guests back to their node. The policy's own rules take precedence. */
-export function returnSettings(spec: PolicySpec, node: string, vmids: readonly number[]): PlanSettings {
+export function returnSettings(
+  spec: PolicySpec,
+  node: string,
+  vmids: readonly number[],
+  nodes: Cluster['nodes'],
+): PlanSettings {
   const pin = {
     name: 'return-after-reboot',
     type: 'Pin',
@@ -113,8 +126,8 @@ export function returnSettings(spec: PolicySpec, node: string, vmids: readonly n
     nodes: [node],
     enforcement: 'Preferred',
   } as const;
-  const rules = [...spec.placement.rules, pin];
-  const settings = maintenanceSettings(spec, { ...spec.placement, rules, drainNodes: [] }, [
+  const placement = { ...spec.placement, rules: [...spec.placement.rules, pin], drainNodes: [] };
+  const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
     'Preferences',
   ]);

@@ -1,4 +1,3 @@
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
@@ -6,22 +5,20 @@ import type { Reading } from '../../balancing/outage/outage.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import {
-  checkControllers,
-  checkEvictionPermission,
+  checkStart,
   type DrainTarget,
   type DrainWait,
-  evictPods,
-  leavingPods,
-  waitForPods,
-  waitForVolumes,
+  drainNode,
+  type TargetWithPods,
 } from '../../kubernetes-nodes/drain/drain-node.ts';
-import { readKubernetesClusters, type TargetWithPods } from '../../kubernetes-nodes/drain/outage-facts.ts';
+import { readKubernetesClusters } from '../../kubernetes-nodes/drain/outage-facts.ts';
 import {
   decideShutdown,
   hostKubelets,
   type KubernetesView,
 } from '../../kubernetes-nodes/drain/shutdown-targets.ts';
 import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { descending } from '../../lib/collections.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -53,14 +50,13 @@ export const NO_SHUTDOWN: KubernetesShutdown = {
 };
 
 interface HostGuests {
-  readonly host: Pick<MaintainedNode, 'name' | 'state'>;
+  readonly host: string;
   readonly cluster: Cluster;
   /** The guests that cannot migrate. */
   readonly bound: readonly Guest[];
   /**
-   * The guests that can migrate and may be Kubernetes nodes. If such a guest has already been drained, it is
-   * shut down instead of migrated. The drain has detached its local CSI volumes, so a migration would leave
-   * them behind.
+   * The guests that can migrate, but may be Kubernetes nodes that are already drained. Such a node is shut down
+   * instead. The drain has detached its local CSI volumes, so a migration would leave them behind.
    */
   readonly unbound: readonly Guest[];
 }
@@ -69,12 +65,9 @@ export async function readKubernetesShutdown(
   context: MaintenanceContext,
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
-  const { host, bound } = guests;
-  // No Kubernetes node on a Waiting host is drained yet, so skip its movable guests. On a Draining host, some
-  // Kubernetes nodes may already be drained, because a host can go back from Drained to Draining.
-  const unbound = host.state === 'Waiting' ? [] : guests.unbound;
-  if (bound.length + unbound.length + kubeletsOn(context, host.name).length === 0) return NO_SHUTDOWN;
-  const result = await orFailure(examine(context, { ...guests, unbound }));
+  const { host, bound, unbound } = guests;
+  if (bound.length + unbound.length + kubeletsOn(context, host).length === 0) return NO_SHUTDOWN;
+  const result = await orFailure(examine(context, guests));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
   const detail = isDenied ? `${message}; docs/guides/kubernetes-nodes.md lists what it needs` : message;
@@ -116,16 +109,14 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
       );
     }
   }
-  const value = await readKubernetesClusters(
-    { host: host.name, targets, ownPod: nodeAccess.ownPod },
-    view,
-    signal,
-  );
-  const hasFailed = record.status.nodes?.some(({ name, state }) => name === host.name && state === 'Failed');
+  const value = await readKubernetesClusters({ host, targets, ownPod: nodeAccess.ownPod }, view, signal);
+  const hasFailed = record.status.nodes?.some(({ name, state }) => name === host && state === 'Failed');
   const waits = await Promise.all(
     targets
       .filter((target) => hasFailed || !isDrained(target))
-      .map((target) => (hasFailed ? checkRetry(target, signal) : checkStart(target, signal))),
+      .map((target) =>
+        hasFailed ? drainNode(target, { dryRun: true }, signal) : checkStart(target, signal),
+      ),
   );
   const unprotected = targets
     .filter(({ node, machine }) => node.machine && !machine)
@@ -138,9 +129,8 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
   const obstacle = toWaitReason(
     risk === undefined ? waits : [{ message: `${risk} ${advice}`, stalled: true }, ...waits],
   );
-  const undrained = kubeletsOn(context, host.name).map(
-    (node) =>
-      `${host.name} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,
+  const undrained = kubeletsOn(context, host).map(
+    (node) => `${host} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,
   );
   return {
     vmids,
@@ -180,36 +170,14 @@ async function withPodsAndMachine(target: DrainTarget, signal: AbortSignal): Pro
   return { ...target, pods, machine: machine && { node: machine, store, authority: authority.machines } };
 }
 
-/**
- * Finds what would stop the drain halfway: volumes that cannot be listed, pods without a controller, or a
- * missing permission to evict pods.
- */
-async function checkStart(target: TargetWithPods, signal: AbortSignal) {
-  const { node, authority, pods } = target;
-  await authority.listAttachedVolumes(node.name, signal);
-  const leaving = leavingPods(pods, undefined);
-  return checkControllers(node, leaving) ?? (await checkEvictionPermission(target, leaving, signal));
+/** Puts the waits that need user action first, because the end of a long message is truncated. */
+export function stalledFirst<T extends DrainWait>(waits: readonly T[]): readonly T[] {
+  return waits.toSorted(descending(({ stalled }) => Number(stalled)));
 }
 
-/** Checks with a dry run that a failed drain can now finish, before the node is cordoned again. */
-async function checkRetry(target: TargetWithPods, signal: AbortSignal) {
-  const { node, pods } = target;
-  const leaving = leavingPods(pods, undefined);
-  const terminating = leaving.filter(({ isTerminating }) => isTerminating);
-  return (
-    checkControllers(node, leaving) ??
-    (await evictPods(target, leaving, { dryRun: true }, signal)) ??
-    waitForPods(node, terminating) ??
-    (await waitForVolumes(target, pods, signal))
-  );
-}
-
-/**
- * Combines the wait messages of several nodes into one. Messages that need user action come first, because
- * the end of a long message is truncated.
- */
+/** Combines the waits of several nodes into one. */
 export function toWaitReason(waits: readonly (DrainWait | undefined)[]): WaitReason | undefined {
-  const sorted = waits.flatMap((wait) => wait ?? []).sort((one, other) => +other.stalled - +one.stalled);
+  const sorted = stalledFirst(waits.flatMap((wait) => wait ?? []));
   const [first] = sorted;
   const message = sorted.map((wait) => wait.message).join(' ');
   return first && { reason: 'GuestsLeft', message, ...(first.stalled && { stalled: true }) };

@@ -1,3 +1,4 @@
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { availableMemoryBytes } from '../../balancing/constraints/target-block.ts';
@@ -5,26 +6,26 @@ import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../.
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
-import { haErrorCommands, type WaitReason } from '../state/obstacles.ts';
-import { type DrainSpec, type FateScope, fateOf, NO_PERMISSIONS, type Stay } from './guest-fate.ts';
+import { haErrorCommands, type NodeSurvey, type WaitReason } from '../state/obstacles.ts';
+import { type FateScope, fateOf, NO_PERMISSIONS, type Stay } from './guest-fate.ts';
 import { mayHaMoveTo } from './mobility.ts';
 import { afterMoves } from './projected-cluster.ts';
 
 export interface DrainQuestion {
   readonly node: string;
-  readonly spec: DrainSpec;
+  readonly spec: NodeMaintenanceSpec;
   /** The settings that empty the node. */
   readonly settings: PlanSettings;
-  readonly impact: Pick<ShutdownImpact, 'haOnReboot' | 'tasks'>;
+  readonly survey: NodeSurvey;
 }
 
 /** The guests of a node that its drain concerns. */
 export interface NodeGuests {
-  /** Those that have to leave before the node is drained, including any that migrate to it. Sorted by VMID. */
+  /** Those that have to leave before the node is drained, including any that migrate to it. */
   readonly leaving: readonly LeavingGuest[];
   /** Those that cannot move and may go down with the node, with the reason. Sorted by VMID. */
   readonly bound: readonly { readonly guest: Guest; readonly why: WaitReason }[];
@@ -33,21 +34,12 @@ export interface NodeGuests {
 }
 
 /** Templates always stay. For a reboot, stopped guests stay too. */
-function guestsOn({ node, spec }: DrainQuestion, { guests }: Cluster): readonly Guest[] {
+export function guestsOn({ node, spec }: DrainQuestion, { guests }: Cluster): readonly Guest[] {
   const { movesStoppedGuests } = ACTIONS[spec.action];
   return guests
     .filter((guest) => guest.node === node && !guest.template)
     .filter(({ status }) => movesStoppedGuests || status !== 'stopped')
-    .sort((one, other) => one.vmid - other.vmid);
-}
-
-/** Returns the guests that have to leave the node, but have no target. */
-export function unplannedGuests(
-  question: DrainQuestion,
-  cluster: Cluster,
-  targets: ReadonlyMap<number, string>,
-): readonly Guest[] {
-  return guestsOn(question, cluster).filter(({ vmid }) => !targets.has(vmid));
+    .sort(ascending(({ vmid }) => vmid));
 }
 
 /** Sorts the guests of a node by what its drain does with them. */
@@ -55,10 +47,9 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
   const { node } = question;
   const targets = targetsOf(plan.migrations);
   const onNode = guestsOn(question, cluster);
-  const { stuck, ...others } = sortUnplanned(question, cluster, plan);
-  const planned = onNode
-    .filter(({ vmid }) => targets.has(vmid))
-    .map(({ vmid, name }) => ({ vmid, name, why: undefined }));
+  const [moving, unplanned] = partition(onNode, ({ vmid }) => targets.has(vmid));
+  const { stuck, ...others } = sortUnplanned(unplanned, question, cluster, plan);
+  const planned = moving.map(({ vmid, name }) => ({ vmid, name, why: undefined }));
   const unreadable = cluster.unreadable
     .filter((guest) => guest.node === node || guest.node === '')
     .map(({ vmid, detail }): LeavingGuest => {
@@ -72,21 +63,18 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
       name: cluster.guests.find((guest) => guest.vmid === vmid)?.name ?? '',
       why: undefined,
     }));
-  const leaving = [...planned, ...stuck, ...unreadable, ...arriving];
-  return { ...others, leaving: leaving.sort((one, other) => one.vmid - other.vmid) };
+  return { ...others, leaving: [...planned, ...stuck, ...unreadable, ...arriving] };
 }
 
-function sortUnplanned(question: DrainQuestion, cluster: Cluster, plan: Plan) {
+function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, cluster: Cluster, plan: Plan) {
   const stuck: LeavingGuest[] = [];
   const bound: NodeGuests['bound'][number][] = [];
   const leftToHa: Guest[] = [];
-  const targets = targetsOf(plan.migrations);
-  const unplanned = unplannedGuests(question, cluster, targets);
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
   // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const scope = fateScope(question, afterMoves(cluster, targets));
+  const scope = fateScope(question, afterMoves(cluster, targetsOf(plan.migrations)));
   const takeRoom = roomForHa(question.node, scope.allowed.index);
-  const skipped = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
+  const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
   const unexplained = {
     block: 'TargetUnavailable',
     reason: 'reason' in plan.result ? plan.result.reason : 'no other node may take it',
@@ -102,7 +90,7 @@ function sortUnplanned(question: DrainQuestion, cluster: Cluster, plan: Plan) {
   return { stuck, bound, leftToHa };
 }
 
-function fateScope({ spec, settings, impact }: DrainQuestion, cluster: Cluster): FateScope {
+function fateScope({ spec, settings, survey }: DrainQuestion, cluster: Cluster): FateScope {
   const { nodesThatMayBeOff = [] } = spec;
   const scopeWith = (own: BalanceSettings) => ({
     settings: own,
@@ -111,14 +99,14 @@ function fateScope({ spec, settings, impact }: DrainQuestion, cluster: Cluster):
   });
   return {
     spec,
-    haOnReboot: impact.haOnReboot,
+    haOnReboot: survey.impact.haOnReboot,
     allowed: scopeWith(settings),
     unpermitted: scopeWith({ ...settings, ...NO_PERMISSIONS }),
   };
 }
 
 function waitReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): WaitReason {
-  const advice = unblockAdvice(guest, question.impact.tasks) ?? maintenanceModeAdvice(guest, cluster);
+  const advice = unblockAdvice(guest, question.survey.impact.tasks) ?? maintenanceModeAdvice(guest, cluster);
   const remedies: readonly Remedy[] = advice === undefined ? stay.remedies : ['ActOnGuests'];
   // Only HA guests can leave a node in maintenance mode.
   const suggestsMode =

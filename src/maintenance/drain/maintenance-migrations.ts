@@ -1,5 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
@@ -29,7 +30,6 @@ import {
   type PolicySpec,
   returnSettings,
   withOwnSettings,
-  withoutDrainedTargets,
 } from './inherited-settings.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
@@ -94,17 +94,16 @@ export function policySpecOf({ peers, record }: Pick<MaintenanceContext, 'peers'
   return withOwnSettings(inheritedSpec(peers.policies), record.object.spec);
 }
 
-/** @param nodes The names of the cluster's nodes. */
+/** Returns the settings for the node's drain, or for the return of its guests. */
 export function settingsFor(
   { peers, record }: WithoutMigrations,
   { name, state }: MaintainedNode,
-  nodes: readonly string[],
+  nodes: Cluster['nodes'],
 ): PlanSettings {
   const spec = policySpecOf({ peers, record });
-  if (state === 'Returning')
-    return returnSettings(withoutDrainedTargets(spec, nodes), name, record.status.away ?? []);
-  const targets = nodes.filter((each) => each !== name);
-  return drainSettings(withoutDrainedTargets(spec, targets), name, record.object.spec.action);
+  return state === 'Returning'
+    ? returnSettings(spec, name, record.status.away ?? [], nodes)
+    : drainSettings(spec, name, record.object.spec.action, nodes);
 }
 
 /** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
@@ -114,21 +113,6 @@ function settingsDigest(context: WithoutMigrations): string {
   return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });
 }
 
-/**
- * Plans the node's drain or the return of its guests, without starting or storing anything.
- *
- * A guest may migrate again immediately, even to a node that it has just left. Cooldowns apply only after
- * failed migrations.
- */
-export async function planFor(
-  context: MaintenanceContext,
-  node: MaintainedNode,
-  inventory: Inventory,
-): Promise<LivePlan> {
-  const names = inventory.cluster.nodes.map(({ name }) => name);
-  return await planWith(context, settingsFor(context, node, names), inventory);
-}
-
 /** The maintenance's own entries come first, so that they count before those of other maintenances. */
 export function knownDisplacements({
   migrations,
@@ -136,8 +120,11 @@ export function knownDisplacements({
   return [...(migrations.record.status.displaced ?? []), ...(migrations.others().displaced ?? [])];
 }
 
-/** Like `planFor`, with the given settings. */
-export async function planWith(
+/**
+ * Plans without starting or storing anything. A guest may migrate again immediately, even to a node that it has
+ * just left. Cooldowns apply only after failed migrations.
+ */
+export async function planFor(
   { migrations, planner, record }: MaintenanceContext,
   settings: PlanSettings,
   inventory: Inventory,

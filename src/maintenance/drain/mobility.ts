@@ -15,6 +15,7 @@ import type { ClusterNode, Guest, OnlineNode } from '../../balancing/model/clust
 import { isExcludedNode } from '../../balancing/model/exclusions.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
+import { minBy } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { BLOCK_NATURES, type BlockNature } from './block-natures.ts';
 import { withoutHaRefusals } from './projected-cluster.ts';
@@ -70,9 +71,7 @@ function bestTarget(guest: Guest, scope: MobilityScope): Mobility {
   const found = others
     .filter((node) => isCandidate(node, scope))
     .map((node) => mobilityTo(guest, node, scope));
-  const [best] = found.toSorted(
-    (one, other) => PROSPECTS.indexOf(one.nature) - PROSPECTS.indexOf(other.nature),
-  );
+  const best = minBy(found, ({ nature }) => PROSPECTS.indexOf(nature));
   const isExcluded = others.some(({ name }) => isExcludedNode(name, scope.settings.exclusions));
   return best ?? { nature: isExcluded ? 'Excluded' : 'Passing', reason: 'no other node may take it' };
 }

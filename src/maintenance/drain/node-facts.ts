@@ -3,6 +3,7 @@ import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
+import { descending } from '../../lib/collections.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -11,22 +12,17 @@ import { foreignMigrations } from '../../migrations/record/in-flight.ts';
 import { heldNodes } from '../../physical-cluster/held-nodes.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isDue } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
-import {
-  type NodeSurvey,
-  notesOf,
-  obstacleOf,
-  type RebootPreconditions,
-  type WaitReason,
-} from '../state/obstacles.ts';
+import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 import { whyLocked } from '../state/reboot-lock.ts';
-import { partitionGuests } from './bound-guests.ts';
-import { decideDrain } from './decide-drain.ts';
-import { type KubernetesShutdown, NO_SHUTDOWN } from './kubernetes-shutdown.ts';
-import { planWith, settingsFor } from './maintenance-migrations.ts';
+import { type DrainDecision, decideDrain } from './decide-drain.ts';
+import { mayShutDown } from './guest-fate.ts';
+import { readKubernetesShutdown } from './kubernetes-shutdown.ts';
+import { planFor, settingsFor } from './maintenance-migrations.ts';
 
 /**
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
@@ -69,7 +65,7 @@ function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: Mainta
       done: Date.parse(doneTime),
     }))
     .filter(({ started, done }) => started < done)
-    .sort((one, other) => other.done - one.done)
+    .sort(descending(({ done }) => done))
     .slice(0, DURATION_SAMPLE_SIZE)
     .map(({ started, done }) => done - started);
   const maxMs = timeoutOf(spec, 'drain') + rebootMs;
@@ -77,10 +73,9 @@ function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: Mainta
 }
 
 /** The facts about a node, with its drain plan if one was made. */
-export type NodeReading = PreRebootFacts & {
+export interface NodeReading extends PreRebootFacts, Pick<DrainDecision, 'targets'> {
   readonly drain?: LivePlan;
-  readonly kubernetes: KubernetesShutdown;
-};
+}
 
 /** Collects the facts that decide the next step of a node that is still up. */
 export async function readPreRebootFacts(
@@ -105,7 +100,7 @@ export async function readPreRebootFacts(
     isBackupRunning: false,
     guests: [],
     shutDown: [],
-    kubernetes: NO_SHUTDOWN,
+    targets: [],
   } as const;
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
@@ -183,40 +178,37 @@ export async function surveyNode(
   };
 }
 
-async function evaluateNode(
-  context: MaintenanceContext,
-  entry: MaintainedNode,
-  inventory: Inventory,
-): Promise<
-  Pick<NodeReading, 'obstacle' | 'notes' | 'isBackupRunning' | 'guests' | 'shutDown' | 'drain' | 'kubernetes'>
-> {
-  const { proxmox, signal, record } = context;
+async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, inventory: Inventory) {
+  const { proxmox, signal, record, kubernetesNodes } = context;
   const { spec } = record.object;
   const node = entry.name;
   const survey = await surveyNode(context, entry, inventory);
   const { impact } = survey;
-  const names = inventory.cluster.nodes.map(({ name }) => name);
+  const mayBeDrained = (guest: Guest) => {
+    // No Kubernetes node on a Waiting host is drained yet. On a Draining host some may be, because a host can go
+    // back from Drained to Draining.
+    if (entry.state === 'Waiting' || guest.node !== node || guest.status !== 'running') return false;
+    // Just after an operator restart, some guests' UUIDs may not have been read yet. Until they have, treat
+    // every guest as a possible Kubernetes node.
+    const isSearching = kubernetesNodes.get(clusterKeyOf(record.object))?.isComplete === false;
+    return (guest.kubernetesNode !== undefined || isSearching) && mayShutDown(guest, spec, impact.haOnReboot);
+  };
   const decision = await decideDrain(
-    { node, spec, impact, settings: settingsFor(context, entry, names) },
+    { node, spec, survey, settings: settingsFor(context, entry, inventory.cluster.nodes) },
     {
-      plan: (settings) => planWith(context, settings, inventory),
+      plan: (settings) => planFor(context, settings, inventory),
       examine: (guest) => proxmox.examineGuest(guest, signal),
+      checkShutdown(bound, cluster) {
+        const unbound = cluster.guests.filter(
+          (guest) => mayBeDrained(guest) && !bound.some(({ vmid }) => vmid === guest.vmid),
+        );
+        return readKubernetesShutdown(context, { host: node, cluster, bound, unbound });
+      },
     },
   );
-  const { cluster } = decision.drain;
-  const partition = await partitionGuests(context, entry, decision, impact);
-  const { kubernetes } = partition;
-  const preconditions: RebootPreconditions = {
-    ...survey,
-    node,
-    cluster,
-    spec,
-    kubernetes: kubernetes.clusters,
-  };
   return {
-    ...partition,
-    obstacle: obstacleOf(preconditions) ?? kubernetes.obstacle,
-    notes: [...kubernetes.notes, ...notesOf(preconditions)],
+    ...decision,
+    obstacle: decision.obstacles[0],
     // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
     isBackupRunning: impact.tasks.some(
       (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),

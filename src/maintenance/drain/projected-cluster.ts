@@ -8,6 +8,7 @@ import {
 } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { sumBy } from '../../lib/collections.ts';
 
 /**
  * Predicts the cluster after guests have moved.
@@ -21,10 +22,9 @@ export function afterMoves(cluster: Cluster, targets: ReadonlyMap<number, string
   });
   if (moves.length === 0) return cluster;
   const gain = (node: string, amountOf: (guest: Guest) => number) =>
-    moves.reduce(
-      (sum, { guest, target }) =>
-        sum + amountOf(guest) * (Number(target === node) - Number(guest.node === node)),
-      0,
+    sumBy(
+      moves,
+      ({ guest, target }) => amountOf(guest) * (Number(target === node) - Number(guest.node === node)),
     );
   const index = indexCluster(cluster, { placement: NO_PLACEMENT, exclusions: { nodes: [] } });
   const copied = new Map(moves.map(({ guest }) => [guest, copiedBytes([guest], index)]));

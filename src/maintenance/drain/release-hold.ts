@@ -1,16 +1,35 @@
+import { findCondition } from '../../api/condition-updates.ts';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { REBOOT } from '../../api/resource.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import type { NodeAccess, NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
+import { type DrainWait, waitAfter } from '../../kubernetes-nodes/drain/drain-node.ts';
+import { describeWithin, nodeCommands, releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
+import { heldBy, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import {
+  DRAIN_MARK,
+  isObjectName,
+  type KubernetesNode,
+} from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { SKIP_REMEDIATION, skipRemediationFor } from '../../kubernetes-nodes/model/machine.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import { present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isAllowedOffline } from '../state/candidates.ts';
 import { unlockCommands } from '../state/foreign-lock.ts';
 import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
-import { withoutCordons } from './cordon-record.ts';
-import { releaseKubernetesNodes } from './kubernetes-drain.ts';
+import { retryCommand } from '../status/maintenance-conditions.ts';
+import { allowsShutdown } from './guest-fate.ts';
+import { stalledFirst, toWaitReason } from './kubernetes-shutdown.ts';
 
 /**
  * Releases what a maintenance holds while it works on a node: the Proxmox cluster's reboot lock, and the
@@ -19,6 +38,14 @@ import { releaseKubernetesNodes } from './kubernetes-drain.ts';
 
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
+
+/**
+ * The maximum length of the message about nodes that are not released. The rest of a condition's message is
+ * left for the lock, a failed host and the command to delete the maintenance.
+ */
+const MAX_RELEASE_MESSAGE_LENGTH = 560;
+
+const UNKNOWN_CORDONS = `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`, and see docs/guides/kubernetes-nodes.md.`;
 
 export interface ReleaseFailure extends WaitReason {
   /** Whether all cordons are released, and only the lock is left. */
@@ -37,10 +64,10 @@ export async function releaseHold(
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
 ): Promise<ReleaseFailure | undefined> {
-  const { record, signal } = context;
+  const { record } = context;
   const { hold } = record.status;
   const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
-  const cordons = await releaseKubernetesNodes(context, record.object, signal, isHostOff);
+  const cordons = await releaseCordons(context, isHostOff);
   if (!cordons && hold?.cordoned) await record.store(withoutCordons);
   const failures = [cordons, await releaseLock(context, proxmox, inventory)].filter(
     (why) => why !== undefined,
@@ -89,6 +116,145 @@ async function releaseLock(
   }
 }
 
-export function howToUnlock(inventory?: Inventory): string {
+function howToUnlock(inventory?: Inventory): string {
   return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
+}
+
+/**
+ * Removes every cordon and annotation that the maintenance has set, even if its PveCluster is deleted.
+ * Returns a reason to wait if some of them remain. Sends no request if the maintenance cannot have changed
+ * anything.
+ *
+ * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
+ */
+async function releaseCordons(
+  { nodeAccess, record: { object: maintenance }, signal }: BaseMaintenanceContext,
+  isHostOff = false,
+): Promise<WaitReason | undefined> {
+  // Do not wait for Ready if the host is off or the maintenance is being deleted. A node that never becomes
+  // Ready would otherwise block the remaining hosts or the deletion.
+  const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
+  const sources = sourcesFor(nodeAccess, maintenance);
+  const unreleased: Unreleased[] = [];
+  for (const source of sources)
+    if (mayHold(source, maintenance))
+      unreleased.push(...(await releaseIn(source, maintenance, options, signal)));
+  const lost = unreachableCordons(maintenance, sources);
+  const maxLength = MAX_RELEASE_MESSAGE_LENGTH - sumBy(lost, ({ message }) => message.length);
+  const why = toWaitReason([...lost, waitForRelease(unreleased, maxLength)]);
+  return why && { ...why, reason: 'NodeUnavailable' };
+}
+
+/** Returns the commands that release the lock, and the nodes that are known to be held. Sends no request. */
+export function howToRelease(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly string[] {
+  const sources = sourcesFor(nodeAccess, maintenance);
+  const reachable = sources.flatMap((source) => {
+    const held = heldBy(source, objectKey(maintenance));
+    return held.length > 0 ? releaseAdvice(source, held) : [];
+  });
+  const unreachable = unreachableCordons(maintenance, sources).map(({ message }) => message);
+  return [howToUnlock(), ...unreachable, ...reachable];
+}
+
+/** Why a Node or Machine is not released. */
+interface Unreleased extends DrainWait {
+  readonly source: NodeSource;
+  /** Undefined if the source is unreadable and none of its nodes is known to be held. */
+  readonly node: KubernetesNode | undefined;
+}
+
+async function releaseIn(
+  source: NodeSource,
+  maintenance: StoredMaintenance,
+  options: { readonly awaitsReady: boolean },
+  signal: AbortSignal,
+): Promise<readonly Unreleased[]> {
+  const by = objectKey(maintenance);
+  const nodes = await source.store.read(signal);
+  if (nodes instanceof RequestFailure) {
+    const known = heldBy(source, by);
+    return (known.length > 0 ? known : [undefined]).map((node) => ({ ...waitAfter(nodes), source, node }));
+  }
+  const results = await Promise.all(
+    heldBy(source, by, nodes).map(async (node) => {
+      const wait = await releaseNode(source, node, options, signal);
+      return wait ? [{ ...wait, source, node }] : [];
+    }),
+  );
+  // The fresh node list includes all cordons of this maintenance, so stop tracking them as pending writes.
+  source.store.writers.delete(by);
+  return results.flat();
+}
+
+/** Reports the causes and the commands for each source. Nodes that need user action come first. */
+function waitForRelease(unreleased: readonly Unreleased[], maxLength: number): DrainWait | undefined {
+  const sorted = stalledFirst(unreleased);
+  const [first] = sorted;
+  if (!first) return undefined;
+  const message = describeWithin(maxLength, sorted, (some) =>
+    [...Map.groupBy(some, ({ source }) => source)]
+      .flatMap(([source, group]) => {
+        const nodes = group.flatMap(({ node }) => node ?? []);
+        const advice = nodes.length > 0 ? releaseAdvice(source, nodes) : UNKNOWN_CORDONS;
+        return [...unique(group.map((each) => each.message)), advice];
+      })
+      .join(' '),
+  );
+  return { message, stalled: first.stalled };
+}
+
+/**
+ * Returns the PveCluster's sources of Kubernetes nodes. This includes clusters that the PveCluster no longer
+ * lists, because they may still have cordoned nodes.
+ */
+export function sourcesFor(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly NodeSource[] {
+  const key = clusterKeyOf(maintenance);
+  const retired = nodeAccess.connections().filter((each) => each.clusterKey === key && each.isRetired());
+  return [...nodeAccess.sourcesOf(key), ...retired];
+}
+
+/** Whether the maintenance may have changed nodes of the source. */
+export function mayHold(source: NodeSource, maintenance: StoredMaintenance): boolean {
+  const { spec, status } = maintenance;
+  const by = objectKey(maintenance);
+  if (source.store.writers.has(by)) return true;
+  if (source.store.latest()) return heldBy(source, by).length > 0;
+  // This operator process has never listed these nodes, so infer from the maintenance's status whether a
+  // previous process may have cordoned any.
+  const mayWrite = (source.kind === 'Machines' ? source.machines : source.drain) !== undefined;
+  const hasStarted =
+    status?.hold !== undefined ||
+    (status?.nodes ?? []).some(({ state, drainTime }) => state !== 'Waiting' || drainTime);
+  const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
+  return mayWrite && hasStarted && !isComplete && allowsShutdown(spec);
+}
+
+export function withoutCordons(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  if (!status.hold) return status;
+  const { cordoned: _, ...hold } = status.hold;
+  return { ...status, hold };
+}
+
+/** Reports the Nodes in `status.hold.cordoned` that are out of reach, with the commands to uncordon them. */
+function unreachableCordons(
+  { status, metadata }: StoredMaintenance,
+  sources: readonly NodeSource[],
+): readonly DrainWait[] {
+  const reachable = sources.flatMap((source) => (source.kind === 'Other' ? source.cluster : []));
+  const lost = (status?.hold?.cordoned ?? []).filter(
+    ({ cluster, name }) => !reachable.includes(cluster) && isObjectName(name),
+  );
+  if (lost.length === 0) return [];
+  const confirm = metadata.deletionTimestamp === undefined && `Then confirm: \`${retryCommand(metadata)}\`.`;
+  // The record does not name Machines, so the message can only say how to recognize them.
+  const machines = `Also remove the annotation ${SKIP_REMEDIATION}=${skipRemediationFor(objectKey({ metadata }))} from any Machine there.`;
+  const commands = describeWithin(MAX_RELEASE_MESSAGE_LENGTH - machines.length, lost, (some) =>
+    [...Map.groupBy(some, ({ cluster }) => cluster)]
+      .map(
+        ([cluster, nodes]) =>
+          `The operator has lost its access to the Kubernetes cluster '${cluster}', so release its nodes there: \`${nodeCommands(nodes)}\`.`,
+      )
+      .join(' '),
+  );
+  return [{ message: present([commands, machines, confirm]).join(' '), stalled: true }];
 }

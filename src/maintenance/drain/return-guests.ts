@@ -1,19 +1,23 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { specInForce } from '../../api/suspension.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from '../state/displaced-guests.ts';
+import {
+  assessDisplacedGuests,
+  returningGuests,
+  withDisplacedGuests,
+  withPlannedGuests,
+} from '../state/displaced-guests.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import { IMMEDIATE_REQUEUE_MS } from '../state/poll-intervals.ts';
 import { report } from '../status/report.ts';
-import { planFor, policySpecOf, startMigrations } from './maintenance-migrations.ts';
+import { planFor, policySpecOf, settingsFor, startMigrations } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
 const RETURN_POLL_MS = 5_000;
@@ -21,10 +25,7 @@ const BUSY_POLL_MS = 60_000;
 /** How long the guests of an interrupted drain are remembered. After that, they are not migrated back. */
 const MAX_AWAY_MS = 2 * 86_400_000;
 
-/**
- * Notes which of the guests that are about to leave are displaced, and which return after the reboot: the
- * displaced ones, or all with `afterwards: Return`. Those of a recent, interrupted drain return too.
- */
+/** Notes which of the guests that are about to leave are displaced, and which return after the reboot. */
 export function withLeavingGuests(
   { spec, status: stored = {} }: StoredMaintenance,
   { name, state, since }: MaintainedNode,
@@ -35,14 +36,17 @@ export function withLeavingGuests(
   const displaced = drain ? withPlannedGuests(known, drain) : known;
   const status = withDisplacedGuests(rest, displaced);
   const isLate = state === 'Waiting' && now - Date.parse(since) > MAX_AWAY_MS;
-  const vmids = new Set([
-    ...displaced.filter(({ home }) => home === name).map(({ vmid }) => vmid),
-    // An older CRD does not store `awayFrom`.
-    ...((awayFrom ?? (state === 'Draining' && name)) === name && !isLate ? earlier : []),
-    ...(spec.afterwards === 'Return' && state !== 'Draining' ? guests.map(({ vmid }) => vmid) : []),
-  ]);
-  if (vmids.size === 0 || !rebootsNodes(spec.action)) return status;
-  return { ...status, away: [...vmids].slice(0, MAINTENANCE_LIMITS.away), awayFrom: name };
+  // An older CRD does not store `awayFrom`.
+  const isResumed = (awayFrom ?? (state === 'Draining' && name)) === name && !isLate;
+  const away = returningGuests(
+    spec,
+    name,
+    displaced,
+    state === 'Draining' ? [] : guests,
+    isResumed ? earlier : [],
+  );
+  if (away.length === 0) return status;
+  return { ...status, away: away.slice(0, MAINTENANCE_LIMITS.away), awayFrom: name };
 }
 
 /** Brings `status.displaced` and its condition up to date. */
@@ -119,7 +123,7 @@ async function continueReturn(
     return finished(() =>
       pause.reason === 'Suspended' ? 'the maintenance was suspended' : 'the window closed',
     );
-  const returnPlan = await planFor(context, node, inventory);
+  const returnPlan = await planFor(context, settingsFor(context, node, inventory.cluster.nodes), inventory);
   const isCurrent = await startMigrations(context, inventory, returnPlan);
   if (!isCurrent || returnPlan.plan.migrations.length > 0)
     return { kind: 'Waits', requeueMs: RETURN_POLL_MS };

@@ -1,29 +1,23 @@
 import type { NodeMaintenanceSpec, PreviewedGuest } from '../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
-import { type BalanceSettings, type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
+import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { withShutdown } from '../drain/bound-guests.ts';
 import { decideDrain } from '../drain/decide-drain.ts';
-import {
-  drainSettings,
-  type PolicySpec,
-  returnSettings,
-  withoutDrainedTargets,
-} from '../drain/inherited-settings.ts';
+import { drainSettings, type PolicySpec, returnSettings } from '../drain/inherited-settings.ts';
 import type { KubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
-import { withPlannedGuests } from '../state/displaced-guests.ts';
+import { movesOf, returningGuests, withPlannedGuests } from '../state/displaced-guests.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
-import { type NodeSurvey, notesOf, obstaclesOf, type WaitReason } from '../state/obstacles.ts';
+import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 
 export interface PreviewQuestion {
   readonly spec: NodeMaintenanceSpec;
@@ -114,65 +108,50 @@ async function previewNode(
       history: { ...NO_HISTORY, displaced },
       isRequested: false,
     });
-  const names = cluster.nodes.map(({ name }) => name);
-  const others = names.filter((name) => name !== node);
-  const settings = drainSettings(withoutDrainedTargets(policy, others), node, spec.action);
   const decision = await decideDrain(
-    { node, spec, settings, impact: survey.value.impact },
+    { node, spec, survey: survey.value, settings: drainSettings(policy, node, spec.action, cluster.nodes) },
     {
-      plan: (each) => planIn(cluster, each, before.displaced),
+      plan: (settings) => planIn(cluster, settings, before.displaced),
       examine: (guest) => planning.proxmox.examineGuest(guest, planning.signal),
+      checkShutdown: (bound) =>
+        source.checkShutdown(
+          node,
+          bound.map(({ vmid }) => vmid),
+        ),
     },
   );
-  const kubernetes = await source.checkShutdown(
-    node,
-    decision.bound.map(({ guest }) => guest.vmid),
-  );
-  const { guests: leaving, shutDown, drain } = withShutdown(decision, kubernetes);
+  const { guests: leaving, shutDown, leftToHa, drain, obstacles } = decision;
   const { migrations } = drain.plan;
   const drained = afterMoves(drain.cluster, targetsOf(migrations));
   const displaced = withPlannedGuests(before.displaced, drain);
-  const tied = displaced.filter(({ home }) => home === node);
-  const away = rebootsNodes(spec.action)
-    ? [...new Set([...tied, ...(spec.afterwards === 'Return' ? leaving : [])].map(({ vmid }) => vmid))]
-    : [];
+  const away = returningGuests(spec, node, displaced, leaving);
   const back =
     away.length > 0
-      ? await planIn(drained, returnSettings(withoutDrainedTargets(policy, names), node, away), displaced)
+      ? await planIn(drained, returnSettings(policy, node, away, cluster.nodes), displaced)
       : undefined;
   const returns = targetsOf(back?.plan.migrations ?? []);
   const stuck = leaving.filter(({ why }) => why !== undefined);
-  const preconditions = {
-    ...survey.value,
-    node,
-    spec,
-    cluster: inventory.cluster,
-    kubernetes: kubernetes.clusters,
-  };
   const guests: PreviewedGuest[] = [
     ...(back ? movedGuests(node, back) : []),
     ...movedGuests(node, drain),
-    ...decision.leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
+    ...leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
     ...cluster.guests.filter(({ vmid }) => shutDown.includes(vmid)).map((guest) => shutDownWith(node, guest)),
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
-  const broken = brokenTies(drain.cluster, migrations, drain.settings);
+  const broken = brokenTies(drain);
   const turn: NodeTurn = {
     node,
     migrations,
     // A guest that returns is listed once.
-    guests: [...new Map(guests.map((guest) => [guest.vmid, guest])).values()].sort(
-      (one, other) => one.vmid - other.vmid,
-    ),
+    guests: [...indexBy(guests, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid)),
     stuck,
-    obstacles: [...obstaclesOf(preconditions), ...(kubernetes.obstacle ? [kubernetes.obstacle] : [])],
+    obstacles,
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
-      ...kubernetes.notes,
-      ...notesOf(preconditions),
+      ...decision.notes,
       ...unknownNetworks(drain),
-      ...decision.leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, others, drain.settings)),
+      ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
   return { turn, after: { cluster: afterMoves(drained, returns), displaced } };
@@ -196,12 +175,9 @@ function unreadTurn(node: string, detail: string): NodeTurn {
   };
 }
 
-function movedGuests(node: string, { plan, cluster, settings }: LivePlan): readonly PreviewedGuest[] {
-  const index = indexCluster(cluster, settings);
-  const targets = targetsOf(plan.migrations);
-  return cluster.guests
-    .filter(({ vmid }) => targets.has(vmid))
-    .map((guest) => ({ ...moved(node, guest), ...disksOf(guest, index) }));
+function movedGuests(node: string, plan: LivePlan): readonly PreviewedGuest[] {
+  const index = indexCluster(plan.cluster, plan.settings);
+  return movesOf(plan).map(({ guest }) => ({ ...moved(node, guest), ...disksOf(guest, index) }));
 }
 
 function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGuest {
@@ -221,46 +197,28 @@ function disksOf(guest: Guest, index: ClusterIndex): Pick<PreviewedGuest, 'via'>
   return { via: isReplicated ? 'Replica' : 'Copy' };
 }
 
-function unknownNetworks({ plan, cluster, settings }: LivePlan): readonly string[] {
-  const targets = targetsOf(plan.migrations);
-  return cluster.guests
-    .filter(({ vmid }) => targets.has(vmid))
-    .flatMap((guest) =>
-      hiddenNetworkDetails(guest, settings.ignoredTies).map(
-        (detail) => `Check ${guest.vmid} ${guest.name} after it moves: ${detail}.`,
-      ),
-    );
+function unknownNetworks(drain: LivePlan): readonly string[] {
+  return movesOf(drain).flatMap(({ guest }) =>
+    hiddenNetworkDetails(guest, drain.settings.ignoredTies).map(
+      (detail) => `Check ${guest.vmid} ${guest.name} after it moves: ${detail}.`,
+    ),
+  );
 }
 
 /** HA knows no ties, and chooses the target itself. */
-function tiesAtRiskByHa(
-  guest: Guest,
-  targets: readonly string[],
-  { ignoredTies }: BalanceSettings,
-): readonly string[] {
-  const harms = targets
-    .flatMap((target) => tiesAgainst(guest, target, ignoredTies))
-    .map(({ detail }) => detail);
-  return [...new Set(harms)].map(
+function tiesAtRiskByHa(guest: Guest, { cluster, settings }: LivePlan): readonly string[] {
+  const ties = cluster.nodes
+    .filter(({ name }) => name !== guest.node)
+    .flatMap(({ name }) => tiesAgainst(guest, name, settings.ignoredTies));
+  return unique(ties.map(({ detail }) => detail)).map(
     (harm) => `HA may break a tie of ${guest.vmid} ${guest.name} until it brings it back: ${harm}.`,
   );
 }
 
-function brokenTies(
-  { guests }: Cluster,
-  migrations: readonly PlannedMigration[],
-  { ignoredTies }: BalanceSettings,
-): NodeTurn['brokenTies'] {
-  const targets = targetsOf(migrations);
-  return guests
-    .toSorted((one, other) => one.vmid - other.vmid)
-    .flatMap((guest) => {
-      const target = targets.get(guest.vmid);
-      const ties = target === undefined ? [] : tiesAgainst(guest, target, ignoredTies);
-      return [...new Set(ties.map(({ detail }) => detail))].map((harm) => ({
-        vmid: guest.vmid,
-        name: guest.name,
-        harm,
-      }));
-    });
+function brokenTies(drain: LivePlan): NodeTurn['brokenTies'] {
+  return movesOf(drain)
+    .sort(ascending(({ guest }) => guest.vmid))
+    .flatMap(({ guest: { vmid, name }, ties }) =>
+      unique(ties.map(({ detail }) => detail)).map((harm) => ({ vmid, name, harm })),
+    );
 }

@@ -101,14 +101,9 @@ async function readTurns(
     },
     {
       planning: previewPlanning(context),
-      checkShutdown(name, vmids) {
+      checkShutdown(host, vmids) {
         const bound = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
-        return readKubernetesShutdown(context, {
-          host: { name, state: 'Waiting' },
-          cluster,
-          bound,
-          unbound: [],
-        });
+        return readKubernetesShutdown(context, { host, cluster, bound, unbound: [] });
       },
     },
   );

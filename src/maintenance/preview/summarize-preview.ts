@@ -1,6 +1,7 @@
 import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
@@ -21,9 +22,7 @@ export function summarizePreview(
   turns: readonly NodeTurn[],
   general: readonly WaitReason[] = [],
 ): PreviewSummary {
-  const obstacles = new Map(
-    [...general, ...turns.flatMap((turn) => turn.obstacles)].map((why) => [why.message, why]),
-  );
+  const obstacles = indexBy([...general, ...turns.flatMap((turn) => turn.obstacles)], (why) => why.message);
   const blockers = [
     ...[...obstacles.values()].map((why) => ({ remedy: remedyOf(why), message: why.message })),
     ...guestBlockers(turns),
@@ -41,7 +40,7 @@ export function summarizePreview(
   return {
     nodes: turns.map(({ node }) => ({ name: node })),
     guests: turns.flatMap(({ guests }) => guests),
-    blockers: blockers.toSorted((one, other) => order.indexOf(one.remedy) - order.indexOf(other.remedy)),
+    blockers: blockers.toSorted(ascending(({ remedy }) => order.indexOf(remedy))),
     notes,
   };
 }
@@ -115,6 +114,6 @@ function firstOf<T>(
   isImportant = (_: T) => false,
 ): readonly T[] {
   const firsts = [...Map.groupBy(items, kindOf).values()].flatMap((some) => some.slice(0, 1));
-  const kept = new Set([...new Set([...firsts, ...items.filter(isImportant), ...items])].slice(0, count));
+  const kept = new Set(unique([...firsts, ...items.filter(isImportant), ...items]).slice(0, count));
   return items.filter((item) => kept.has(item));
 }

@@ -251,7 +251,7 @@ async function preflight(
   const step = nextStep(node, facts, context.clock.now());
   if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
-  return (await drainKubernetesNodes(context, facts))?.why;
+  return (await drainKubernetesNodes(context, facts.targets))?.why;
 }
 
 /** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */

@@ -1,10 +1,11 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { type BalanceSettings, targetsOf } from '../../balancing/model/plan.ts';
+import { unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
@@ -13,26 +14,51 @@ import { activeNode } from './node-entries.ts';
 
 /** Keeps `status.displaced`, the guests that a drain moves despite a tie. This module does no I/O. */
 
+/** Returns the guests that a plan moves, each with the ties that its migration breaks. */
+export function movesOf({ plan, cluster, settings }: LivePlan) {
+  const targets = targetsOf(plan.migrations);
+  return cluster.guests.flatMap((guest) => {
+    const target = targets.get(guest.vmid);
+    return target === undefined ? [] : [{ guest, ties: tiesAgainst(guest, target, settings.ignoredTies) }];
+  });
+}
+
 /**
  * Adds the guests whose ties a drain's plan breaks. They are stored before they migrate, so that no crash
  * loses their home. A guest that is displaced already keeps its first home.
  */
 export function withPlannedGuests(
   entries: readonly Displacement[],
-  { plan, cluster, settings }: Pick<LivePlan, 'plan' | 'cluster' | 'settings'>,
+  drain: LivePlan,
 ): readonly Displacement[] {
-  const targets = targetsOf(plan.migrations);
-  const moving = cluster.guests.filter(({ vmid }) => targets.has(vmid));
+  const moves = movesOf(drain);
   const kept = entries.filter(
-    ({ vmid, home }) => !moving.some((guest) => guest.vmid === vmid && guest.node === home),
+    ({ vmid, home }) => !moves.some(({ guest }) => guest.vmid === vmid && guest.node === home),
   );
-  const added = moving.flatMap((guest): readonly Displacement[] => {
-    const { vmid, node, homeNode } = guest;
-    const broken = tiesAgainst(guest, targets.get(vmid) ?? node, settings.ignoredTies);
-    if (broken.length === 0 || kept.some((each) => each.vmid === vmid)) return [];
-    return [{ vmid, home: homeNode ?? node, ties: [...new Set(broken.map(({ kind }) => kind))] }];
+  const added = moves.flatMap(({ guest: { vmid, node, homeNode }, ties }): readonly Displacement[] => {
+    if (ties.length === 0 || kept.some((each) => each.vmid === vmid)) return [];
+    return [{ vmid, home: homeNode ?? node, ties: unique(ties.map(({ kind }) => kind)) }];
   });
   return [...kept, ...added];
+}
+
+/**
+ * Returns the guests that migrate back to a node after its reboot: the displaced ones, those of an earlier
+ * drain, and with `afterwards: Return` all that leave.
+ */
+export function returningGuests(
+  spec: NodeMaintenanceSpec,
+  node: string,
+  displaced: readonly Displacement[],
+  leaving: readonly { readonly vmid: number }[],
+  earlier: readonly number[] = [],
+): readonly number[] {
+  if (!rebootsNodes(spec.action)) return [];
+  return unique([
+    ...displaced.filter(({ home }) => home === node).map(({ vmid }) => vmid),
+    ...earlier,
+    ...(spec.afterwards === 'Return' ? leaving.map(({ vmid }) => vmid) : []),
+  ]);
 }
 
 export function withDisplacedGuests(

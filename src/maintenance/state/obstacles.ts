@@ -5,14 +5,18 @@ import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import { compareNames } from '../../balancing/model/order.ts';
-import { assessOutage, type OutageFacts } from '../../balancing/outage/assess-outage.ts';
+import {
+  assessOutage,
+  type OutageAssessment,
+  type OutageFacts,
+} from '../../balancing/outage/assess-outage.ts';
 import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
+import { ascending, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
-import { outageObstacle } from './outage-obstacle.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -25,12 +29,9 @@ export interface WaitReason {
   readonly remedies?: readonly Remedy[];
 }
 
-/** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
-export interface RebootPreconditions {
-  readonly node: string;
-  readonly cluster: Cluster;
+/** What is known about a node apart from its running guests. */
+export interface NodeSurvey {
   readonly impact: ShutdownImpact;
-  readonly kubernetes?: OutageFacts['kubernetes'];
   /** The nodes that other NodeMaintenances have taken out of service. */
   readonly othersNodes: readonly HeldNode[];
   /**
@@ -46,59 +47,77 @@ export interface RebootPreconditions {
   readonly seesAllGuests: boolean;
   /** Stopped guests that the reboot would start. */
   readonly wouldStart: readonly Guest[];
+}
+
+/** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
+interface RebootPreconditions extends NodeSurvey {
+  readonly node: string;
+  readonly cluster: Cluster;
+  readonly kubernetes: OutageFacts['kubernetes'];
   /** The maintenance's spec, which lists the accepted risks. */
   readonly spec: NodeMaintenanceSpec;
 }
 
-/** What is known about a node apart from its running guests. */
-export type NodeSurvey = Omit<RebootPreconditions, 'node' | 'cluster' | 'spec' | 'kubernetes'>;
-
-/** Returns the most severe reason against taking the node down now. */
-export function obstacleOf(preconditions: RebootPreconditions): WaitReason | undefined {
-  return obstaclesOf(preconditions)[0];
-}
-
-/** Returns every reason against taking the node down now, the most severe first. */
-export function obstaclesOf(preconditions: RebootPreconditions): readonly WaitReason[] {
-  const { objections } = assessShutdown(preconditions);
-  const check = (
-    reason: Reason,
-    describe: (given: RebootPreconditions) => Finding,
-  ): WaitReason | undefined => {
-    const found = describe(preconditions);
-    if (!found) return undefined;
-    return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
-  };
-  const outage = (subject: OutageSubject) =>
-    outageObstacle(objections.filter((each) => each.subject === subject));
-  const services = new Set(
-    objections.map(({ subject }) => subject).filter((subject) => subject !== 'Quorum'),
+/**
+ * Returns every reason against taking the node down now, the most severe first, and the messages that are worth
+ * reporting but block nothing.
+ */
+export function assessObstacles(facts: RebootPreconditions) {
+  const { node, impact, kubernetes, spec } = facts;
+  const { ignoredCephWarnings = [] } = spec;
+  const outage = assessOutage(
+    { kind: 'Planned', nodes: [node], ignoredCephWarnings },
+    { ...impact, kubernetes },
   );
-  return [
-    check('Forbidden', missingPrivileges),
-    check('ClusterHeld', otherMaintenance),
-    preconditions.lock,
-    outage('Quorum'),
+  const [quorum, services] = partition(outageObstacles(outage), ({ reason }) => reason === 'QuorumAtRisk');
+  const obstacles = [
+    obstacle('Forbidden', missingPrivileges(facts)),
+    obstacle('ClusterHeld', otherMaintenance(facts)),
+    facts.lock,
+    ...quorum,
     // Report unavailable nodes first, because they are the root cause of most of the problems below.
-    check('NodeUnavailable', absentNodes),
-    check('NodeUnavailable', recentlyBootedNodes),
-    check('HaBusy', busyHa),
-    ...[...services].map(outage),
-    check('NodeBusy', tasks),
-    check('GuestsLeft', unwantedStarts),
+    obstacle('NodeUnavailable', absentNodes(facts)),
+    obstacle('NodeUnavailable', recentlyBootedNodes(facts)),
+    obstacle('HaBusy', busyHa(facts)),
+    ...services,
+    obstacle('NodeBusy', tasks(facts)),
+    obstacle('GuestsLeft', unwantedStarts(facts)),
   ].filter((why) => why !== undefined);
+  return { obstacles, notes: notesOf(facts, outage) };
 }
 
-/** The message of an obstacle; falsy if the obstacle does not apply. */
-type Finding = string | Omit<WaitReason, 'reason'> | false | undefined;
+/** @param found The message of the obstacle; falsy if it does not apply. */
+function obstacle(
+  reason: Reason,
+  found: string | Omit<WaitReason, 'reason'> | false | undefined,
+): WaitReason | undefined {
+  if (!found) return undefined;
+  return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
+}
 
-function assessShutdown({
-  node,
-  impact,
-  kubernetes,
-  spec: { ignoredCephWarnings = [] },
-}: RebootPreconditions) {
-  return assessOutage({ kind: 'Planned', nodes: [node], ignoredCephWarnings }, { ...impact, kubernetes });
+const OUTAGE_REASONS: Readonly<Record<OutageSubject, Reason>> = {
+  Quorum: 'QuorumAtRisk',
+  Ceph: 'CephUnhealthy',
+  Kubernetes: 'GuestsLeft',
+};
+const MAX_FINDINGS = 3;
+
+/** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
+function outageObstacles({ objections }: OutageAssessment): readonly WaitReason[] {
+  return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
+    // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
+    const checks = unique(findings.map(({ check }) => check));
+    const message = present([
+      ...unique(findings.map(describeFinding)).slice(0, MAX_FINDINGS),
+      !checks.includes(undefined) &&
+        `To reboot anyway, name ${checks.join(', ')} in spec.ignoredCephWarnings.`,
+    ]).join(' ');
+    return {
+      reason: OUTAGE_REASONS[subject],
+      message,
+      stalled: findings.some(({ isPermanent }) => isPermanent),
+    };
+  });
 }
 
 function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPreconditions) {
@@ -154,7 +173,7 @@ function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
   // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
   const busy = managed
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
-    .sort((one, other) => one.vmid - other.vmid)
+    .sort(ascending(({ vmid }) => vmid))
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
   if (busy.length > 0) return `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`;
   return managed.length > 0 && ha.hold !== undefined && `Proxmox HA cannot move guests now: ${ha.hold}.`;
@@ -184,8 +203,7 @@ function nameAll(guests: readonly Guest[]): string {
   return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
 }
 
-/** Returns the messages that are worth reporting but do not block the node. */
-export function notesOf(preconditions: RebootPreconditions): readonly string[] {
+function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): readonly string[] {
   const { node, wouldStart, cluster } = preconditions;
   const off = unavailableNodes(preconditions).filter(({ mayBeOff }) => mayBeOff);
   const inErrorState = cluster.guests.filter(({ ha }) => ha?.state === 'error');
@@ -194,7 +212,7 @@ export function notesOf(preconditions: RebootPreconditions): readonly string[] {
     wouldStart.length > 0 &&
       `The reboot of ${node} starts guests that are stopped now: ${nameAll(wouldStart)}.`,
     off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
-    ...assessShutdown(preconditions).notes.map(describeFinding),
+    ...outage.notes.map(describeFinding),
     first &&
       `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
   ]);

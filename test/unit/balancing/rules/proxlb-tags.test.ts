@@ -46,7 +46,7 @@ describe('the tags of ProxLB', () => {
 
   it('let an affinity group return to its node after a reboot', () => {
     const spec = { ...POLICY_DEFAULTS, placement: { ...POLICY_DEFAULTS.placement, proxlbTags: true } };
-    const { placement, goals } = returnSettings(spec, 'a', [1, 2]);
+    const { placement, goals } = returnSettings(spec, 'a', [1, 2], []);
     expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, goals }).places).to.deep.equal(['a', 'a']);
   });
 

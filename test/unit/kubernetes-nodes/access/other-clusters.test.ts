@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { asSentence, RequestFailure } from '../../../../src/kubernetes-nodes/access/api-server.ts';
+import { describeFailure, RequestFailure } from '../../../../src/kubernetes-nodes/access/api-server.ts';
 import { connectOtherCluster } from '../../../../src/kubernetes-nodes/access/other-clusters.ts';
 import { apiError, createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
 import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
@@ -17,7 +17,7 @@ describe('The Secret for another Kubernetes cluster', () => {
       openKubernetes: () => expect.fail('opens no connection'),
     });
     const list = await store.read(new AbortController().signal);
-    return list instanceof RequestFailure ? asSentence(list) : undefined;
+    return list instanceof RequestFailure ? describeFailure(list) : undefined;
   }
 
   it('is what the message names when it is missing', async () => {
