@@ -143,10 +143,10 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
   const grantedWith = (permissions: readonly Permission[]) => {
     const settings: BalanceSettings = Object.assign(
       {},
-      allowed.settings,
+      allowed.index.settings,
       ...permissions.map((each) => PERMISSIONS[each]),
     );
-    return mobilityOf(guest, { ...allowed, settings });
+    return mobilityOf(guest, { ...allowed, index: { ...allowed.index, settings } });
   };
   const stay = (remedies: readonly Remedy[], phrase = reason): Stay => ({
     reason: 'GuestsLeft',

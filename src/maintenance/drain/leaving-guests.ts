@@ -92,11 +92,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
 
 function fateScope({ spec, settings, survey }: DrainQuestion, cluster: Cluster): FateScope {
   const { nodesThatMayBeOff = [] } = spec;
-  const scopeWith = (own: BalanceSettings) => ({
-    settings: own,
-    index: indexCluster(cluster, own),
-    nodesThatMayBeOff,
-  });
+  const scopeWith = (own: BalanceSettings) => ({ index: indexCluster(cluster, own), nodesThatMayBeOff });
   return {
     spec,
     haOnReboot: survey.impact.haOnReboot,

@@ -13,7 +13,6 @@ import {
 } from '../../balancing/model/block.ts';
 import type { ClusterNode, Guest, OnlineNode } from '../../balancing/model/cluster.ts';
 import { isExcludedNode } from '../../balancing/model/exclusions.ts';
-import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { minBy } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -32,7 +31,6 @@ export interface Mobility {
 
 export interface MobilityScope {
   readonly index: ClusterIndex;
-  readonly settings: BalanceSettings;
   readonly nodesThatMayBeOff: readonly string[];
 }
 
@@ -72,17 +70,17 @@ function bestTarget(guest: Guest, scope: MobilityScope): Mobility {
     .filter((node) => isCandidate(node, scope))
     .map((node) => mobilityTo(guest, node, scope));
   const best = minBy(found, ({ nature }) => PROSPECTS.indexOf(nature));
-  const isExcluded = others.some(({ name }) => isExcludedNode(name, scope.settings.exclusions));
+  const isExcluded = others.some(({ name }) => isExcludedNode(name, scope.index.settings.exclusions));
   return best ?? { nature: isExcluded ? 'Excluded' : 'Passing', reason: 'no other node may take it' };
 }
 
 /** Whether waiting could make the node a target. */
 function isCandidate(
   { name, availability }: ClusterNode,
-  { settings, nodesThatMayBeOff }: MobilityScope,
+  { index, nodesThatMayBeOff }: MobilityScope,
 ): boolean {
   const staysOff = availability === 'Offline' && matchesAnyGlob(nodesThatMayBeOff, name);
-  return !staysOff && !isExcludedNode(name, settings.exclusions);
+  return !staysOff && !isExcludedNode(name, index.settings.exclusions);
 }
 
 function mobilityTo(guest: Guest, node: ClusterNode, scope: MobilityScope): Mobility {
