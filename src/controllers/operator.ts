@@ -19,8 +19,8 @@ import { createSchemaAwareClient } from './schema-aware-client.ts';
 import { createServedSchemas, OLDER_CRD } from './served-schemas.ts';
 import { runControllers } from './shared/manager.ts';
 import { createObjectCache } from './shared/object-cache.ts';
-import { createServices, type OperatorOptions } from './shared/services.ts';
-import { ANNOTATIONS, type Caches } from './shared/triggers.ts';
+import { type Caches, createServices, type OperatorOptions } from './shared/services.ts';
+import { ANNOTATIONS } from './shared/triggers.ts';
 
 /** The operator's controllers. Each one sets up its own queue, triggers and reconciler. */
 const CONTROLLER_FACTORIES = [

@@ -2,11 +2,9 @@ import { API_VERSION } from '../api/resource.ts';
 import { KINDS, kindSchema } from '../api/validation/crd-schema.ts';
 import { missingFields } from '../api/validation/fit.ts';
 import type { StructuralSchema } from '../api/validation/structural-schema.ts';
-import type { ApiClient } from '../kubernetes/client/api-client.ts';
-import type { Clock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { fieldsOf, listOf, textOf } from '../lib/fields.ts';
-import type { Logger } from '../lib/logger.ts';
+import type { OperatorOptions } from './shared/services.ts';
 
 /** A message fragment that follows "The CustomResourceDefinition is". */
 export const OLDER_CRD = 'older than the operator: apply the one that came with the operator';
@@ -20,11 +18,7 @@ export function createServedSchemas({
   client,
   clock,
   logger,
-}: {
-  readonly client: Pick<ApiClient, 'getDocument'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}) {
+}: Pick<OperatorOptions, 'client' | 'clock' | 'logger'>) {
   /** The URL of the OpenAPI document, which changes whenever the schemas do. Undefined until it is known. */
   let address: string | undefined;
   let served: ReadonlyMap<unknown, StructuralSchema> = new Map();

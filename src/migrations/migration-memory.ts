@@ -70,7 +70,7 @@ export interface Run {
   /** A digest of the spec that the plan was made for. The run ends when the spec changes. */
   readonly specDigest: string;
   /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
-  readonly countsTowardsDailyLimit?: boolean | undefined;
+  readonly countsTowardsDailyLimit?: boolean;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */

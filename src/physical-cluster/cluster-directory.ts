@@ -7,17 +7,7 @@ import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
  * The result of each PveCluster's last probe, keyed by `namespace/name`. Results are kept only in memory.
  * After an operator restart, a PveCluster has no entry until it has been probed again.
  */
-export interface ClusterDirectory {
-  get(key: string): ClusterState | undefined;
-  set(key: string, state: ClusterState): void;
-  delete(key: string): void;
-  /** Calls `handler` after each `set` or `delete` that changes a PveCluster's entry. */
-  onChange(handler: (key: string) => void): void;
-  /** Requests a new probe, because a policy ran into a cluster-wide error. */
-  requestProbe(key: string): void;
-  /** Calls `handler` whenever a probe is requested. */
-  onProbeRequested(handler: (key: string) => void): void;
-}
+export type ClusterDirectory = ReturnType<typeof createClusterDirectory>;
 
 /** A physical cluster whose API is reachable. */
 export interface ReachableCluster extends ClusterIdentity {
@@ -36,27 +26,29 @@ export type ClusterState = { readonly uid: string; readonly generation: number }
     }
 );
 
-export function createClusterDirectory(): ClusterDirectory {
+type Handler = (key: string) => void;
+
+export function createClusterDirectory() {
   const states = new Map<string, ClusterState>();
-  const handlers: ((key: string) => void)[] = [];
-  const probeHandlers: ((key: string) => void)[] = [];
-  const notify = (key: string) => {
+  const changeHandlers: Handler[] = [];
+  const probeHandlers: Handler[] = [];
+  const notify = (handlers: readonly Handler[], key: string) => {
     for (const handler of handlers) handler(key);
   };
   return {
-    get: (key) => states.get(key),
-    set(key, state) {
+    get: (key: string) => states.get(key),
+    set(key: string, state: ClusterState): void {
       const before = states.get(key);
       states.set(key, state);
-      if (!isDeepStrictEqual(before, state)) notify(key);
+      if (!isDeepStrictEqual(before, state)) notify(changeHandlers, key);
     },
-    delete(key) {
-      if (states.delete(key)) notify(key);
+    delete(key: string): void {
+      if (states.delete(key)) notify(changeHandlers, key);
     },
-    onChange: (handler) => void handlers.push(handler),
-    requestProbe(key) {
-      for (const handler of probeHandlers) handler(key);
-    },
-    onProbeRequested: (handler) => void probeHandlers.push(handler),
+    /** Calls `handler` after each `set` or `delete` that changes a PveCluster's entry. */
+    onChange: (handler: Handler) => void changeHandlers.push(handler),
+    /** Requests a new probe, because a policy ran into a cluster-wide error. */
+    requestProbe: (key: string) => notify(probeHandlers, key),
+    onProbeRequested: (handler: Handler) => void probeHandlers.push(handler),
   };
 }

@@ -6,22 +6,12 @@ import type { Situation } from './situation.ts';
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
 export interface ObjectMemory extends PolicyMemory {
   /** The reason and message of the last failure reported in an Event. */
-  announcedFailure: string | undefined;
+  announcedFailure?: string | undefined;
   readonly reports: ReportCache;
   /** The situation in which a policy's status was last evaluated or refreshed. */
-  reportedSituation: Situation | undefined;
+  reportedSituation?: Situation;
   /** The monotonic time before which a policy's outdated status is not refreshed. */
-  refreshAfter: number | undefined;
-}
-
-function createObjectMemory(): ObjectMemory {
-  return {
-    ...createMigrationMemory(),
-    announcedFailure: undefined,
-    reports: createReportCache(),
-    reportedSituation: undefined,
-    refreshAfter: undefined,
-  };
+  refreshAfter?: number | undefined;
 }
 
 export type ObjectMemories = ReturnType<typeof createObjectMemories>;
@@ -33,7 +23,7 @@ export function createObjectMemories() {
     of(key: string, uid: string): ObjectMemory {
       const known = memories.get(key);
       if (known?.uid === uid) return known.memory;
-      const memory = createObjectMemory();
+      const memory = { ...createMigrationMemory(), reports: createReportCache() };
       memories.set(key, { uid, memory });
       return memory;
     },

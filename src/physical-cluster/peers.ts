@@ -74,13 +74,8 @@ export function migrationsOf(
     entries,
     maintenanceUids,
     displaced: [
-      ...maintenances.flatMap(({ metadata, status }) =>
-        (status?.displaced ?? []).map(({ vmid, home, ties }) => ({
-          vmid,
-          home,
-          ties,
-          maintenanceUid: metadata.uid,
-        })),
+      ...maintenances.flatMap(({ metadata: { uid: maintenanceUid }, status }) =>
+        (status?.displaced ?? []).map(({ vmid, home, ties }) => ({ vmid, home, ties, maintenanceUid })),
       ),
       ...policies.flatMap(({ status = {} }) => outlivingEntries(status, maintenanceUids)),
     ],

@@ -37,10 +37,18 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       `weights {cpu: ${cpu}, memory: ${memory}}: must have \`cpu\` or \`memory\` above 0, such as {cpu: 40, memory: 60}.`,
     );
   }
+  const isOptimize = spec.strategy === 'Optimize';
+  // The CPU history tells short bursts from lasting load. With `load.window`, that window's average does.
+  const usesCpuHistory = isOptimize && load?.window === undefined && cpu !== 0;
   const tolerance = fractionOf(spec.tolerance, 'tolerance');
   // A tolerance of 100% means "enforce rules, but do not balance". It also disables the default thresholds.
   const isBalancingOff = tolerance === 1;
   const relieveAbove = { ...DEFAULT_RELIEVE_ABOVE, ...spec.relieveAbove };
+  const unsetThresholds = (['memory', 'cpu'] as const).filter(
+    (name) => spec.relieveAbove?.[name] === undefined,
+  );
+  const relievesEarly = (name: 'memory' | 'cpu') =>
+    usesCpuHistory && !isBalancingOff && unsetThresholds.includes(name);
   const { memoryPressure, cpuPressure } = relieveAbove;
   const pressureAbove = {
     ...(memoryPressure && { memory: fractionOf(memoryPressure, 'relieveAbove.memoryPressure') }),
@@ -56,8 +64,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     exclusions,
     maxMigrations: spec.maxMigrations,
     maxMigrationsPerDay: spec.maxMigrationsPerDay,
-    loadWindowMs: loadWindowOf(spec),
-    usesCpuHistory: usesCpuHistory(spec),
+    // The Cslb strategy uses the current loads.
+    loadWindowMs: isOptimize ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0,
+    usesCpuHistory,
     containers: migration.containers,
     localDisks: migration.localDisks,
     ...(migration.replicatedDisks && { replicatedDisks: true }),
@@ -68,18 +77,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
-    ...(isBalancingOff && {
-      targetOnlyThresholds: (['memory', 'cpu'] as const).filter(
-        (name) => spec.relieveAbove?.[name] === undefined,
-      ),
-    }),
-    ...(usesCpuHistory(spec) &&
-      !isBalancingOff &&
-      spec.relieveAbove?.cpu === undefined && { contentionThreshold: CONTENTION_THRESHOLD }),
-    ...(usesCpuHistory(spec) &&
-      !isBalancingOff &&
-      memory > 0 &&
-      spec.relieveAbove?.memory === undefined && { relievesTightMemory: true }),
+    ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),
+    ...(relievesEarly('cpu') && { contentionThreshold: CONTENTION_THRESHOLD }),
+    ...(relievesEarly('memory') && memory > 0 && { relievesTightMemory: true }),
     ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
     ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
     ignoreBelow: fractionOf(spec.ignoreBelow ?? '0%', 'ignoreBelow'),
@@ -96,11 +96,10 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
 /**
  * Converts a policy's spec to migration limits. Throws `InvalidSpec` if an invalid spec bypassed validation.
  */
-export function migrationLimits({
-  migration,
-  stabilization,
-  historyLimit,
-}: Pick<BalancePolicySpec, 'migration' | 'stabilization' | 'historyLimit'>): MigrationLimits {
+export function migrationLimits(
+  spec: Pick<BalancePolicySpec, 'migration' | 'stabilization' | 'historyLimit'>,
+): MigrationLimits {
+  const { migration, stabilization, historyLimit } = spec;
   const { concurrency, timeout, bandwidthLimit } = migration;
   return {
     concurrency,
@@ -111,26 +110,6 @@ export function migrationLimits({
     cooldownMs: specDuration(stabilization.guestCooldown, 'spec.stabilization.guestCooldown'),
     historyLimit,
   };
-}
-
-/**
- * Returns the window over which loads are averaged, in milliseconds. Returns 0 for the Cslb strategy, which
- * uses the current loads.
- */
-function loadWindowOf({ strategy, load }: Pick<BalancePolicySpec, 'strategy' | 'load'>): number {
-  return strategy === 'Optimize' ? specDuration(load?.window ?? DEFAULT_LOAD_WINDOW, 'spec.load.window') : 0;
-}
-
-/**
- * Whether the policy reads the CPU history in order to ignore short CPU bursts. If `load.window` is set, the
- * policy uses the average loads over that window instead.
- */
-function usesCpuHistory({
-  strategy,
-  load,
-  weights,
-}: Pick<BalancePolicySpec, 'strategy' | 'load' | 'weights'>): boolean {
-  return strategy === 'Optimize' && load?.window === undefined && weights?.cpu !== 0;
 }
 
 function placementOf(placement: BalancePolicySpec['placement']): Placement {

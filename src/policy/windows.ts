@@ -1,6 +1,7 @@
 import { Cron } from 'croner';
 import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isTimeZone } from '../api/validation/schedule-warnings.ts';
+import { getOrCreate } from '../lib/collections.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { messageOf, OperatorError } from '../lib/errors.ts';
 
@@ -100,12 +101,8 @@ const MAX_CACHED_CRONS = 1_000;
 
 function cronOf({ schedule, timeZone = 'UTC' }: MigrationWindow, index: number): Cron {
   const key = `${timeZone} ${schedule}`;
-  const known = crons.get(key);
-  if (known) return known;
-  const cron = parseCron(schedule, timeZone, index);
-  if (crons.size >= MAX_CACHED_CRONS) crons.clear();
-  crons.set(key, cron);
-  return cron;
+  if (crons.size > MAX_CACHED_CRONS) crons.clear();
+  return getOrCreate(crons, key, () => parseCron(schedule, timeZone, index));
 }
 
 function parseCron(schedule: string, timezone: string, index: number): Cron {

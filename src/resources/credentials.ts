@@ -42,19 +42,14 @@ export async function readConnection(
  */
 export async function readSecret(
   client: Pick<ApiClient, 'get'>,
-  { namespace, name }: NamespacedName,
+  secret: NamespacedName,
   expectedType: string,
   signal: AbortSignal,
 ): Promise<SecretData> {
-  const { type = 'Opaque', data = {} } = await read<SecretObject>(
-    client,
-    SECRETS,
-    { namespace, name },
-    signal,
-  );
+  const { type = 'Opaque', data = {} } = await read<SecretObject>(client, SECRETS, secret, signal);
   if (type === expectedType) return data;
   throw invalidCredentialsError(
-    `Secret '${namespace}/${name}' is of type '${type}', it must be '${expectedType}': recreate it with --type=${expectedType}`,
+    `Secret '${secret.namespace}/${secret.name}' is of type '${type}', it must be '${expectedType}': recreate it with --type=${expectedType}`,
   );
 }
 

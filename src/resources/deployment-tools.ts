@@ -1,4 +1,5 @@
 import type { ObjectMeta } from '../kubernetes/client/kubernetes-object.ts';
+import { unique } from '../lib/collections.ts';
 import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 
 /** Recognizes objects that a tool such as Flux, Argo CD or Helm keeps equal to a manifest. */
@@ -26,7 +27,7 @@ export function toolOwnership({ metadata }: Fields): ToolOwnership {
     )
     .flatMap(({ fieldsV1 }) => Object.keys(fieldsOf(fieldsOf(fieldsV1)['f:spec'])))
     .flatMap((key) => (key.startsWith('f:') ? [key.slice('f:'.length)] : []));
-  return fields.length === 0 ? {} : { fieldsOfTools: [...new Set(fields)] };
+  return fields.length === 0 ? {} : { fieldsOfTools: unique(fields) };
 }
 
 /** Whether a tool may overwrite the object's spec at any time. */

@@ -5,6 +5,7 @@ import type {
   ExplainedNode,
   Obstacle,
 } from '../balancing/diagnostics/explained-guests.ts';
+import { ascending, getOrCreate } from '../lib/collections.ts';
 
 /** The fields of a GuestReport, without its metadata. */
 export type ReportContents = Pick<GuestReport, 'policy' | 'count' | 'nodes' | 'obstacles' | 'guests'>;
@@ -24,15 +25,7 @@ export function reportContents(
 
   function positionOf(obstacle: Obstacle): number {
     const key = [obstacle.detail, ...obstacle.nodes].join('\n');
-    const position = positions.get(key) ?? obstacles.push(obstacle) - 1;
-    positions.set(key, position);
-    return position;
-  }
-
-  function positionsOf(list: readonly Obstacle[]): readonly number[] {
-    const found = known.get(list) ?? list.map(positionOf);
-    known.set(list, found);
-    return found;
+    return getOrCreate(positions, key, () => obstacles.push(obstacle) - 1);
   }
 
   const reported = guests.map((guest): ReportedGuest => {
@@ -42,7 +35,7 @@ export function reportContents(
       ...(tags.length > 0 && { tags }),
       ...(rules.length > 0 && { rules }),
       ...(haRules.length > 0 && { haRules }),
-      ...(own.length > 0 && { obstacles: positionsOf(own) }),
+      ...(own.length > 0 && { obstacles: getOrCreate(known, own, () => own.map(positionOf)) }),
     };
   });
   return {
@@ -70,6 +63,6 @@ export function readReports(reports: readonly ReportContents[]): ExplainedGuests
   );
   return {
     nodes: reports[0]?.nodes ?? [],
-    guests: [...guests.values()].sort((left, right) => left.vmid - right.vmid),
+    guests: [...guests.values()].sort(ascending(({ vmid }) => vmid)),
   };
 }

@@ -1,5 +1,6 @@
 import { REPORT_VMIDS } from '../api/resource.ts';
 import type { ObjectMeta } from '../kubernetes/client/kubernetes-object.ts';
+import { ascending } from '../lib/collections.ts';
 import type { ReportContents } from './report-contents.ts';
 
 /** A GuestReport. One without metadata was made without Kubernetes, and lists every guest. */
@@ -15,7 +16,7 @@ export function formatVmidRange(start: number, nextStart: number | undefined): s
  * reports one by one, so some may be missing.
  */
 export function coverAllVmids(reports: readonly ReportFacts[]): boolean {
-  const ranges = reports.flatMap(vmidRangeOf).sort((left, right) => left.first - right.first);
+  const ranges = reports.flatMap(vmidRangeOf).sort(ascending(({ first }) => first));
   const covered = ranges.reduce((end, { first, last }) => (first > end + 1 ? end : Math.max(end, last)), -1);
   return covered === Number.POSITIVE_INFINITY;
 }

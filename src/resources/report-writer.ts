@@ -24,14 +24,9 @@ import { policyLabel, rangeStartOf, reportName } from './report-names.ts';
 import { MAX_GUESTS_PER_REPORT, type ReportRange, reportRanges } from './report-ranges.ts';
 
 /** Updates GuestReports in the background. Reconciles never depend on the reports. */
-export interface ReportWriter {
-  /** Queues an evaluation's result for writing. Returns immediately and never throws. */
-  write(policy: StoredPolicy, found: ReportInput, memory: ReportCache): void;
-  /** Resolves when nothing is being written. */
-  idle(): Promise<void>;
-}
+export type ReportWriter = ReturnType<typeof createReportWriter>;
 
-export interface ReportInput {
+interface ReportInput {
   readonly cluster: Cluster;
   readonly plan: GuestDecisions;
   readonly settings: BalanceSettings;
@@ -74,7 +69,7 @@ const BATCH_SIZE = 50;
 /** The maximum size of a report, well below etcd's limit. */
 const MAX_REPORT_BYTES = 512 * 1024;
 
-export function createReportWriter(options: WriterOptions): ReportWriter {
+export function createReportWriter(options: WriterOptions) {
   const { logger, signal } = options;
   /** The latest pending job of each policy, by UID. */
   const jobs = new Map<string, Job>();
@@ -100,11 +95,13 @@ export function createReportWriter(options: WriterOptions): ReportWriter {
   }
 
   return {
-    write(policy, found, memory) {
+    /** Queues an evaluation's result for writing. Returns immediately and never throws. */
+    write(policy: StoredPolicy, found: ReportInput, memory: ReportCache): void {
       jobs.set(policy.metadata.uid, { policy, found, memory });
       working ??= work();
     },
-    async idle() {
+    /** Resolves when nothing is being written. */
+    async idle(): Promise<void> {
       await working;
     },
   };

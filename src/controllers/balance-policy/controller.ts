@@ -9,7 +9,7 @@ import { reconcilePolicy } from './policy-reconciler.ts';
 export function createPolicyController(services: Services): Controller {
   const { caches } = services;
   const queue = services.createQueue('balancepolicy', caches.policies);
-  watchDependents(queue, caches.policies, caches.clusters, services.clusters.directory);
+  watchDependents(queue, caches.policies, services);
   const identityOf = (clusterKey: string) => {
     const state = services.clusters.directory.get(clusterKey);
     return state?.kind === 'Ready' ? state.identity : undefined;

@@ -3,27 +3,19 @@ import { objectKey, parseKey } from '../../kubernetes/client/kubernetes-object.t
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import type { NodeSource, OtherNodes } from '../../kubernetes-nodes/access/node-access.ts';
-import type { KubernetesNodesOptions } from '../../kubernetes-nodes/discovery/find-nodes.ts';
 import { releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
 import { hasForeignMark, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
 import { describeNode, type KubernetesNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { holderOf } from '../../kubernetes-nodes/model/machine.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import type { Services } from '../shared/services.ts';
 
 /**
- * The options of the periodic cleanup. A NodeMaintenance cordons Kubernetes nodes and annotates them with a
- * drain mark. Normally it also releases the nodes by undoing both changes. The cleanup releases the nodes
- * that a deleted NodeMaintenance has abandoned. It also closes the connections of deleted PveClusters.
+ * The periodic cleanup. A NodeMaintenance cordons Kubernetes nodes and annotates them with a drain mark.
+ * Normally it also releases the nodes by undoing both changes. The cleanup releases the nodes that a deleted
+ * NodeMaintenance has abandoned. It also closes the connections of deleted PveClusters.
  */
-
-export interface SweepOptions extends KubernetesNodesOptions {
-  /** Whether a host of this PveCluster is rebooting, even if its maintenance has been deleted. */
-  isRebooting(clusterKey: string): boolean;
-  /** Whether the NodeMaintenance cache is complete. If it is not, no drain mark counts as abandoned. */
-  knowsMaintenances(): boolean;
-}
-
-type Context = Pick<ReconcileContext, 'signal' | 'logger'>;
 
 const SWEEP_INTERVAL_MS = 30_000;
 /**
@@ -35,20 +27,22 @@ const GRACE_MS = 90_000;
 const MAX_RETIRED_MS = 86_400_000;
 const HOLDING_STATES: readonly MaintainedNode['state'][] = ['Draining', 'Drained', 'Rebooting', 'Settling'];
 
-export function createMarkSweeper(options: SweepOptions): (context: Context) => Promise<ReconcileResult> {
-  const { nodeAccess, clock } = options;
+export function createMarkSweeper(
+  services: Services,
+): (context: ReconcileContext) => Promise<ReconcileResult> {
+  const { nodeAccess, clock } = services;
   /** When each node was first seen abandoned, on the monotonic clock. Keyed by node store, then node name. */
   const abandonedSince = new WeakMap<object, ReadonlyMap<string, number>>();
   const retiredSince = new WeakMap<OtherNodes, number>();
 
-  async function sweep(source: NodeSource, { signal, logger }: Context): Promise<void> {
+  async function sweep(source: NodeSource, { signal, logger }: ReconcileContext): Promise<void> {
     const nodes = await source.store.poll(signal);
     if (nodes instanceof RequestFailure) return;
     const before = abandonedSince.get(source.store);
     const current = new Map<string, number>();
     abandonedSince.set(source.store, current);
-    for (const node of nodes.filter((each) => isAbandoned(source, each, options))) {
-      if (!(await mayRemoveMark(source, node, options, signal))) continue;
+    for (const node of nodes.filter((each) => isAbandoned(source, each, services))) {
+      if (!(await mayRemoveMark(source, node, services, signal))) continue;
       const name = describeNode(node);
       const since = before?.get(name) ?? clock.monotonic();
       current.set(name, since);
@@ -60,13 +54,12 @@ export function createMarkSweeper(options: SweepOptions): (context: Context) => 
     }
   }
 
-  async function closeIfDone(source: OtherNodes, { logger }: Context): Promise<void> {
+  async function closeIfDone(source: OtherNodes, { logger }: ReconcileContext): Promise<void> {
     if (!source.isRetired()) {
       retiredSince.delete(source);
       return;
     }
-    const since = retiredSince.get(source) ?? clock.monotonic();
-    retiredSince.set(source, since);
+    const since = getOrCreate(retiredSince, source, () => clock.monotonic());
     const held = (source.store.latest() ?? []).filter(({ drainMark }) => drainMark?.owner === source.owner);
     const isUnknown = source.store.writers.size > 0 && source.store.isUnreadable();
     if ((held.length > 0 || isUnknown) && clock.monotonic() - since < MAX_RETIRED_MS) return;
@@ -97,15 +90,18 @@ function mayHaveDrainMarks({ kind, store }: NodeSource): boolean {
   return store.writers.size > 0 || (store.latest()?.some(holderOf) ?? kind !== 'Other');
 }
 
-function isAbandoned(source: NodeSource, node: KubernetesNode, options: SweepOptions): boolean {
-  const { nodeAccess, clusters, kubernetesNodes } = options;
+function isAbandoned(source: NodeSource, node: KubernetesNode, services: Services): boolean {
+  const { nodeAccess, clusters, kubernetesNodes, caches, maintenanceMemories, clock } = services;
   const by = holderOf(node);
-  if (by === undefined || !options.knowsMaintenances()) return false;
+  // While the NodeMaintenance cache is incomplete, no drain mark counts as abandoned.
+  if (by === undefined || caches.maintenances.problem() !== undefined) return false;
   const { namespace } = parseKey(by);
   const isInNamespace = (key: string) => parseKey(key).namespace === namespace;
   if (source.kind === 'Other' ? !isInNamespace(source.clusterKey) : !nodeAccess.watches(namespace))
     return false;
-  if ([...kubernetesNodes.keys()].some((key) => isInNamespace(key) && options.isRebooting(key))) return false;
+  // A host may be rebooting although its maintenance has been deleted.
+  const isRebooting = (key: string) => maintenanceMemories.needCluster(key, clock.now());
+  if ([...kubernetesNodes.keys()].filter(isInNamespace).some(isRebooting)) return false;
   const maintenance = clusters.maintenances().find((each) => objectKey(each) === by);
   return !maintenance?.status?.nodes?.some(({ state }) => HOLDING_STATES.includes(state));
 }
@@ -118,7 +114,7 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, options: SweepOpt
 async function mayRemoveMark(
   source: NodeSource,
   node: KubernetesNode,
-  { clusters, kubernetesNodes }: SweepOptions,
+  { clusters, kubernetesNodes }: Services,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (source.kind !== 'Other' || !hasForeignMark(source, node)) return true;

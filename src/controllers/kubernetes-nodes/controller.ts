@@ -14,14 +14,9 @@ export const SWEEP_KEY = '/sweep';
  * appear in the PveCluster's status.
  */
 export function createKubernetesNodesController(services: Services): Controller {
-  const { caches, maintenanceMemories, nodeAccess } = services;
   const queue = services.createQueue();
   services.clusters.directory.onChange(queue.add);
-  const sweepMarks = createMarkSweeper({
-    ...services,
-    isRebooting: (key) => maintenanceMemories.needCluster(key, services.clock.now()),
-    knowsMaintenances: () => caches.maintenances.problem() === undefined,
-  });
+  const sweepMarks = createMarkSweeper(services);
   queue.add(SWEEP_KEY);
   return {
     name: 'kubernetesnodes',
@@ -31,7 +26,7 @@ export function createKubernetesNodesController(services: Services): Controller 
     reconcile: (key, context) =>
       key === SWEEP_KEY ? sweepMarks(context) : reconcileKubernetesNodes(key, context, services),
     async close() {
-      for (const connection of nodeAccess.connections()) await connection.close();
+      for (const connection of services.nodeAccess.connections()) await connection.close();
     },
   };
 }

@@ -1,17 +1,19 @@
+import { isDeepStrictEqual } from 'node:util';
 import { isOperatorError } from '../../lib/errors.ts';
 import { handOverMaintenances } from '../../maintenance/hand-over.ts';
 import { adoptOrphan } from '../../maintenance/reboot/orphaned-reboot.ts';
+import { maintenanceSteps } from '../../physical-cluster/situation.ts';
+import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
-import { createStepNotifier } from './step-notifier.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
 export function createMaintenanceController(services: Services): Controller {
   const { caches, checkpoints, logger } = services;
   const queue = services.createQueue('nodemaintenance', caches.maintenances);
-  watchDependents(queue, caches.maintenances, caches.clusters, services.clusters.directory);
+  watchDependents(queue, caches.maintenances, services);
   checkpoints.onChange(queue.add);
   const notifyStep = createStepNotifier(services);
 
@@ -39,5 +41,24 @@ export function createMaintenanceController(services: Services): Controller {
     waitsForPeers: true,
     reconcile: (key, context) => reconcileMaintenance(key, context, services).finally(() => notifyStep(key)),
     finish: () => handOverMaintenances(services, logger),
+  };
+}
+
+/**
+ * Returns a function to call after each reconcile of a maintenance, which runs the `stepHooks` if it has taken a
+ * step. A watch event would not do: it can arrive before the response from which the operator remembers a status.
+ */
+function createStepNotifier(services: Services): (key: string) => void {
+  const { caches, maintenanceMemories, stepHooks } = services;
+  const working = new Map<string, { readonly clusterKey: string; readonly steps: readonly string[] }>();
+  return (key) => {
+    const cached = caches.maintenances.get(key);
+    const before = working.get(key);
+    const steps = maintenanceSteps(maintenanceMemories.known(cached ? [cached] : []));
+    const clusterKey = cached ? clusterKeyOf(cached) : before?.clusterKey;
+    if (clusterKey === undefined || isDeepStrictEqual(steps, before?.steps ?? [])) return;
+    if (steps.length === 0) working.delete(key);
+    else working.set(key, { clusterKey, steps });
+    for (const hook of stepHooks) hook(clusterKey);
   };
 }

@@ -1,10 +1,16 @@
 import { type ConditionUpdate, failedConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { notQuorate } from '../../migrations/quorum.ts';
+import { compareAge } from '../../physical-cluster/cluster-locks.ts';
+import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
 import { describeMissing } from '../../proxmox/access/missing-privileges.ts';
 import type { ClusterProbe } from '../../proxmox/access/probe.ts';
 import { expiresSoon } from '../../proxmox/access/token-expiry.ts';
+import { isInUse } from '../../resources/cluster-in-use.ts';
+import type { StoredCluster } from '../../resources/kinds.ts';
 
 /**
  * Builds the conditions of a PveCluster after a successful or failed probe. A failed probe changes neither
@@ -18,7 +24,7 @@ const UNVERIFIED =
 export const CLUSTER_CONDITION_TYPES = ['Reachable', 'Authorized', 'Quorate', 'IdentityProven'] as const;
 
 /** Why a reachable cluster cannot be used. */
-export interface ClusterProblem {
+interface ClusterProblem {
   readonly reason: 'Forbidden' | 'NotQuorate' | 'DuplicateCluster';
   readonly message: string;
 }
@@ -33,14 +39,7 @@ export function clusterProblemOf(probe: ClusterProbe, older: string | undefined)
       message: `PveCluster '${older}' is older and points to the same physical cluster, so the operator uses that one. Point your policies to it, and delete this one.`,
     };
   }
-  if (!probe.quorate) {
-    return {
-      reason: 'NotQuorate',
-      message:
-        'The Proxmox cluster has no quorum, so nothing migrates: bring its nodes back. `pvecm status` shows more.',
-    };
-  }
-  return undefined;
+  return probe.quorate ? undefined : { reason: 'NotQuorate', message: `${notQuorate().message}.` };
 }
 
 /** Risks that do not prevent the cluster from being used. */
@@ -132,4 +131,21 @@ function reachable(message: string, unverified: boolean): ConditionUpdate {
   return unverified
     ? { type, status: 'True', reason: 'CertificateUnverified', message: `${message} ${UNVERIFIED}` }
     : { type, status: 'True', reason: 'Reachable', message };
+}
+
+/**
+ * Looks for older PveClusters that point to the same Proxmox cluster, and returns the key of the oldest.
+ * PveClusters that are being deleted are ignored.
+ */
+export function olderDuplicate(
+  { metadata: own }: StoredCluster,
+  found: ClusterIdentity,
+  all: readonly StoredCluster[],
+): string | undefined {
+  const [oldest] = all
+    .filter(({ metadata, status }) => status?.identity === found.identity && compareAge(metadata, own) < 0)
+    .filter(({ metadata }) => metadata.uid !== own.uid && metadata.deletionTimestamp === undefined)
+    .filter((other) => other.metadata.namespace === own.namespace || (found.identityProven && isInUse(other)))
+    .sort((left, right) => compareAge(left.metadata, right.metadata));
+  return oldest && objectKey(oldest);
 }

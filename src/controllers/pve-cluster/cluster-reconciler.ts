@@ -17,11 +17,7 @@ import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ProbedCluster } from '../../maintenance/reboot/orphaned-reboot.ts';
-import type {
-  ClusterDirectory,
-  ClusterState,
-  ReachableCluster,
-} from '../../physical-cluster/cluster-directory.ts';
+import type { ClusterDirectory, ClusterState } from '../../physical-cluster/cluster-directory.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
@@ -34,9 +30,9 @@ import {
   CLUSTER_CONDITION_TYPES,
   clusterProblemOf,
   failedProbeConditions,
+  olderDuplicate,
   probedConditions,
 } from './cluster-conditions.ts';
-import { olderDuplicate } from './duplicates.ts';
 
 export interface ClusterReconcilerOptions extends RecordServices {
   readonly events: EventRecorder;
@@ -98,18 +94,14 @@ export async function reconcileCluster(
     return { kind: 'Done' };
   }
   const record: ClusterRecord = createStatusRecord(options, context, { kind: PVE_CLUSTERS, object });
+  const publish = (result: ProbeResult) => publishResult(key, record, result, options, logger);
   return await runReconcile(context, record, {
     initialConditions: initialConditions(
       'The operator has not probed the cluster yet.',
       CLUSTER_CONDITION_TYPES,
     ),
-    async reconcile() {
-      const { result, ...reachable } = await probe(key, record.object, options, signal);
-      await options.onProbed({ namespace, name, uid: object.metadata.uid, ...reachable }, signal);
-      return await publishResult(key, record, result, options, logger);
-    },
-    fail: (error) =>
-      publishResult(key, record, failedProbeResult(error, record.object, clock.now()), options, logger),
+    reconcile: async () => publish(await probe(key, record.object, options, signal)),
+    fail: (error) => publish(failedProbeResult(error, record.object, clock.now())),
   });
 }
 
@@ -164,7 +156,7 @@ async function probe(
   cluster: StoredCluster,
   options: ClusterReconcilerOptions,
   signal: AbortSignal,
-): Promise<ReachableCluster & { readonly result: ProbeResult }> {
+): Promise<ProbeResult> {
   const requestTimeoutMs = parseDuration(cluster.spec.requestTimeout);
   if (requestTimeoutMs === undefined) {
     const message = `\`spec.requestTimeout\` is '${cluster.spec.requestTimeout}', it must be a duration such as '35s'`;
@@ -180,10 +172,11 @@ async function probe(
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);
   const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, options.clusters()));
-  const { uid, generation = 0 } = cluster.metadata;
+  const { namespace, name, uid, generation = 0 } = cluster.metadata;
   const reachable = { identity, identityProven, proxmox };
   const { activeEndpoint } = proxmox;
-  const result: ProbeResult = {
+  await options.onProbed({ namespace, name, uid, ...reachable }, signal);
+  return {
     state: problem
       ? { kind: 'NotReady', uid, generation, ...problem, reachable }
       : { kind: 'Ready', uid, generation, offlineNodes, ...reachable },
@@ -199,7 +192,6 @@ async function probe(
     },
     needsCorrection: problem?.reason === 'Forbidden',
   };
-  return { ...reachable, result };
 }
 
 function failedProbeResult(error: unknown, cluster: StoredCluster, now: number): ProbeResult {

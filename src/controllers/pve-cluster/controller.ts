@@ -5,20 +5,18 @@ import { createConnections } from '../shared/connections.ts';
 import { type Controller, PROBE_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchClusters } from '../shared/triggers.ts';
-import { reconcileCluster } from './cluster-reconciler.ts';
+import { type ClusterReconcilerOptions, reconcileCluster } from './cluster-reconciler.ts';
 
 /** Wires the controller that connects to each PveCluster and probes it. */
 export function createClusterController(services: Services): Controller {
-  const { caches, maintenanceMemories, probeHooks } = services;
-  const { clock, kubernetesNodes } = services;
-  const { directory } = services.clusters;
+  const { caches, maintenanceMemories, probeHooks, clock, kubernetesNodes } = services;
   const queue = services.createQueue('pvecluster');
   const connections = createConnections(services.openProxmox);
-  watchClusters(queue, caches.clusters, directory);
-  const options: Parameters<typeof reconcileCluster>[2] = {
+  watchClusters(queue, services);
+  const options: ClusterReconcilerOptions = {
     ...services,
     connections,
-    directory,
+    directory: services.clusters.directory,
     clusters: caches.clusters.list,
     isNeeded: (key) => maintenanceMemories.needCluster(key, clock.now()),
     kubernetesOf: (key) => nodesStatus(kubernetesNodes, key),

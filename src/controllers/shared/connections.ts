@@ -16,24 +16,14 @@ interface OwnedConnection extends Connection {
  * replaced connection stays open until the next call to `open`, because policies keep using it until the new
  * connection has been probed. Closing the old connection earlier would look like an outage to those policies.
  */
-export interface Connections {
-  /**
-   * Returns the PveCluster's connection, and replaces the connection if its settings have changed.
-   *
-   * @param request The value of the annotation with which a user requests a reconcile. A new value also
-   *   replaces the connection, and thereby resets the login backoff.
-   */
-  open(key: string, connection: OwnedConnection, request?: string): Promise<ProxmoxCluster>;
-  close(key: string): Promise<void>;
-  closeAll(): Promise<void>;
-}
+export type Connections = ReturnType<typeof createConnections>;
 
 interface OpenConnection {
   readonly digest: string;
   readonly proxmox: ProxmoxCluster;
 }
 
-export function createConnections(openProxmox: OpenProxmox): Connections {
+export function createConnections(openProxmox: OpenProxmox) {
   const current = new Map<string, OpenConnection>();
   const replaced = new Map<string, OpenConnection>();
 
@@ -49,7 +39,13 @@ export function createConnections(openProxmox: OpenProxmox): Connections {
   }
 
   return {
-    async open(key, connection, request) {
+    /**
+     * Returns the PveCluster's connection, and replaces the connection if its settings have changed.
+     *
+     * @param request The value of the annotation with which a user requests a reconcile. A new value also
+     *   replaces the connection, and thereby resets the login backoff.
+     */
+    async open(key: string, connection: OwnedConnection, request?: string): Promise<ProxmoxCluster> {
       const digest = createHash('sha256')
         .update(JSON.stringify([connection, request]))
         .digest('hex');

@@ -7,6 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
+import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import type { Status, StatusRecord } from '../../resources/status-record.ts';
@@ -14,7 +15,7 @@ import { suspensionCause } from '../../resources/suspension-status.ts';
 import { asProgress, LATE_DEPENDENCY_POLL_MS, mayDependencyArrive } from './late-dependency.ts';
 
 /** The kind-specific parts of a reconcile. */
-export interface ReconcileHandlers {
+interface ReconcileHandlers {
   /** The conditions to store before an object's first reconcile. */
   readonly initialConditions: readonly ConditionUpdate[];
   /**
@@ -46,7 +47,7 @@ export function isRequeued(error: unknown): boolean {
 
 /** Runs a reconcile with the initial conditions and error handling that all kinds share. */
 export async function runReconcile(
-  { signal, stopSignal }: Pick<ReconcileContext, 'signal' | 'stopSignal'>,
+  { signal, stopSignal }: ReconcileContext,
   { status, storeConditions }: Pick<StatusRecord<object, Status>, 'status' | 'storeConditions'>,
   { initialConditions, reconcile, fail }: ReconcileHandlers,
 ): Promise<ReconcileResult> {
@@ -77,7 +78,7 @@ export async function confirmSuspension<S>(
 interface FailureContext<S> {
   readonly clock: Pick<Clock, 'now'>;
   readonly record: Pick<StatusRecord<StoredPolicy | StoredMaintenance, S>, 'object' | 'storeConditions'>;
-  readonly memory: { announcedFailure: string | undefined };
+  readonly memory: Pick<ObjectMemory, 'announcedFailure'>;
   readonly announce: { failed(failure: ErrorOutcome): void };
   readonly clusters: ClusterSource;
   readonly logger: Logger;
@@ -103,13 +104,13 @@ export async function storeFailure<S>(
 ): Promise<ReconcileResult> {
   const failure = outcomeOfError(error);
   const { reason, message, level, stalled } = failure;
+  const { object } = record;
   if (isOperatorError(error, 'Unreachable', 'CertificateUntrusted', 'Unauthorized'))
-    clusters.directory.requestProbe(clusterKeyOf(record.object));
-  const cluster = clusters.directory.get(clusterKeyOf(record.object));
+    clusters.directory.requestProbe(clusterKeyOf(object));
+  const cluster = clusters.directory.get(clusterKeyOf(object));
   const lacksSecret = cluster?.kind === 'NotReady' && cluster.reason === 'CredentialsNotFound';
   const isMissing = reason === 'ClusterNotFound' || (reason === 'ClusterNotReady' && lacksSecret);
   // A maintenance that has listed its nodes has had its cluster, and may have guests to start by hand.
-  const { object } = record;
   const hasBegun = object.kind === 'NodeMaintenance' && object.status?.nodes !== undefined;
   const isLate = isMissing && !hasBegun && mayDependencyArrive(object, clock.now());
   await record.storeConditions(isLate ? asProgress(conditions, message) : conditions, change);

@@ -17,10 +17,11 @@ import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import { createObjectMemories } from '../../physical-cluster/object-memory.ts';
+import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { createReportWriter, type ReportWriter } from '../../resources/report-writer.ts';
 import type { OpenProxmox } from './connections.ts';
 import type { MigrationObserver } from './migration-observer.ts';
-import type { Caches, DependentCache } from './triggers.ts';
+import type { ObjectCache } from './object-cache.ts';
 
 export interface OperatorOptions
   extends Pick<MaintenanceServices, 'planner' | 'clock' | 'random' | 'graceSignal'>,
@@ -55,6 +56,16 @@ type ControllerName = (typeof CONTROLLERS)[number];
  */
 export const WORKER_POOL = { workers: 8, reserve: 24 } as const;
 const COMPONENT = 'pve-cslb.io/operator';
+
+/** The caches of the reconciled kinds. */
+export interface Caches {
+  readonly clusters: ObjectCache<StoredCluster>;
+  readonly policies: ObjectCache<StoredPolicy>;
+  readonly maintenances: ObjectCache<StoredMaintenance>;
+}
+
+/** The cache of a kind whose objects refer to a PveCluster. */
+export type DependentCache = Caches['policies' | 'maintenances'];
 
 /** Everything that lives as long as the process. Each controller is built from it. */
 export interface Services

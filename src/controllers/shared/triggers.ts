@@ -2,10 +2,9 @@ import { APPROVE, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
-import type { ClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
-import type { ObjectCache } from './object-cache.ts';
+import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED];
@@ -24,43 +23,26 @@ function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMai
   );
 }
 
-/** The caches of the reconciled kinds. */
-export interface Caches {
-  readonly clusters: ObjectCache<StoredCluster>;
-  readonly policies: ObjectCache<StoredPolicy>;
-  readonly maintenances: ObjectCache<StoredMaintenance>;
-}
-
-/** The cache of a kind whose objects refer to a PveCluster. */
-export type DependentCache = Caches['policies' | 'maintenances'];
-
 /**
  * Enqueues a PveCluster if it changes or its connection fails. When a PveCluster is deleted, also enqueues
  * all PveClusters with the reason `DuplicateCluster`, because they may no longer be duplicates.
  */
-export function watchClusters(
-  queue: WorkQueue,
-  clusters: Caches['clusters'],
-  directory: ClusterDirectory,
-): void {
+export function watchClusters(queue: WorkQueue, { caches, clusters }: Services): void {
+  const { directory } = clusters;
   const isDuplicate = (clusterKey: string) => {
     const state = directory.get(clusterKey);
     return state?.kind === 'NotReady' && state.reason === 'DuplicateCluster';
   };
-  clusters.onChange((change) => {
+  caches.clusters.onChange((change) => {
     if (isTrigger(change)) enqueueWithoutBackoff(queue, objectKey(change.object));
-    if (change.kind === 'Deleted') clusters.list().map(objectKey).filter(isDuplicate).forEach(queue.add);
+    if (change.kind === 'Deleted')
+      caches.clusters.list().map(objectKey).filter(isDuplicate).forEach(queue.add);
   });
   directory.onProbeRequested(queue.add);
 }
 
 /** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state. */
-export function watchDependents(
-  queue: WorkQueue,
-  objects: DependentCache,
-  clusters: Caches['clusters'],
-  directory: ClusterDirectory,
-): void {
+export function watchDependents(queue: WorkQueue, objects: DependentCache, services: Services): void {
   const enqueueOn = (clusterKey: string) => {
     for (const object of objects.list()) {
       if (clusterKeyOf(object) === clusterKey) enqueueWithoutBackoff(queue, objectKey(object));
@@ -69,10 +51,10 @@ export function watchDependents(
   objects.onChange((change) => {
     if (isTrigger(change)) enqueueWithoutBackoff(queue, objectKey(change.object));
   });
-  clusters.onChange((change) => {
+  services.caches.clusters.onChange((change) => {
     if (change.kind !== 'Updated') enqueueOn(objectKey(change.object));
   });
-  directory.onChange(enqueueOn);
+  services.clusters.directory.onChange(enqueueOn);
 }
 
 /** Enqueues a key and resets its backoff, because a change may have fixed the failure. */

@@ -1,5 +1,12 @@
-import type { BalancePolicyStatus, FailingTarget } from '../../api/generated/balance-policy.ts';
+import type {
+  BalancePolicySpec,
+  BalancePolicyStatus,
+  FailingTarget,
+} from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -7,7 +14,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { isEvaluationRequested, isRetryRequested } from '../requests.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import { planPolicy, withDisplaced, withEndedMigrations } from './plan-policy.ts';
+import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
 export interface Assessment {
@@ -26,17 +33,12 @@ export interface Assessment {
 /** Makes the plan for an evaluation or for a refresh of the status. */
 export async function assessPolicy(context: EvaluationContext, inventory: Inventory): Promise<Assessment> {
   const { record, memory, proxmox, planning, terms } = context;
-  const { cluster, proxmoxTime } = inventory;
+  const { cluster, proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
   const { spec } = policy;
   const others = context.others();
-  const untracked = untrackedMigrations(
-    others.entries,
-    inventory.runningMigrations,
-    proxmox.user,
-    memory.ended,
-  );
+  const untracked = untrackedMigrations(others.entries, runningMigrations, proxmox.user, memory.ended);
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
@@ -48,21 +50,25 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
   const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
   const before = mergeHardToMigrate(
-    withDisplaced({ spec, status: updated, inventory, others }),
+    withDisplaced(updated, spec, inventory, others),
     others.hardToMigrate,
     now,
   );
-  const live = await planPolicy(
-    planning,
-    {
-      inventory,
-      spec,
-      status: { ...before, failingTargets },
-      others,
-      terms,
-      isRequested: isEvaluationRequested(policy),
-    },
-    memory,
-  );
+  const status = { ...before, failingTargets };
+  const isRequested = isEvaluationRequested(policy);
+  const live = await planPolicy(planning, { inventory, spec, status, others, terms, isRequested }, memory);
   return { inventory, before, live, failingTargets, seesAllGuests, untrackedMigrations: untracked };
+}
+
+/** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */
+export function withDisplaced(
+  status: BalancePolicyStatus,
+  { migration }: BalancePolicySpec,
+  { cluster }: Inventory,
+  others: OtherMigrations,
+): BalancePolicyStatus {
+  const known = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
+  const displaced = stillDisplaced(known, cluster, migration.ignoreTies).slice(0, POLICY_LIMITS.displaced);
+  const { displaced: _, ...rest } = status;
+  return displaced.length === 0 ? rest : { ...rest, displaced };
 }

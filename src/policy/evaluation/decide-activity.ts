@@ -1,5 +1,5 @@
 import { LASTING_FRACTION } from '../../balancing/load/average-load.ts';
-import { isUrgentPlan } from '../../balancing/model/plan.ts';
+import { isUrgentPlan, type Plan } from '../../balancing/model/plan.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { nextDailyMigration } from '../../migrations/record/daily-migrations.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
@@ -12,31 +12,18 @@ import type { Assessment } from './assess-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Proposal } from './propose.ts';
 
-export interface ActivityInput extends Assessment {
-  readonly proposal: Proposal;
-  /** When the stabilization window starts, on the operator's clock. */
-  readonly imbalancedSince: number;
-}
-
-/** Returns the first reason not to execute the plan, or `Acting` if there is none. */
-export function decideActivity(context: EvaluationContext, input: ActivityInput): Activity {
-  const blocked = blockingActivity(context, input);
-  if (blocked) return blocked;
-  // Only one object at a time may migrate guests in a cluster. Acquire that right after the checks above, so
-  // that a blocked policy does not lock out other objects.
-  const by = context.host?.acquireCluster();
-  if (by !== undefined) return { kind: 'ClusterHeld', by };
-  const { untrackedMigrations } = input;
-  const { coolingUntil } = input.live;
-  const tasks = untrackedMigrations.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
-  if (tasks.length > 0) return { kind: 'ForeignMigrations', user: context.proxmox.user, tasks };
-  if (coolingUntil !== undefined) return { kind: 'CoolingDown', until: coolingUntil };
-  return { kind: 'Acting' };
-}
-
-function blockingActivity(context: EvaluationContext, input: ActivityInput): Activity | undefined {
-  const { proposal, inventory } = input;
-  const policy = context.record.policy;
+/**
+ * Returns the first reason not to execute the plan, or `Acting` if there is none.
+ *
+ * @param imbalancedSince When the stabilization window starts, on the operator's clock.
+ */
+export function decideActivity(
+  context: EvaluationContext,
+  { inventory, untrackedMigrations, live: { coolingUntil } }: Assessment,
+  proposal: Proposal,
+  imbalancedSince: number,
+): Activity {
+  const { policy } = context.record;
   const { spec, status } = policy;
   const now = context.clock.now();
   // Parse `spec.windows` first, so that an invalid window is reported even in a dry run.
@@ -49,39 +36,36 @@ function blockingActivity(context: EvaluationContext, input: ActivityInput): Act
   if (window.kind === 'Closed') return { kind: 'OutsideWindow', opens: window.opens };
   const node = context.host?.nodeInMaintenance();
   if (node) return { kind: 'NodeMaintenance', by: node.by, node: node.name };
-  if (proposal.migrations.length === 0) return dailyLimitReached(policy, proposal, now);
-  return stabilizing(policy, input, now) ?? awaitingApproval(context, proposal);
+  const waiting =
+    proposal.migrations.length === 0
+      ? dailyLimitReached(policy, proposal.latestPlan, now)
+      : (stabilizing(policy, proposal.latestPlan, imbalancedSince, now) ??
+        awaitingApproval(context, proposal));
+  if (waiting) return waiting;
+  // Only one object at a time may migrate guests in a cluster. Acquire that right after the checks above, so
+  // that a blocked policy does not lock out other objects.
+  const by = context.host?.acquireCluster();
+  if (by !== undefined) return { kind: 'ClusterHeld', by };
+  const tasks = untrackedMigrations.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
+  if (tasks.length > 0) return { kind: 'ForeignMigrations', user: context.proxmox.user, tasks };
+  if (coolingUntil !== undefined) return { kind: 'CoolingDown', until: coolingUntil };
+  return { kind: 'Acting' };
 }
 
-function dailyLimitReached(
-  { spec, status }: Policy,
-  { latestPlan }: Proposal,
-  now: number,
-): Activity | undefined {
+function dailyLimitReached({ spec, status }: Policy, plan: Plan, now: number): Activity | undefined {
   const limit = spec.maxMigrationsPerDay;
-  if (limit === undefined || !latestPlan.countsTowardsDailyLimit) return undefined;
+  if (limit === undefined || !plan.countsTowardsDailyLimit) return undefined;
   const until = nextDailyMigration(status, limit, now);
   return until > now ? { kind: 'DailyLimitReached', limit, until } : undefined;
 }
 
-function stabilizing(
-  policy: Policy,
-  { proposal, imbalancedSince }: ActivityInput,
-  now: number,
-): Activity | undefined {
+function stabilizing(policy: Policy, plan: Plan, imbalancedSince: number, now: number): Activity | undefined {
   // In a balanced cluster, a plan only repairs preferred rules. There is no imbalance that could pass.
-  if (
-    isUrgentPlan(proposal.latestPlan) ||
-    proposal.latestPlan.result.kind === 'Balanced' ||
-    isBalancing(policy)
-  )
-    return undefined;
+  if (isUrgentPlan(plan) || plan.result.kind === 'Balanced' || isBalancing(policy)) return undefined;
   const windowMs = specDuration(policy.spec.stabilization.window, 'spec.stabilization.window');
   const until = Math.max(
     windowMs > 0 ? imbalancedSince + windowMs : now,
-    proposal.latestPlan.imbalanceIsNew
-      ? now + LASTING_FRACTION * balanceSettings(policy.spec).loadWindowMs
-      : now,
+    plan.imbalanceIsNew ? now + LASTING_FRACTION * balanceSettings(policy.spec).loadWindowMs : now,
   );
   return until > now ? { kind: 'Stabilizing', until } : undefined;
 }
@@ -91,12 +75,11 @@ function awaitingApproval(
   proposal: Proposal,
 ): Activity | undefined {
   if (policy.spec.mode !== 'Approve' || proposal.approved) return undefined;
-  const mismatchedPlanId = mismatchedApproval(policy, proposal.id);
   return {
     kind: 'AwaitingApproval',
     command: host?.approveCommand(proposal.id),
     planId: proposal.id,
     expires: proposal.expires,
-    ...(mismatchedPlanId === undefined ? {} : { stray: mismatchedPlanId }),
+    stray: mismatchedApproval(policy, proposal.id),
   };
 }

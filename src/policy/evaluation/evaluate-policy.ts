@@ -36,7 +36,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { id: planId, migrations } = proposal;
   const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
-  const activity = decideActivity(context, { ...assessment, proposal, imbalancedSince });
+  const activity = decideActivity(context, assessment, proposal, imbalancedSince);
   const findings = { ...assessment, proposal, evaluation, activity };
   await storeEvaluation(context, findings);
   memory.ended.clear();

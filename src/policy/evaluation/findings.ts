@@ -113,19 +113,17 @@ function storedActivity({ kind }: Activity): string {
 /** Publishes why each guest moves or stays, and reports what is new. Call it once the findings are stored. */
 export function publishFindings(
   { record, announce, host }: EvaluationContext,
-  {
-    live,
-    proposal: { latestPlan, id, migrations },
-    before: { evaluation: before, plan: planBefore },
-  }: Findings,
+  { live, proposal, before }: Findings,
 ): void {
+  const { latestPlan, id, migrations } = proposal;
   host?.reportGuests(live, { ...latestPlan, migrations });
   const { result, ruleConflict } = record.status.evaluation ?? {};
   // Until a plan is executed, every evaluation produces the same plan again. Report it only the first time.
-  if (migrations.length > 0 && !isSamePlan(migrations, planBefore)) announce.planned(latestPlan, id);
-  if (result === 'Balanced' && before?.result !== result) announce.balanced(summarize(latestPlan));
-  if (result === 'Exhausted' && before?.result !== result) announce.exhausted(summarize(latestPlan));
-  if (ruleConflict !== undefined && ruleConflict !== before?.ruleConflict)
+  if (migrations.length > 0 && !isSamePlan(migrations, before.plan)) announce.planned(latestPlan, id);
+  const isNew = result !== before.evaluation?.result;
+  if (isNew && result === 'Balanced') announce.balanced(summarize(latestPlan));
+  if (isNew && result === 'Exhausted') announce.exhausted(summarize(latestPlan));
+  if (ruleConflict !== undefined && ruleConflict !== before.evaluation?.ruleConflict)
     announce.ruleConflict(ruleConflict);
 }
 

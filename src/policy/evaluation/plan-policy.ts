@@ -1,12 +1,10 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
-import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
@@ -66,20 +64,4 @@ export function withEndedMigrations(
     .filter(({ user, endTime }) => user !== recordedUser && endTime < inventory.proxmoxTime + MAX_FUTURE_MS)
     .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: inventory.proxmoxTime - endTime }));
   return withDepartures(withForeignMoves(status, moves, migrationLimits(spec).cooldownMs, now), moves, now);
-}
-
-/** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */
-export function withDisplaced({
-  spec,
-  status,
-  inventory,
-  others,
-}: Pick<PolicyRequest, 'spec' | 'status' | 'inventory' | 'others'>): BalancePolicyStatus {
-  const known = [...others.displaced, ...outlivingEntries(status, others.maintenanceUids)];
-  const displaced = stillDisplaced(known, inventory.cluster, spec.migration.ignoreTies).slice(
-    0,
-    POLICY_LIMITS.displaced,
-  );
-  const { displaced: _, ...rest } = status;
-  return displaced.length === 0 ? rest : { ...rest, displaced };
 }

@@ -60,13 +60,10 @@ function newProposal({ uid, spec, generation }: Policy, { plan }: LivePlan, now:
   const latestPlan = spec.mode === 'Approve' ? { ...plan, migrations: storable } : plan;
   const time = formatTime(now);
   const id = planId(uid, generation, time, latestPlan.migrations);
-  const statusFields = planStatusFields(latestPlan, id, time);
+  const fields = planStatusFields(latestPlan, id, time);
   return {
     latestPlan,
-    statusFields: {
-      ...statusFields,
-      ...(statusFields.plan && { plan: withSpecDigest(statusFields.plan, spec) }),
-    },
+    statusFields: fields.plan ? { ...fields, plan: withSpecDigest(fields.plan, spec) } : fields,
     id,
     migrations: latestPlan.migrations,
     approved: false,

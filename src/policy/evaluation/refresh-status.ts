@@ -1,9 +1,8 @@
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { assessPolicy } from './assess-policy.ts';
+import { assessPolicy, withDisplaced } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { evaluationOf, publishFindings, withFindings } from './findings.ts';
-import { withDisplaced } from './plan-policy.ts';
 import { approvedProposal, propose } from './propose.ts';
 
 /**
@@ -23,12 +22,12 @@ export async function refreshStatus(context: EvaluationContext, nextEvaluationTi
   const since = found.result === 'Balanced' ? undefined : before.evaluation?.imbalancedSince;
   const evaluation = { ...found, ...(since !== undefined && { imbalancedSince: since }) };
   const imbalancedSince = since === undefined ? nextEvaluationTime : Date.parse(since);
-  const decided = decideActivity(context, { ...assessment, proposal, imbalancedSince });
+  const decided = decideActivity(context, assessment, proposal, imbalancedSince);
   host?.releaseCluster();
   const isDeferred = decided.kind === 'Acting' && proposal.migrations.length > 0;
   const activity = isDeferred ? ({ kind: 'AwaitingEvaluation', due: nextEvaluationTime } as const) : decided;
   const findings = { ...assessment, proposal, evaluation, activity };
-  const known = { spec: record.policy.spec, inventory: assessment.inventory, others: context.others() };
-  await record.store((status) => withFindings(withDisplaced({ ...known, status }), findings, context, now));
+  const known = withDisplaced(record.status, record.policy.spec, assessment.inventory, context.others());
+  await record.store(() => withFindings(known, findings, context, now));
   publishFindings(context, findings);
 }

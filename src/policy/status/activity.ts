@@ -20,7 +20,8 @@ export type Activity =
       readonly command: string | undefined;
       readonly planId: string;
       readonly expires: number;
-      readonly stray?: string;
+      /** The ID of another plan that a user has approved. */
+      readonly stray?: string | undefined;
     }
   /**
    * Another object has the exclusive right to migrate guests in the cluster. `by` names that object, such as

@@ -3,6 +3,7 @@ import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
+import { ascending, descending, indexBy } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -70,17 +71,9 @@ export function withDrained(
   if (balanced === undefined || balanced.status === 'Absent') return updates;
   const isCurrent = status.observedGeneration === generation && balanced.status !== 'Unknown';
   const before = isCurrent ? status.evaluation?.notDrained : undefined;
-  return [
-    ...updates,
-    before === undefined
-      ? { ...balanced, type: 'Drained', status: 'Unknown' }
-      : {
-          ...balanced,
-          type: 'Drained',
-          status: 'False',
-          message: `${balanced.message} The last evaluation found: ${before}`,
-        },
-  ];
+  if (before === undefined) return [...updates, { ...balanced, type: 'Drained', status: 'Unknown' }];
+  const message = `${balanced.message} The last evaluation found: ${before}`;
+  return [...updates, { ...balanced, type: 'Drained', status: 'False', message }];
 }
 
 const ABSENT = { type: 'Drained', status: 'Absent' } as const;
@@ -106,8 +99,7 @@ function remainingGuests(
       .map(({ vmid, node }) => ({ vmid, node, reason: reasons.get(vmid) })),
   ].filter(({ node }) => names.includes(node));
   // Deduplicate by VMID. A guest that has just arrived is in both `incoming` and `guests`, and `guests` wins.
-  const byVmid = new Map(remaining.map((guest) => [guest.vmid, guest]));
-  return [...byVmid.values()].sort((one, other) => one.vmid - other.vmid);
+  return [...indexBy(remaining, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid));
 }
 
 function describeRemaining(remaining: readonly RemainingGuest[]): string {
@@ -141,7 +133,7 @@ function describeReasons(remaining: readonly RemainingGuest[]): string | undefin
   byReason.delete(undefined);
   if (byReason.size === 0) return undefined;
   const reasons = [...byReason]
-    .sort(([, some], [, others]) => others.length - some.length)
+    .sort(descending(([, guests]) => guests.length))
     .slice(0, MAX_LISTED_REASONS)
     .map(
       ([reason = '', guests]) =>

@@ -1,5 +1,6 @@
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { NodeAssessment } from '../../balancing/model/plan.ts';
+import { sum } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -79,7 +80,7 @@ function rangeOf(fractions: readonly number[]): LoadRange {
   const percent = (fraction: number) => Math.min(999, Math.max(0, Math.round(fraction * 100)));
   return {
     lowest: percent(Math.min(...fractions)),
-    mean: percent(fractions.reduce((sum, fraction) => sum + fraction, 0) / fractions.length),
+    mean: percent(sum(fractions) / fractions.length),
     highest: percent(Math.max(...fractions)),
   };
 }

@@ -8,15 +8,13 @@ const MAX_LISTED_PROBLEMS = 3;
 // Each reason is truncated so that all fit into one condition message.
 const MAX_REASON_LENGTH = 240;
 
-/** Describes the rules and drains that cannot be satisfied. Returns undefined if there are none. */
-export function describeConflicts({ problems }: Pick<Plan, 'problems'>): string | undefined {
-  const conflicts = problems.filter(({ kind }) => kind === 'Conflict');
+/**
+ * Describes the rules and drains that cannot be satisfied. Returns undefined if there are none, or if the
+ * planner lacked the data to make a decision.
+ */
+export function ruleConflictIn({ problems, result }: Plan): string | undefined {
+  const conflicts = result.kind === 'Undecided' ? [] : problems.filter(({ kind }) => kind === 'Conflict');
   return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
-}
-
-/** Like `describeConflicts`, but returns undefined if the planner lacked the data to make a decision. */
-export function ruleConflictIn(plan: Pick<Plan, 'problems' | 'result'>): string | undefined {
-  return plan.result.kind === 'Undecided' ? undefined : describeConflicts(plan);
 }
 
 /**
@@ -48,11 +46,9 @@ export function fieldOf(kind: PlacementProblem['kind']): 'exclusions' | 'placeme
 /**
  * Describes the required rules and drains that are not satisfied yet. Returns undefined if there are none.
  */
-export function describeUnmet({
-  unmet,
-  violations = [],
-}: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
-  if (unmet.before === 0) return describeViolations({ violations });
+export function describeUnmet(plan: Pick<Plan, 'unmet' | 'violations'>): string | undefined {
+  const { unmet } = plan;
+  if (unmet.before === 0) return describeViolations(plan);
   return `Guests that break required rules or are on drained nodes: ${unmet.before} now, ${unmet.after} after the plan.`;
 }
 

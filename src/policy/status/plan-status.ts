@@ -7,14 +7,14 @@ import type {
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import type {
-  NodeAssessment,
-  Plan,
-  PlannedLoad,
-  PlannedMigration,
-  SkippedGuest,
+import {
+  type NodeAssessment,
+  type Plan,
+  type PlannedLoad,
+  type PlannedMigration,
+  type SkippedGuest,
+  storedReason,
 } from '../../balancing/model/plan.ts';
-import { storedReason } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent, oneDecimal } from '../../lib/percent.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -33,9 +33,7 @@ import { nodeFailoverStatus } from './node-loss-condition.ts';
 
 export const MAX_STORED_MIGRATIONS = POLICY_LIMITS['plan.migrations'];
 
-export type PlanStatusFields = Pick<BalancePolicyStatus, 'imbalance' | 'nodes'> & {
-  readonly plan?: PlanStatus;
-};
+export type PlanStatusFields = Pick<BalancePolicyStatus, 'imbalance' | 'nodes' | 'plan'>;
 
 export function planStatusFields(plan: Plan, planId: string, time: string): PlanStatusFields {
   const isEmpty = plan.migrations.length === 0 && plan.skipped.length === 0;

@@ -8,7 +8,7 @@ import { planCslb } from '../../../src/balancing/cslb/cslb.ts';
 import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import type { Activity } from '../../../src/policy/status/activity.ts';
-import { describeConflicts } from '../../../src/policy/status/placement-messages.ts';
+import { ruleConflictIn } from '../../../src/policy/status/placement-messages.ts';
 import {
   evaluatedConditions,
   migratingConditions,
@@ -57,7 +57,7 @@ export const CONFLICT = {
 const unnamed = { subject: "rule 'web'", kind: 'NoGuests', reason: 'names no guest' } as const;
 /** A plan with a rule that cannot be satisfied. */
 export const contradictory: Plan = { ...imbalanced, problems: [CONFLICT] };
-const STALLED = describeConflicts(contradictory);
+const STALLED = ruleConflictIn(contradictory);
 
 export const WORK = { inFlight: 2, pending: 1, overdue: [] };
 

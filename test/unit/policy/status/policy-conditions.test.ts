@@ -5,7 +5,7 @@ import {
   withConditions,
 } from '../../../../src/api/condition-updates.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
-import { describeConflicts } from '../../../../src/policy/status/placement-messages.ts';
+import { ruleConflictIn } from '../../../../src/policy/status/placement-messages.ts';
 import {
   evaluatedConditions,
   migratingConditions,
@@ -27,7 +27,7 @@ import {
 import { kstatus } from '../../../support/third-party/kstatus.ts';
 
 const NOW = Date.UTC(2026, 0, 1);
-const stalled = describeConflicts(contradictory);
+const stalled = ruleConflictIn(contradictory);
 
 function messageOf(updates: readonly ConditionUpdate[], type: ConditionUpdate['type']): string | undefined {
   const update = updates.find((each) => each.type === type);
