@@ -1,10 +1,11 @@
+import type { PlanStatus } from '../api/generated/balance-policy.ts';
+import { orAborted } from '../lib/abort.ts';
 import { invalidInput, messageOf } from '../lib/errors.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
+import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
-import { askApproval, UNASKED_WARNING } from './balance/ask-approval.ts';
 import {
   BALANCE_OPTIONS,
   type BalanceOptions,
@@ -14,7 +15,7 @@ import {
 import { createBalanceProgress } from './balance/balance-progress.ts';
 import { balanceReport, balanceResult, skippedReport } from './balance/balance-result.ts';
 import { createBalanceScreen } from './balance/balance-screen.ts';
-import { balanceSpec } from './balance/balance-spec.ts';
+import { balancePolicy } from './balance/balance-spec.ts';
 import type { RunLock } from './balance/cluster-lock.ts';
 import { type BalanceRun, runBalance } from './balance/run-balance.ts';
 import { createRunRecord, type RunRecord } from './balance/run-record.ts';
@@ -32,12 +33,16 @@ import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts'
 import { readText } from './files/manifest-file.ts';
 import { parsePolicy } from './files/policy-file.ts';
 import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
+import { writeReport } from './plan/plan-report.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
 import { createSearchProgress } from './terminal/progress.ts';
 import { plainStyle, styleFor } from './terminal/style.ts';
 import { printable, wrapText } from './terminal/table.ts';
 import { loggerFor } from './terminal/terminal-logger.ts';
+
+const UNASKED_WARNING =
+  'cslb: warning: mode Approve needs a terminal to ask, so this run migrates without approval: use mode DryRun or Automatic.\n';
 
 export const balance: Command = {
   help: `Usage: cslb balance [OPTIONS]
@@ -77,7 +82,7 @@ Examples:
     const policy = source && parsePolicy(source.file, source.text, io);
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
-    const given = balanceSpec(options, policy?.spec);
+    const given = balancePolicy(options, policy?.spec).spec;
     const isDryRun = given.mode === 'DryRun';
     const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun;
     if (needsApproval && !io.canPrompt) {
@@ -125,8 +130,7 @@ function reportLocked(
   const message = 'Another run of cslb is in progress on this cluster.';
   progressSink(options, io).write(`${message}\n`);
   if (kind === 'Local') return 1;
-  if (options.run.output === 'json')
-    io.stdout.write(`${JSON.stringify(skippedReport(message, isDryRun), undefined, 2)}\n`);
+  if (options.run.output === 'json') writeReport(skippedReport(message, isDryRun), 'json', [], io);
   return 0;
 }
 
@@ -170,12 +174,9 @@ async function balanceOnce(
       leadership: lock,
       checkPolicy,
       wait: options.run['no-wait'] !== true,
-      async seekApproval({ id, migrations }) {
+      seekApproval(plan) {
         screen?.hide();
-        const isRepeated = record.policy.requests.approval !== undefined;
-        const isApproved = await askApproval({ count: migrations.length, isRepeated }, io, signal);
-        if (isApproved) record.approve(id);
-        return isApproved;
+        return askApproval(record, plan, io, signal);
       },
       onRetry: (message) => warnings.write(`cslb: ${message} Retrying.\n`),
       onSearching: options.run.quiet ? undefined : createSearchProgress({ ...io, stderr: warnings }),
@@ -214,13 +215,29 @@ async function balanceOnce(
   }
   const result = balanceResult(record.status, progress);
   if (options.run.output === 'json') {
-    io.stdout.write(`${JSON.stringify(balanceReport(record, progress, result), undefined, 2)}\n`);
+    writeReport(balanceReport(record, progress, result), 'json', [], io);
   } else {
     // A log keeps the result on one line, where grep finds it.
     const lines = io.isTerminal ? wrapText(result.message, io.screenSize().columns - 1) : [result.message];
     (result.isGood ? progressOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;
+}
+
+/** Asks for the approval of the plan that was just printed. Anything but a yes is a no, also the end of input. */
+async function askApproval(
+  record: RunRecord,
+  { id, migrations }: PlanStatus,
+  io: CommandIo,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isRepeated = record.policy.requests.approval !== undefined;
+  const reason = isRepeated ? 'The approved plan was out of date, and has been made again.\n' : '';
+  const question = `\n${reason}Start ${countOf(migrations.length, 'migration')}? [y/N] `;
+  const reply = await orAborted(io.prompt(question, { echo: true }), signal);
+  const isApproved = /^y(es)?$/i.test(reply?.trim() ?? '');
+  if (isApproved) record.approve(id);
+  return isApproved;
 }
 
 /**

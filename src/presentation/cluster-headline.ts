@@ -70,6 +70,8 @@ function describeActivity({ name, policy, maintenances }: ClusterFacts): Headlin
   };
 }
 
+const BALANCES = { True: 'is balanced', False: 'is not balanced', Unknown: 'is not known to be balanced' };
+
 /** The headline for each fault of the strategy, with the statuses of `Balanced` that it explains. */
 const FAULTS: Readonly<
   Record<
@@ -108,9 +110,7 @@ function describePolicy(name: string, policy: PolicyFacts): Headline {
   }
   if (status.activity === 'Settling') return state('Working', 'is being balanced');
   const balanced = findCondition(status.conditions, 'Balanced')?.status ?? 'Unknown';
-  const balance = { True: 'is balanced', False: 'is not balanced', Unknown: 'is not known to be balanced' }[
-    balanced
-  ];
+  const balance = BALANCES[balanced];
   if (isSuspended(policy)) return state('Paused', `${balance}, and suspended`);
   if (status.observedGeneration !== undefined && status.observedGeneration !== metadata?.generation) {
     return state('Unknown', 'has not been evaluated since its policy changed');

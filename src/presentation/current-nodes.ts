@@ -63,3 +63,8 @@ export function isRebooting({ state }: MaintainedNode): boolean {
 export function isInMaintenance({ state }: MaintainedNode): boolean {
   return state !== 'Waiting' && state !== 'Done';
 }
+
+/** Whether a maintenance is working on the node, so that its state should change soon. */
+export function isInProgress({ state }: MaintainedNode): boolean {
+  return state === 'Draining' || state === 'Rebooting' || state === 'Settling' || state === 'Returning';
+}

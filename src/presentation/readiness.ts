@@ -1,6 +1,5 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { Condition } from '../api/generated/condition.ts';
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 
@@ -9,12 +8,8 @@ export function readyOf(
   { status }: PolicyFacts | StoredMaintenance,
   subject = 'this policy',
 ): Pick<Condition, 'status' | 'reason' | 'message'> {
-  const placeholder = {
-    status: 'Unknown',
-    reason: 'Unseen',
-    message: notReconciledMessage(subject),
-  } as const;
-  return findCondition(status?.conditions, 'Ready') ?? placeholder;
+  const message = notReconciledMessage(subject);
+  return findCondition(status?.conditions, 'Ready') ?? { status: 'Unknown', reason: 'Unseen', message };
 }
 
 export function notReconciledMessage(subject: string): string {
@@ -35,9 +30,4 @@ export function readyMessage(policy: PolicyFacts): string {
 /** Appends since when the object is suspended and how to resume it, once the operator has reported that. */
 export function withSuspensionNote(message: string, { status }: PolicyFacts | StoredMaintenance): string {
   return status?.suspension ? `${message} ${status.suspension.message}` : message;
-}
-
-/** Whether a maintenance is working on the node, so that its state should change soon. */
-export function isInProgress({ state }: MaintainedNode): boolean {
-  return state === 'Draining' || state === 'Rebooting' || state === 'Settling' || state === 'Returning';
 }

@@ -9,8 +9,9 @@ import {
   type MaintenanceView,
   SEVERITY_INDICATORS,
 } from './cluster-view.ts';
+import { isInProgress } from './current-nodes.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { isInProgress, readyOf, withSuspensionNote } from './readiness.ts';
+import { readyOf, withSuspensionNote } from './readiness.ts';
 import { viewPreview } from './view-preview.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {

@@ -1,6 +1,7 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { PlannedMigration } from '../balancing/model/plan.ts';
 import { formatBytes } from '../lib/bytes.ts';
+import { descending } from '../lib/collections.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import { movedBytes } from '../migrations/record/companions.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
@@ -23,7 +24,7 @@ export function clusterHistory({ policy, maintenances }: Owners): readonly PastM
     ...maintenances.flatMap(({ metadata, status }) =>
       (status?.history ?? []).map((entry) => ({ ...entry, maintenance: metadata.name })),
     ),
-  ].toSorted((a, b) => Date.parse(b.endTime) - Date.parse(a.endTime));
+  ].toSorted(descending(({ endTime }) => Date.parse(endTime)));
 }
 
 /**

@@ -18,9 +18,7 @@ import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { printable } from '../terminal/table.ts';
 
-/**
- * The phrases with which messages refer to settings. They name `cslb balance` flags instead of policy fields.
- */
+/** How messages name settings: by the flags of `cslb balance`, and not by policy field. */
 export const BALANCE_TERMS: SettingTerms = {
   chooseOptimize: 'try --strategy Optimize',
   enableMigrations: "remove --dry-run and the file's dry_run, and set a policy's mode to Automatic",
@@ -35,7 +33,7 @@ export const BALANCE_TERMS: SettingTerms = {
 
 export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
-export interface ProgressOutput {
+interface ProgressOutput {
   readonly info: TextSink;
   readonly plans: TextSink;
   /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */

@@ -1,3 +1,4 @@
+import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
@@ -9,7 +10,7 @@ export type BalanceResult = ReturnType<typeof balanceResult>;
 
 /** Derives the result of `cslb balance` from the final status: a success flag and a summary message. */
 export function balanceResult(status: BalancePolicyStatus, { ended }: BalanceProgress) {
-  const { migrations = [], conditions = [] } = status;
+  const { migrations = [], conditions } = status;
   const succeeded = ended.filter(({ outcome }) => outcome === 'Succeeded').length;
   const hasFailed = succeeded < ended.length;
   const result = (isGood: boolean, detail: string | false | undefined) => {
@@ -29,7 +30,7 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
   }
   if (status.activity === 'AwaitingApproval')
     return result(true, 'The plan was not approved, so none of its migrations started.');
-  const ready = conditions.find(({ type }) => type === 'Ready');
+  const ready = findCondition(conditions, 'Ready');
   return result(ready?.status === 'True', ready?.message);
 }
 
@@ -64,10 +65,7 @@ export function balanceReport(
   };
 }
 
-/**
- * Returns the output of `--output json` for a run that was skipped because another run holds the cluster
- * lock.
- */
+/** Returns the output of `--output json` if another run holds the cluster's lock. */
 export function skippedReport(message: string, dryRun: boolean): object {
   return { good: true, message, dryRun, found: null, plan: null, migrations: [] };
 }

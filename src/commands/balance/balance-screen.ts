@@ -16,8 +16,8 @@ export function createBalanceScreen(
 ) {
   const screen = createLiveScreen(io);
   const earlierIds = new Set(record.status.history?.map(({ id }) => id));
-  let observation = observe(undefined, record.status, io.clock.now());
   const now = () => io.clock.now();
+  let observation = observe(undefined, record.status, now());
 
   function refresh(): void {
     const { status } = record;

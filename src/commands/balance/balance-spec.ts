@@ -3,6 +3,7 @@ import { API_VERSION } from '../../api/resource.ts';
 import { validatePolicy } from '../../api/validation/validate-manifest.ts';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
 import { usageError } from '../../lib/errors.ts';
+import { capitalize } from '../../lib/text/sentence.ts';
 import { mergeOptions } from '../option-table.ts';
 import { BALANCE_OPTIONS, type BalanceOptions, type BalanceValues } from './balance-options.ts';
 
@@ -46,9 +47,9 @@ export function balancePolicy(
     clusterRef: { name: 'cslb' },
     mode: isDryRun ? 'DryRun' : 'Automatic',
     interval: INTERVAL,
-    ...(chosen === undefined ? {} : { strategy: chosen }),
+    ...(chosen && { strategy: chosen }),
     ...(tolerance === undefined ? {} : { tolerance: `${Math.round(Number(tolerance) * 10_000) / 100}%` }),
-    ...(weightSource === undefined ? {} : { weights: weightsOf(weightSource) }),
+    ...(weightSource && { weights: weightsOf(weightSource) }),
     ...(maxMigrations === undefined ? {} : { maxMigrations: Number(maxMigrations) }),
     migration: {
       ...base.migration,
@@ -70,11 +71,6 @@ export function balancePolicy(
   if (validation.kind === 'Valid') return validation.object;
   const problems = validation.problems.map(({ path, message }) => `${path} ${message}`).join('; ');
   throw usageError(`The options result in an invalid BalancePolicy: ${problems}.`);
-}
-
-/** Returns the spec of `balancePolicy`. */
-export function balanceSpec(...input: Parameters<typeof balancePolicy>): BalancePolicySpec {
-  return balancePolicy(...input).spec;
 }
 
 /**
@@ -114,7 +110,8 @@ function weightsOf(values: BalanceValues): BalancePolicySpec['weights'] {
   const byCpu = Math.round(Number(cpu) * 1_000);
   const byMemory = 1_000 - Math.round(Number(memory) * 1_000);
   const lead = Math.abs(byCpu - 500) - Math.abs(byMemory - 500);
-  const cpuWeight = lead === 0 ? (byCpu + byMemory) / 2 : lead > 0 ? byCpu : byMemory;
+  const further = lead > 0 ? byCpu : byMemory;
+  const cpuWeight = lead === 0 ? (byCpu + byMemory) / 2 : further;
   return { cpu: cpuWeight, memory: 1_000 - cpuWeight };
 }
 
@@ -130,5 +127,5 @@ export function strategyOf(text: string): BalancePolicySpec['strategy'] {
 
 /** Converts an option's value to its spelling in a policy: `restart` becomes `Restart`. */
 function capitalized(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1).toLowerCase();
+  return capitalize(word.toLowerCase());
 }

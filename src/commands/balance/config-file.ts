@@ -1,3 +1,4 @@
+import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { isRecord } from '../../lib/fields.ts';
 import type { CommandIo } from '../command.ts';
@@ -17,7 +18,7 @@ export function keysOf(name: string, option: Option): readonly string[] {
   const keys = variablesOf(name, option).map((variable) =>
     variable.replace(/^C(?:SL|LS)B_/, '').toLowerCase(),
   );
-  return [...new Set(keys)];
+  return unique(keys);
 }
 
 /**

@@ -16,7 +16,7 @@ export interface StateFile {
   write(text: string): Promise<void>;
 }
 
-export interface RunRecordOptions {
+interface RunRecordOptions {
   readonly store: StateFile;
   readonly spec: BalancePolicySpec;
   /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */

@@ -6,6 +6,7 @@ import {
 import type { GuestRestart, LossVerdict, WaitingGuest } from '../../balancing/capacity/model/verdict.ts';
 import { BOUND_REASONS } from '../../balancing/capacity/recovery/start-obstacle.ts';
 import { requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { failoverHeadline } from '../../presentation/view-failover.ts';
 import type { CommandIo } from '../command.ts';
@@ -28,10 +29,7 @@ const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   KeptApart: 'a rule keeps it apart from guests on all other nodes',
 };
 
-/**
- * The maximum number of table rows. Checking every two-node failure in a large cluster yields thousands of
- * rows.
- */
+/** Checking every two-node failure in a large cluster yields thousands of rows. */
 const MAX_ROWS = 250;
 const MAX_DETAILS = 10;
 
@@ -96,7 +94,7 @@ function waitingLines(waiting: readonly WaitingGuest[]): readonly string[] {
   return [
     'These stay down until their own node is back:',
     ...[...byReason].flatMap(([reason, guests]) => {
-      const names = abbreviateList([...new Set(guests.map(({ guest }) => String(guest.vmid)))]);
+      const names = abbreviateList(unique(guests.map(({ guest }) => String(guest.vmid))));
       return wrapWithPrefix('  ', printable(`${names}: ${reason}`));
     }),
   ];

@@ -11,6 +11,7 @@ import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.t
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
@@ -20,7 +21,7 @@ import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-c
  * The failure scenario to check. An empty scenario checks the same failures as a BalancePolicy's
  * `SurvivesNodeLoss` condition.
  */
-export interface CheckScenario {
+interface CheckScenario {
   /** The nodes that are assumed to fail at the same time. */
   readonly without?: readonly string[] | undefined;
   /** Whether to check only outages of whole failure domains (`placement.domains`). */
@@ -105,7 +106,7 @@ function lossesOf(
     const unknown = without.find((name) => cluster.nodes.every((node) => node.name !== name));
     if (unknown !== undefined) throw invalidInput(`--without ${unknown}: the cluster has no such node.`);
     if (without.length === 0) throw invalidInput('--without: name at least one node.');
-    const nodes = [...new Set(without)];
+    const nodes = unique(without);
     return [{ name: nodes.join(' and '), nodes }];
   }
   if (!domains) return policyLosses(cluster, placement);

@@ -11,6 +11,7 @@ import { describeCloneSnapshot } from '../../balancing/new-guest/clone.ts';
 import { type GuestRequest, modelNewGuest, withGuestsOn } from '../../balancing/new-guest/new-guest.ts';
 import { placeMany } from '../../balancing/new-guest/place-many.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { indexBy } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -162,13 +163,11 @@ function overfilledNote(choices: readonly NodeChoice[], { relieveAbove }: Balanc
  * place` prints exclude stopped guests, because many stopped guests never run again.
  */
 function stoppedGuestsNote(choices: readonly NodeChoice[]): string | undefined {
-  const loads = new Map(choices.map(({ crowded }) => [crowded?.name, crowded]));
-  const crowded = [...loads.values()]
-    .flatMap((load) => load ?? [])
-    .map(
-      ({ name, cpuUsedShare, memoryUsedShare }) =>
-        `${name} ${formatPercent(memoryUsedShare)} of its memory and ${formatPercent(cpuUsedShare)} of its CPU`,
-    );
+  const loads = choices.flatMap(({ crowded }) => crowded ?? []);
+  const crowded = [...indexBy(loads, ({ name }) => name).values()].map(
+    ({ name, cpuUsedShare, memoryUsedShare }) =>
+      `${name} ${formatPercent(memoryUsedShare)} of its memory and ${formatPercent(cpuUsedShare)} of its CPU`,
+  );
   if (crowded.length === 0) return undefined;
   return `If all stopped guests run as well, nodes are too full: ${abbreviateList(crowded)}.`;
 }

@@ -1,5 +1,6 @@
 import type { ConsideredNode, NodeChoice } from '../../balancing/new-guest/choose-node.ts';
-import { LOADS } from '../terminal/guest-columns.ts';
+import { descending, sumBy } from '../../lib/collections.ts';
+import { LOADS, NODE } from '../terminal/guest-columns.ts';
 import type { Style } from '../terminal/style.ts';
 import {
   type ItemColumn,
@@ -27,7 +28,7 @@ export function formatChoices(
   const { best, others = [] } = choices.at(-1) ?? {};
   const left = others.filter(({ name }) => best === undefined || nodes.every((node) => node.name !== name));
   const columns: readonly ItemColumn<(typeof nodes)[number]>[] = [
-    { title: 'NODE', cell: ({ name }) => printable(name, 63) },
+    NODE,
     { title: 'NEW', align: 'right', cell: ({ guests }) => String(guests) },
     ...LOADS,
   ];
@@ -49,11 +50,11 @@ export function receivingNodes(choices: readonly NodeChoice[]) {
   );
   return [...chosen.values()]
     .flatMap((loads) => loads.slice(-1).map((load) => ({ ...load, guests: loads.length })))
-    .sort((left, right) => right.guests - left.guests);
+    .sort(descending(({ guests }) => guests));
 }
 
 function summarizePlacements(nodes: ReturnType<typeof receivingNodes>, wanted: number, style: Style): string {
-  const placed = nodes.reduce((sum, { guests }) => sum + guests, 0);
+  const placed = sumBy(nodes, ({ guests }) => guests);
   if (placed === 0) return style('red', 'No node can take any of the guests.');
   const places = nodes.map(({ name, guests }) => `${guests} on ${printable(name, 63)}`).join(', ');
   return placed === wanted
@@ -71,8 +72,7 @@ function describeBestNode(node: ConsideredNode | undefined, style: Style): strin
  * the new guest.
  */
 function otherLines(others: NodeChoice['others'], style: Style, title: string): string[] {
-  const node: ItemColumn<ConsideredNode> = { title, cell: ({ name }) => printable(name, 63) };
-  const [titles = '', ...rows] = tableOf(others, [node, ...LOADS]);
+  const [titles = '', ...rows] = tableOf(others, [{ ...NODE, title }, ...LOADS]);
   const lines = rows.flatMap((row, index) =>
     wrapWithPrefix(`${row}  `, printable(others[index]?.whyNot ?? '')),
   );

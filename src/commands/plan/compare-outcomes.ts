@@ -15,12 +15,12 @@ import {
 } from './plan-outcome.ts';
 import type { PlanPreview } from './plan-preview.ts';
 
-interface Difference<T> {
+export interface Difference<T> {
   readonly added: readonly T[];
   readonly removed: readonly T[];
 }
 
-interface Versions<T> {
+export interface Versions<T> {
   readonly before: T;
   readonly after: T;
   readonly changed: boolean;

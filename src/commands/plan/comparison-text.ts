@@ -1,10 +1,10 @@
 import { countOf, present } from '../../lib/text/listing.ts';
 import { GUEST, MIGRATION } from '../terminal/guest-columns.ts';
 import { printable, wrapWithPrefix } from '../terminal/table.ts';
-import type { Comparison } from './compare-outcomes.ts';
+import type { Comparison, Difference, Versions } from './compare-outcomes.ts';
 import type { MaintenancePreview } from './maintenance-preview.ts';
 import type { ReportSection } from './markdown.ts';
-import type { Execution, GuestMobility, OwnedMigration, PlanOutcome } from './plan-outcome.ts';
+import type { BrokenRule, Execution, GuestMobility, OwnedMigration } from './plan-outcome.ts';
 import type { PlanPreview } from './plan-preview.ts';
 
 const EXECUTIONS: Readonly<Record<Execution['state'], string>> = {
@@ -29,11 +29,9 @@ export function summarizeComparison(comparison: Comparison, preview: PlanPreview
   const counted = ({ length }: readonly unknown[], noun: string, what: string) =>
     length > 0 && `${countOf(length, noun)} ${what}`;
   const { before, after } = execution;
-  const changes = present([
-    execution.changed &&
-      (before.state === after.state
-        ? 'other windows'
-        : `${before.state === 'NoPolicy' ? 'new policy,' : `${before.state} becomes`} ${after.state}`),
+  const transition = before.state === 'NoPolicy' ? 'new policy,' : `${before.state} becomes`;
+  const phrases = present([
+    execution.changed && (before.state === after.state ? 'other windows' : `${transition} ${after.state}`),
     counted(drains.added, 'drain', 'added'),
     counted(drains.removed, 'drain', 'removed'),
     counted(migrations.added, 'migration', 'added'),
@@ -44,8 +42,8 @@ export function summarizeComparison(comparison: Comparison, preview: PlanPreview
     counted(brokenRules.removed, 'rule', 'no longer broken'),
     failover.changed && `failover ${failover.before.answer} becomes ${failover.after.answer}`,
   ]);
-  if (changes.length > 0)
-    return `${isConclusive(preview) ? 'Changes' : 'Changes, as far as known'}: ${changes.join('; ')}`;
+  if (phrases.length > 0)
+    return `${isConclusive(preview) ? 'Changes' : 'Changes, as far as known'}: ${phrases.join('; ')}`;
   if (!isConclusive(preview)) return 'The effect of this change is not known';
   return 'No difference in the plan for the cluster as it was read';
 }
@@ -62,55 +60,42 @@ export function comparisonSections(comparison: Comparison): readonly ReportSecti
   const { execution, drains, migrations, guests, brokenRules, failover } = comparison;
   const section = (title: string, ...lines: readonly (readonly string[])[]) =>
     ({ title, lines: lines.flat(), syntax: 'diff' }) as const;
-  const describeDrain = ({ maintenance, node }: Comparison['drains']['added'][number]) =>
-    `NodeMaintenance '${maintenance}' drains ${node}`;
+  const { unchanged } = migrations;
   return [
     section(
       'Whether the plan runs',
-      versions(execution.changed, describeExecution(execution.before), describeExecution(execution.after)),
-      marked('-', drains.removed.map(describeDrain)),
-      marked('+', drains.added.map(describeDrain)),
+      versions(execution, describeExecution),
+      changes(drains, ({ maintenance, node }) => `NodeMaintenance '${maintenance}' drains ${node}`),
     ),
     section(
       'Migrations that appear or disappear',
-      marked('-', migrations.removed.map(describeMigration)),
-      marked('+', migrations.added.map(describeMigration)),
-      marked(
-        ' ',
-        migrations.unchanged > 0 ? [`${countOf(migrations.unchanged, 'migration')} unchanged`] : [],
-      ),
+      changes(migrations, describeMigration),
+      marked(' ', present([unchanged > 0 && `${countOf(unchanged, 'migration')} unchanged`])),
     ),
     section('Guests that become movable', marked('+', guests.movable.map(describeGuest))),
     section('Guests that now stay', marked('-', guests.staying.map(describeGuest))),
     section(
       'Broken rules',
-      marked(
-        '-',
-        brokenRules.removed.map(({ subject }) => `${subject} is no longer broken, or no longer required`),
-      ),
-      marked(
-        '+',
-        brokenRules.added.map(
-          ({ subject, reason, isRepairedByPlan }) =>
-            `${subject} ${reason}; the plan ${isRepairedByPlan ? 'repairs' : 'does not repair'} that`,
-        ),
-      ),
+      marked('-', brokenRules.removed.map(describeRepaired)),
+      marked('+', brokenRules.added.map(describeBroken)),
     ),
     section(
       'Failover, with guests where they are now',
-      versions(failover.changed, describeFailover(failover.before), describeFailover(failover.after)),
+      versions(failover, ({ answer, message }) => `${answer}. ${message}`),
     ),
   ];
 }
 
-function describeFailover({ answer, message }: PlanOutcome['failover']): string {
-  return `${answer}. ${message}`;
+function changes<T>({ removed, added }: Difference<T>, describe: (item: T) => string): readonly string[] {
+  return [...marked('-', removed.map(describe)), ...marked('+', added.map(describe))];
 }
 
-function versions(changed: boolean, before: string, after: string): readonly string[] {
-  return changed && before !== after
-    ? [...marked('-', [before]), ...marked('+', [after])]
-    : marked(' ', [after]);
+function versions<T>(
+  { changed, before, after }: Versions<T>,
+  describe: (item: T) => string,
+): readonly string[] {
+  const differs = changed && describe(before) !== describe(after);
+  return differs ? changes({ removed: [before], added: [after] }, describe) : marked(' ', [describe(after)]);
 }
 
 function marked(sign: '+' | '-' | ' ', texts: readonly string[]): readonly string[] {
@@ -120,6 +105,14 @@ function marked(sign: '+' | '-' | ' ', texts: readonly string[]): readonly strin
 function describeMigration(migration: OwnedMigration): string {
   const owner = migration.maintenance === null ? '' : `, for NodeMaintenance '${migration.maintenance}'`;
   return `${GUEST.cell(migration)} ${printable(migration.name, 40)}: ${MIGRATION.cell(migration)}${owner}`;
+}
+
+function describeRepaired({ subject }: BrokenRule): string {
+  return `${subject} is no longer broken, or no longer required`;
+}
+
+function describeBroken({ subject, reason, isRepairedByPlan }: BrokenRule): string {
+  return `${subject} ${reason}; the plan ${isRepairedByPlan ? 'repairs' : 'does not repair'} that`;
 }
 
 function describeGuest({ vmid, name, mobility, reason }: GuestMobility): string {

@@ -35,13 +35,13 @@ export interface DrainPreview extends ShownMaintenance {
   readonly staying: readonly { readonly vmid: number; readonly name: string; readonly reason: string }[];
 }
 
-export interface RebootPreview extends ShownMaintenance {
+interface RebootPreview extends ShownMaintenance {
   readonly kind: 'Reboot';
   /** What the command's credentials lack for it. They need not be those of the operator. */
   readonly missingPrivileges: readonly string[];
 }
 
-export interface LeftOutMaintenance {
+interface LeftOutMaintenance {
   readonly kind: 'LeftOut';
   readonly name: string;
   readonly reason: 'Invalid' | 'OtherCluster' | 'ClusterNotFound' | 'NodeNotFound' | 'Suspended';

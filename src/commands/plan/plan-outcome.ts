@@ -89,8 +89,13 @@ export async function findOutcome(
       const drain = drains.find(({ node }) => node === guest.node);
       const byPolicy = () => (hasPolicy ? whyStays(guest, nodes) : 'there is no policy');
       const reason = drain ? whyStaysInDrain(guest, drain) : byPolicy();
-      const mobility = reason !== null ? 'Stays' : guest.unexamined ? 'Unknown' : 'Movable';
-      return { vmid: guest.vmid, name: guest.name ?? '', mobility, reason };
+      const unlessHeld = guest.unexamined ? 'Unknown' : 'Movable';
+      return {
+        vmid: guest.vmid,
+        name: guest.name ?? '',
+        mobility: reason === null ? unlessHeld : 'Stays',
+        reason,
+      };
     }),
     brokenRules: brokenRules(examined, settingsOf(cluster), drains, planned),
     failover: failoverDuring(drains, await explainCheck(cluster, {})),

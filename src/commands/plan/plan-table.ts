@@ -4,7 +4,7 @@ import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
-import { LOADS } from '../terminal/guest-columns.ts';
+import { LOADS, NODE } from '../terminal/guest-columns.ts';
 import { movabilityLines, plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import {
@@ -42,7 +42,7 @@ export function formatPlan(preview: PlanPreview, view: TableView): string {
 
 export function nodeLines(nodes: readonly NodeAssessment[], style: Style): string[] {
   const columns: readonly (ItemColumn<NodeAssessment> | false)[] = [
-    { title: 'NODE', cell: ({ name }) => printable(name, 63) },
+    NODE,
     {
       title: 'ROLE',
       cell({ role }) {

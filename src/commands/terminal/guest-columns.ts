@@ -14,6 +14,7 @@ export const MIGRATION = {
   title: 'MIGRATION',
   cell: ({ source, target }: { readonly source: string; readonly target: string }) => `${source} → ${target}`,
 };
+export const NODE = { ...nameColumn(63), title: 'NODE' };
 /** The columns for a node's CPU and memory usage. */
 export const LOADS: readonly ItemColumn<Utilization>[] = [
   { title: 'CPU', align: 'right', cell: ({ cpuUsedShare }) => formatPercent(cpuUsedShare, '-') },

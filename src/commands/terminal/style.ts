@@ -1,15 +1,11 @@
 import { styleText } from 'node:util';
 import type { NodeRole } from '../../balancing/model/plan.ts';
+import type { CommandIo } from '../command.ts';
 
 export type Format = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
 /** Applies a terminal format to text. */
 export type Style = (format: Format, text: string) => string;
-
-interface Terminal {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly isTerminal: boolean;
-}
 
 export const plainStyle: Style = (_, text) => text;
 
@@ -25,7 +21,7 @@ export const ROLE_FORMATS: Readonly<Partial<Record<NodeRole, Format>>> = {
  * Returns a style that uses colours only on a terminal, and never if NO_COLOR is set (https://no-color.org).
  * @param noColor Whether a flag disables colours.
  */
-export function styleFor({ env, isTerminal }: Terminal, noColor = false): Style {
+export function styleFor({ env, isTerminal }: Pick<CommandIo, 'env' | 'isTerminal'>, noColor = false): Style {
   if (noColor || !isTerminal || env.NO_COLOR || env.TERM === 'dumb') return plainStyle;
   return (format, text) => styleText(format, text, { validateStream: false });
 }

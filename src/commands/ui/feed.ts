@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { indexBy } from '../../lib/collections.ts';
 import type { ReportContents } from '../../presentation/guest-reasons.ts';
 import type { ActionResult, UiAction, UiChanges, UiState } from '../../presentation/ui-data.ts';
 
@@ -13,28 +14,24 @@ export interface UiFeed {
   readonly act?: (action: UiAction) => Promise<ActionResult>;
 }
 
-/** The observable state of a feed. */
-export interface PublishedState extends Pick<UiFeed, 'state' | 'follow'> {
-  /** Updates the state, and sends the changed fields to the listeners. */
-  publish(update: Partial<UiState>): void;
-}
-
-export function publishState(initial: UiState): PublishedState {
+/** Holds the state of a feed, and notifies its listeners. */
+export function publishState(initial: UiState) {
   let state = initial;
   const listeners = new Set<(changes: UiChanges) => void>();
   return {
     state: () => state,
-    follow(listener) {
+    follow(listener: (changes: UiChanges) => void) {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
-    publish(update) {
+    /** Updates the state, and sends the changed fields to the listeners. */
+    publish(update: Partial<UiState>): void {
       const before = new Map<string, unknown>(Object.entries(state));
       const changed = Object.entries(update).filter(
         ([name, value]) => !isDeepStrictEqual(value, before.get(name)),
       );
       if (changed.length === 0) return;
-      const known = new Map(state.clusters.map((cluster) => [cluster.id, cluster]));
+      const known = indexBy(state.clusters, ({ id }) => id);
       state = { ...state, ...update };
       const changes: UiChanges = Object.fromEntries(changed);
       const clusters = changes.clusters && {

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { Environment } from '../option-table.ts';
 
 const OPENERS: Readonly<Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>>> = {
   darwin: ['open'],
@@ -19,7 +20,7 @@ export interface OpenedBrowser {
 }
 
 /** Whether this machine appears to have a graphical session. */
-export function hasDisplay(env: Readonly<Record<string, string | undefined>>): boolean {
+export function hasDisplay(env: Environment): boolean {
   return process.platform !== 'linux' || Boolean(env.DISPLAY || env.WAYLAND_DISPLAY);
 }
 
@@ -27,10 +28,7 @@ export function hasDisplay(env: Readonly<Record<string, string | undefined>>): b
  * Opens the web UI in the user's browser. The address contains a secret, and every local user can read
  * process arguments. The browser is therefore given a private file that redirects to the address.
  */
-export async function openBrowser(
-  address: string,
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<OpenedBrowser> {
+export async function openBrowser(address: string, env: Environment): Promise<OpenedBrowser> {
   const folder = createPrivateDirectory(env.HOME);
   const file = join(folder, 'open.html');
   const page = `<!doctype html><meta charset="utf-8"><meta name="referrer" content="no-referrer"><meta http-equiv="refresh" content="0;url=${address}"><a href="${address}">Open the web UI</a>\n`;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { OperatorError } from '../../lib/errors.ts';
+import { usageError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
 import type { OptionValues } from '../option-table.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
@@ -25,7 +25,7 @@ export interface UiOptionValues {
  */
 export function portOf({ port = '0' }: OptionValues<typeof UI_OPTIONS>): number {
   if (/^\d{1,5}$/.test(port) && Number(port) < 65_536) return Number(port);
-  throw new OperatorError('Usage', `--port '${port}': must be a number from 1 to 65535.`);
+  throw usageError(`--port '${port}': must be a number from 1 to 65535.`);
 }
 
 /** Serves the web UI until Ctrl-C. */

@@ -108,7 +108,7 @@ export async function startUiServer(assets: UiAssets, feed: UiFeed, port: number
     });
   });
   const { port: bound, close } = await listen(server, { host: HOST, port }).catch((error: unknown) => {
-    const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
+    const isTaken = fieldsOf(error).code === 'EADDRINUSE';
     const why = isTaken ? 'another program uses it' : messageOf(error);
     const message = `port ${port} cannot be used, ${why}: choose another --port, or leave it out for a free one.`;
     throw new OperatorError('Usage', message, { cause: error });

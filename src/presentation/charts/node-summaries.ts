@@ -1,3 +1,4 @@
+import { descending, partition, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import type { NodeView, Scale } from '../cluster-view.ts';
 
@@ -12,7 +13,7 @@ export function formatLoad({ name }: Scale, load: number): string {
 export function rankNodes(scale: Scale, nodes: readonly NodeView[]) {
   return nodes
     .flatMap(({ name, loads: { [scale.name]: load } }) => (load ? { name, ...load } : []))
-    .toSorted((a, b) => b.now - a.now);
+    .toSorted(descending(({ now }) => now));
 }
 
 /** Summarizes the node loads for one metric, and names the outliers if there are any. */
@@ -31,9 +32,7 @@ export function summarizeScale(scale: Scale, nodes: readonly NodeView[]): string
   if (outliers.length === 0) return `${range}.`;
   if (outliers.length > ranked.length / 2)
     return `${range}, widely spread. The busiest is ${list([highest])}.`;
-  const { above = [], below = [] } = Object.groupBy(outliers, ({ now }) =>
-    now > (scale.band?.[1] ?? 0) ? 'above' : 'below',
-  );
+  const [above, below] = partition(outliers, ({ now }) => now > (scale.band?.[1] ?? 0));
   const describe = (some: typeof ranked, side: string) =>
     some.length > 0 &&
     `${some.length} of ${ranked.length} nodes ${some.length === 1 ? 'is' : 'are'} well ${side} the rest: ${list(some)}.`;
@@ -69,6 +68,6 @@ export function notableNodes(nodes: readonly NodeView[], migrating: readonly str
     ({ failover }) => verdictsDiffer && failover?.answer === 'Unknown',
   ];
   const peak = ({ loads }: NodeView) => Math.max(loads.memory?.now ?? 0, loads.cpu?.now ?? 0);
-  const busiestFirst = nodes.toSorted((a, b) => peak(b) - peak(a));
-  return [...new Set(criteria.flatMap((matches) => busiestFirst.filter(matches)))];
+  const busiestFirst = nodes.toSorted(descending(peak));
+  return unique(criteria.flatMap((matches) => busiestFirst.filter(matches)));
 }

@@ -1,3 +1,4 @@
+import { ascending } from '../../lib/collections.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import { PROBLEM_KINDS, type Problem } from '../cluster-view.ts';
 import { conditionProblems } from './condition-problems.ts';
@@ -16,7 +17,7 @@ export function findProblems(facts: ClusterFacts, now: number): readonly Problem
     ...offlineNodeProblems(facts),
     ...migrationProblems(facts, now),
     ...unreadableKindProblems(facts),
-  ].toSorted((a, b) => rankOf(a) - rankOf(b));
+  ].toSorted(ascending(rankOf));
 }
 
 function rankOf({ severity, kind }: Problem): number {

@@ -4,7 +4,8 @@ import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { Problem } from '../cluster-view.ts';
-import { isInProgress, notReconciledMessage } from '../readiness.ts';
+import { isInProgress } from '../current-nodes.ts';
+import { notReconciledMessage } from '../readiness.ts';
 
 /** How late an evaluation may be. This leaves time for an operator restart and a slow plan. */
 const MAX_DELAY_MS = 180_000;

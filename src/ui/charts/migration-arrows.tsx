@@ -45,9 +45,7 @@ export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
 }
 
 interface ArrowProps {
-  /**
-   * The offset in table rows from the target node to the source node. Negative if the source is further up.
-   */
+  /** The offset in table rows from the target to the source. Negative if the source is further up. */
   readonly rows: number;
   readonly lane: number;
   readonly isPlanned: boolean;

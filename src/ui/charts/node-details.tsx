@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { partition } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import { layOutTreemap } from '../../presentation/charts/treemap.ts';
 import type { ClusterView, NodeView } from '../../presentation/cluster-view.ts';
@@ -72,9 +73,7 @@ function Guests({
     return <p class="finding">Its guests are unknown, because a GuestReport may be missing.</p>;
   }
   if (guests.length === 0) return <p class="finding">The last evaluation found no guests on this node.</p>;
-  const { sized = [], others = [] } = Object.groupBy(guests, ({ bytes, mobility }) =>
-    bytes > 0 && mobility !== 'Stopped' ? 'sized' : 'others',
-  );
+  const [sized, others] = partition(guests, ({ bytes, mobility }) => bytes > 0 && mobility !== 'Stopped');
   const area = { x: 0, y: 0, width: LAYOUT_WIDTH_PX, height: Math.min(420, 50 * Math.sqrt(sized.length)) };
   const guest = guests.find(({ vmid }) => vmid === selected);
   const tile = (each: NodeGuest) => <Tile guest={each} isSelected={each === guest} select={setSelected} />;
@@ -125,9 +124,7 @@ function Guests({
   );
 }
 
-/**
- * The maximum length of the explanation on a guest's tile. Longer text is shown only for the selected guest.
- */
+/** A longer explanation is not shown on a guest's tile, but only for the selected guest. */
 const MAX_DETAIL_LENGTH = 30;
 
 interface TileProps {

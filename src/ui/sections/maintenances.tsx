@@ -1,3 +1,4 @@
+import { ascending } from '../../lib/collections.ts';
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
@@ -33,7 +34,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
 
 /** Puts failed and active nodes first if the list will be truncated, so that they stay visible. */
 function urgentFirst(nodes: readonly MaintainedNodeView[]): readonly MaintainedNodeView[] {
-  return nodes.length <= MAX_NODES ? nodes : nodes.toSorted((a, b) => rankOf(a) - rankOf(b));
+  return nodes.length <= MAX_NODES ? nodes : nodes.toSorted(ascending(rankOf));
 }
 
 function rankOf({ isFailed, isActive, done, steps }: MaintainedNodeView): number {
@@ -43,12 +44,13 @@ function rankOf({ isFailed, isActive, done, steps }: MaintainedNodeView): number
 }
 
 function Node({ name, state, done, steps, isActive, isFailed, since, message }: MaintainedNodeView) {
+  const pendingClass = (index: number) => (index === done && isActive ? 'current' : '');
   return (
     <li>
       <b>{name}</b>
       <span class="bars" aria-hidden="true">
         {Array.from({ length: steps }, (_, index) => (
-          <i key={`${index}`} class={index < done ? 'done' : index === done && isActive ? 'current' : ''} />
+          <i key={`${index}`} class={index < done ? 'done' : pendingClass(index)} />
         ))}
       </span>
       <span class={isFailed ? 'failed' : ''}>

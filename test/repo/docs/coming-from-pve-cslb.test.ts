@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { BALANCE_OPTIONS, readBalanceOptions } from '../../../src/commands/balance/balance-options.ts';
-import { balanceSpec } from '../../../src/commands/balance/balance-spec.ts';
+import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
 import { keysOf } from '../../../src/commands/balance/config-file.ts';
 import { CONNECTION_OPTIONS } from '../../../src/commands/connection/connection-options.ts';
 import { type Option, variablesOf } from '../../../src/commands/option-table.ts';
@@ -39,7 +39,7 @@ const CONNECTION = [
 ] as const;
 
 async function specWith(args: readonly string[]): Promise<object> {
-  return balanceSpec(await readBalanceOptions(args, recordedIo({ env: EXCLUDED })), undefined);
+  return balancePolicy(await readBalanceOptions(args, recordedIo({ env: EXCLUDED })), undefined).spec;
 }
 
 /** The paths of what differs; lists and weights are one value. */

@@ -1,7 +1,7 @@
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
 import { createBalanceProgress } from '../../../src/commands/balance/balance-progress.ts';
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
-import { balanceSpec } from '../../../src/commands/balance/balance-spec.ts';
+import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
 import { runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { plainStyle } from '../../../src/commands/terminal/style.ts';
@@ -39,7 +39,8 @@ interface Excluded {
 }
 
 const specWith = (nodes: readonly string[], vmids: readonly string[]) =>
-  balanceSpec({ sources: [{ tolerance: '0.5', 'exclude-node': nodes, 'exclude-vmid': vmids }] }, undefined);
+  balancePolicy({ sources: [{ tolerance: '0.5', 'exclude-node': nodes, 'exclude-vmid': vmids }] }, undefined)
+    .spec;
 
 export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): BalanceWorld {
   const clock = createVirtualClock();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { BalancePolicySpec } from '../../../../src/api/generated/balance-policy.ts';
 import { readBalanceOptions } from '../../../../src/commands/balance/balance-options.ts';
-import { balanceSpec } from '../../../../src/commands/balance/balance-spec.ts';
+import { balancePolicy } from '../../../../src/commands/balance/balance-spec.ts';
 import { balanceSettings } from '../../../../src/policy/settings.ts';
 import { recordedIo } from '../../../support/commands/command-io.ts';
 
@@ -251,7 +251,7 @@ describe('options of cslb balance', () => {
     if (file !== undefined) writeFileSync(config, file);
     const all = [...(file === undefined ? [] : ['-c', config]), ...args];
     const options = await readBalanceOptions(all, recordedIo({ env }));
-    return { ...connection(options.connection), ...chosen(balanceSpec(options, undefined)) };
+    return { ...connection(options.connection), ...chosen(balancePolicy(options, undefined).spec) };
   }
 
   it('decide as pve-cslb does when none is given', async () => {
@@ -284,24 +284,28 @@ describe('options of cslb balance', () => {
   }
 
   it('change what a policy excludes', async () => {
-    const policy = balanceSpec(
+    const policy = balancePolicy(
       await readBalanceOptions(
         ['--exclude-vmid', '100', '--exclude-vmid', '101', '--exclude-type', 'lxc'],
         recordedIo(),
       ),
       undefined,
-    );
+    ).spec;
     const args = ['--include-vmid', '100', '--include-type', 'lxc', '--exclude-node', 'pve1'];
-    const { exclusions } = balanceSpec(await readBalanceOptions(args, recordedIo()), policy);
+    const { exclusions } = balancePolicy(await readBalanceOptions(args, recordedIo()), policy).spec;
 
     expect(exclusions).to.deep.include({ vmids: [101], types: [], nodes: ['pve1'] });
   });
 
   it('take Cslb instead of the strategy of a policy, without the settings of that one', async () => {
     const optimize = await readBalanceOptions(['--strategy', 'optimize'], recordedIo());
-    const policy = { ...balanceSpec(optimize, undefined), ignoreBelow: '30%', relieveAbove: { cpu: '80%' } };
+    const policy = {
+      ...balancePolicy(optimize, undefined).spec,
+      ignoreBelow: '30%',
+      relieveAbove: { cpu: '80%' },
+    };
     const read = async (...args: readonly string[]) =>
-      balanceSpec(await readBalanceOptions(args, recordedIo()), policy);
+      balancePolicy(await readBalanceOptions(args, recordedIo()), policy).spec;
 
     expect(await read()).to.deep.include({ strategy: 'Optimize', ignoreBelow: '30%' });
     expect(await read('--strategy', 'cslb'))
