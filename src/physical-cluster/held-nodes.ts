@@ -69,3 +69,22 @@ export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): C
     }),
   };
 }
+
+const AT_REST: readonly MaintainedNode['state'][] = ['Waiting', 'Done'];
+
+/**
+ * Returns a line for each node that a maintenance is working on. The lines change with each step, but not with
+ * its progress, nor when a maintenance that has nothing to do comes or goes.
+ */
+export function maintenanceSteps(maintenances: readonly StoredMaintenance[]): readonly string[] {
+  const steps = maintenances.flatMap((maintenance) => {
+    const { nodes = [], node: active } = maintenance.status ?? {};
+    const held = heldNodes([maintenance]).map(({ name }) => name);
+    return nodes
+      .filter(({ name, state }) => name === active || !AT_REST.includes(state))
+      .map(({ name, state }) =>
+        [objectKey(maintenance), name, state, name === active, held.includes(name)].join(),
+      );
+  });
+  return steps.toSorted();
+}

@@ -1,7 +1,13 @@
 import { createMigrationMemory } from '../migrations/migration-memory.ts';
 import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
 import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
-import type { Situation } from './situation.ts';
+
+/** What the operator knows about a cluster without a request. If it changes, a policy's status is outdated. */
+export interface Situation {
+  /** The nodes that the last probe found offline. */
+  readonly offlineNodes: readonly string[];
+  readonly maintenanceSteps: readonly string[];
+}
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */
 export interface ObjectMemory extends PolicyMemory {

@@ -15,7 +15,6 @@ export function suspensionCause(object: Suspended): Suspension['cause'] | undefi
   return object.spec.suspend ? 'Spec' : undefined;
 }
 
-/** Returns the status with a `suspension` that matches the object. */
 export function withSuspension<S extends { readonly suspension?: Suspension }>(
   { suspension: before, ...status }: S,
   object: Suspended,

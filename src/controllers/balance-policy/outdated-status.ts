@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
-import type { Situation } from '../../physical-cluster/situation.ts';
+import type { Situation } from '../../physical-cluster/object-memory.ts';
 import { refreshStatus } from '../../policy/evaluation/refresh-status.ts';
 import { SETTLE_SECONDS } from '../../proxmox/inventory/guest-entry.ts';
 import { isRequeued } from '../shared/run-reconcile.ts';

@@ -5,10 +5,14 @@ import {
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import { activeMaintenanceNode, heldNodes, withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
-import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
+import {
+  activeMaintenanceNode,
+  heldNodes,
+  maintenanceSteps,
+  withoutHeldNodes,
+} from '../../physical-cluster/held-nodes.ts';
+import type { ObjectMemory, Situation } from '../../physical-cluster/object-memory.ts';
 import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
-import { maintenanceSteps, type Situation } from '../../physical-cluster/situation.ts';
 import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/evaluation-context.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
@@ -29,7 +33,6 @@ export interface PolicyContext extends EvaluationContext {
 /** What a reconcile has before its cluster is found. `logger` and `signal` are the reconcile's own. */
 export type PolicyReconcile = Services & Pick<PolicyContext, 'record' | 'memory' | 'announce'>;
 
-/** Creates the reconcile context of a BalancePolicy for its cluster. */
 export function createPolicyContext(
   reconcile: PolicyReconcile,
   cluster: FoundCluster,

@@ -6,7 +6,6 @@ import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
-import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
@@ -106,7 +105,10 @@ async function evaluateWhenDue(context: PolicyContext): Promise<ReconcileResult>
   context.host.releaseCluster();
   if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   if (record.status.activity === 'Migrating') {
-    const conditions = withDrained(settlingConditions(ruleConflictOf(record)), record.policy);
+    const conditions = withDrained(
+      settlingConditions(currentEvaluation(record)?.ruleConflict),
+      record.policy,
+    );
     await storeActivity(record, 'Settling', conditions);
   }
   if (evaluationDelayMs(record.policy, memory, clock.now()) > 0) {
@@ -133,7 +135,8 @@ async function evaluateAndStart(context: PolicyContext): Promise<ReconcileResult
   await continueRun(context, inventory);
   memory.announcedFailure = undefined;
   if (isBusy(context)) return await reportMigrating(context);
-  if (hasRun) await storeActivity(record, 'Idle', nothingStartedConditions(ruleConflictOf(record)));
+  if (hasRun)
+    await storeActivity(record, 'Idle', nothingStartedConditions(currentEvaluation(record)?.ruleConflict));
   const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, context.clock.now()));
   return { kind: 'RequeueAfter', milliseconds };
 }
@@ -141,19 +144,8 @@ async function evaluateAndStart(context: PolicyContext): Promise<ReconcileResult
 async function reportMigrating({ record, memory, clock }: PolicyContext): Promise<ReconcileResult> {
   await acceptSpec(record, clock.now());
   const { migrations = [] } = record.status;
-  const work = {
-    inFlight: migrations.length,
-    pending: memory.run?.remaining.length ?? 0,
-    overdue: migrations
-      .filter(({ state }) => state === 'Overdue')
-      .map(({ type, vmid, name, upid }) => `${type}/${vmid} '${name}' (${upid ?? 'task not found yet'})`),
-    warnings: migrations
-      .filter(({ notConverging }) => notConverging)
-      .map((entry) => `${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`),
-    waitReason: memory.run?.waitReason,
-    conflict: ruleConflictOf(record),
-  };
-  await storeActivity(record, 'Migrating', withDrained(migratingConditions(work), record.policy));
+  const conditions = migratingConditions(migrations, memory.run, currentEvaluation(record)?.ruleConflict);
+  await storeActivity(record, 'Migrating', withDrained(conditions, record.policy));
   const milliseconds = migrations.length > 0 ? POLL_MS : BUSY_CLUSTER_POLL_MS;
   return { kind: 'RequeueAfter', milliseconds };
 }
@@ -193,20 +185,16 @@ async function storeActivity(
   activity: 'Migrating' | 'Settling' | 'Idle',
   conditions: readonly ConditionUpdate[],
 ): Promise<void> {
-  const { observedGeneration, evaluation } = record.status;
-  const isCurrent = observedGeneration === record.object.metadata.generation;
   // A plan may keep migrating guests when the imbalance is already within the tolerance. Leave the `Balanced`
   // condition unchanged in that case.
-  const isBalanced = isCurrent && evaluation?.result === 'Balanced';
+  const isBalanced = currentEvaluation(record)?.result === 'Balanced';
   const updates = isBalanced ? conditions.filter(({ type }) => type !== 'Balanced') : conditions;
   await record.storeConditions(updates, (status) => ({ ...status, activity }));
 }
 
-/** Returns the rule conflict from the last evaluation, unless the spec has changed since. */
-function ruleConflictOf({ object, status }: PolicyRecord): string | undefined {
-  return status.observedGeneration === object.metadata.generation
-    ? status.evaluation?.ruleConflict
-    : undefined;
+/** Returns the last evaluation, unless the spec has changed since. */
+function currentEvaluation({ object, status }: PolicyRecord) {
+  return status.observedGeneration === object.metadata.generation ? status.evaluation : undefined;
 }
 
 async function fail(reconcile: PolicyReconcile, error: unknown): Promise<ReconcileResult> {

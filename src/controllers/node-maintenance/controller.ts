@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isOperatorError } from '../../lib/errors.ts';
 import { handOverMaintenances } from '../../maintenance/hand-over.ts';
 import { adoptOrphan } from '../../maintenance/reboot/orphaned-reboot.ts';
-import { maintenanceSteps } from '../../physical-cluster/situation.ts';
+import { maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';

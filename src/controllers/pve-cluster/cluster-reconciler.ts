@@ -11,21 +11,22 @@ import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
+import { findNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
+import { nodesStatus } from '../../kubernetes-nodes/discovery/nodes-status.ts';
 import { withJitter } from '../../lib/backoff.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { ProbedCluster } from '../../maintenance/reboot/orphaned-reboot.ts';
-import type { ClusterDirectory, ClusterState } from '../../physical-cluster/cluster-directory.ts';
+import type { ClusterState } from '../../physical-cluster/cluster-directory.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { requestAnnotation } from '../../resources/request-annotation.ts';
-import { createStatusRecord, type RecordServices, type StatusRecord } from '../../resources/status-record.ts';
-import type { Connections } from '../shared/connections.ts';
+import { createStatusRecord, type StatusRecord } from '../../resources/status-record.ts';
 import { asProgress, mayDependencyArrive } from '../shared/late-dependency.ts';
 import { runReconcile } from '../shared/run-reconcile.ts';
+import type { Services } from '../shared/services.ts';
 import {
   CLUSTER_CONDITION_TYPES,
   clusterProblemOf,
@@ -33,23 +34,6 @@ import {
   olderDuplicate,
   probedConditions,
 } from './cluster-conditions.ts';
-
-export interface ClusterReconcilerOptions extends RecordServices {
-  readonly events: EventRecorder;
-  readonly connections: Connections;
-  readonly directory: ClusterDirectory;
-  /** All PveClusters in the cache. */
-  readonly clusters: () => readonly StoredCluster[];
-  /**
-   * Whether the connection must stay open after the PveCluster is deleted. A maintenance may still need the
-   * connection to restart the guests that a node reboot has shut down.
-   */
-  readonly isNeeded: (key: string) => boolean;
-  /** Returns the PveCluster's `status.kubernetes`, or undefined if there is nothing to report. */
-  readonly kubernetesOf: (key: string) => PveClusterStatus['kubernetes'];
-  /** Called after each successful probe, before policies and maintenances are notified. */
-  readonly onProbed: (cluster: ProbedCluster, signal: AbortSignal) => Promise<void>;
-}
 
 /** The result of a successful or failed probe. */
 interface ProbeResult {
@@ -81,26 +65,28 @@ const STALLED_PROBE_INTERVAL_MS = 10_000;
 export async function reconcileCluster(
   key: string,
   context: ReconcileContext,
-  options: ClusterReconcilerOptions,
+  services: Services,
 ): Promise<ReconcileResult> {
   const { namespace, name } = parseKey(key);
-  const { client, directory, clock } = options;
+  const { client, clusters, connections, maintenanceMemories, clock } = services;
   const { signal, logger } = context;
   const object = await client.get<StoredCluster>(PVE_CLUSTERS, namespace, name, signal);
   if (!object || object.metadata.deletionTimestamp !== undefined) {
-    if (options.isNeeded(key)) return { kind: 'RequeueAfter', milliseconds: DELETION_POLL_MS };
-    directory.delete(key);
-    await options.connections.close(key);
+    // A maintenance may still need the connection to restart the guests that a node reboot has shut down.
+    if (maintenanceMemories.needCluster(key, clock.now()))
+      return { kind: 'RequeueAfter', milliseconds: DELETION_POLL_MS };
+    clusters.directory.delete(key);
+    await connections.close(key);
     return { kind: 'Done' };
   }
-  const record: ClusterRecord = createStatusRecord(options, context, { kind: PVE_CLUSTERS, object });
-  const publish = (result: ProbeResult) => publishResult(key, record, result, options, logger);
+  const record: ClusterRecord = createStatusRecord(services, context, { kind: PVE_CLUSTERS, object });
+  const publish = (result: ProbeResult) => publishResult(key, record, result, services, logger);
   return await runReconcile(context, record, {
     initialConditions: initialConditions(
       'The operator has not probed the cluster yet.',
       CLUSTER_CONDITION_TYPES,
     ),
-    reconcile: async () => publish(await probe(key, record.object, options, signal)),
+    reconcile: async () => publish(await probe(key, record.object, services, signal)),
     fail: (error) => publish(failedProbeResult(error, record.object, clock.now())),
   });
 }
@@ -112,14 +98,14 @@ async function publishResult(
   key: string,
   record: ClusterRecord,
   result: ProbeResult,
-  { directory, clock, random, events, kubernetesOf }: ClusterReconcilerOptions,
+  { clusters, clock, random, events, kubernetesNodes }: Services,
   logger: Logger,
 ): Promise<ReconcileResult> {
   const before = record.object;
-  directory.set(key, result.state);
+  clusters.directory.set(key, result.state);
   const { generation = 0 } = before.metadata;
   const request = requestAnnotation(before.metadata, REQUESTED_AT);
-  const kubernetes = kubernetesOf(key);
+  const kubernetes = nodesStatus(kubernetesNodes, key);
   await record.store((stored) => {
     const { lastProbeTime: _, ...previous } = stored;
     const {
@@ -154,7 +140,7 @@ async function publishResult(
 async function probe(
   key: string,
   cluster: StoredCluster,
-  options: ClusterReconcilerOptions,
+  services: Services,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   const requestTimeoutMs = parseDuration(cluster.spec.requestTimeout);
@@ -162,20 +148,23 @@ async function probe(
     const message = `\`spec.requestTimeout\` is '${cluster.spec.requestTimeout}', it must be a duration such as '35s'`;
     throw new OperatorError('InvalidSpec', message);
   }
-  const { unbound, ...connection } = await readConnection(options.client, cluster, signal);
+  const { unbound, ...connection } = await readConnection(services.client, cluster, signal);
   const request = requestAnnotation(cluster.metadata, REQUESTED_AT);
   const owned = { ...connection, requestTimeoutMs, tenant: cluster.metadata.namespace };
-  const proxmox = await options.connections.open(key, owned, request);
+  const proxmox = await services.connections.open(key, owned, request);
   const probe = await proxmox.probe(signal);
   const { identity, identityProven, version, guests, missingPrivileges, offlineNodes } = probe;
   const offline = offlineNodes.slice(0, MAX_OFFLINE_NODES);
   const nodes = { ...probe.nodes, ...(offline.length > 0 && { offline }) };
   const tokenExpiresAt = await proxmox.readTokenExpiry(probe.proxmoxTime, signal);
-  const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, options.clusters()));
+  const problem = clusterProblemOf(probe, olderDuplicate(cluster, probe, services.caches.clusters.list()));
   const { namespace, name, uid, generation = 0 } = cluster.metadata;
   const reachable = { identity, identityProven, proxmox };
   const { activeEndpoint } = proxmox;
-  await options.onProbed({ namespace, name, uid, ...reachable }, signal);
+  // Find out which guests are Kubernetes nodes before any policy plans migrations. A guest must not migrate
+  // while its Node is not Ready.
+  if (!services.kubernetesNodes.has(key)) await findNodes(key, proxmox, services, signal);
+  for (const hook of services.probeHooks) await hook({ namespace, name, uid, ...reachable }, signal);
   return {
     state: problem
       ? { kind: 'NotReady', uid, generation, ...problem, reachable }

@@ -4,7 +4,6 @@ import type { Outcome } from '../../migrations/record/migration-record.ts';
 import type { PolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
 
-/** An observer that is notified of every finished migration. */
 export interface MigrationObserver {
   migrationEnded(migration: EndedMigration): void;
 }

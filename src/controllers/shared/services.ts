@@ -19,7 +19,7 @@ import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import { createObjectMemories } from '../../physical-cluster/object-memory.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { createReportWriter, type ReportWriter } from '../../resources/report-writer.ts';
-import type { OpenProxmox } from './connections.ts';
+import { type Connections, createConnections, type OpenProxmox } from './connections.ts';
 import type { MigrationObserver } from './migration-observer.ts';
 import type { ObjectCache } from './object-cache.ts';
 
@@ -70,8 +70,9 @@ export type DependentCache = Caches['policies' | 'maintenances'];
 /** Everything that lives as long as the process. Each controller is built from it. */
 export interface Services
   extends MaintenanceServices,
-    Pick<OperatorOptions, 'openProxmox' | 'logger' | 'signal' | 'observers'> {
+    Pick<OperatorOptions, 'logger' | 'signal' | 'observers'> {
   readonly caches: Caches;
+  readonly connections: Connections;
   readonly reports: ReportWriter;
   /** The callbacks that run after each successful probe, before the PveCluster becomes Ready. */
   readonly probeHooks: Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>;
@@ -106,6 +107,7 @@ export function createServices(
     clusters,
     maintenanceMemories,
     events: createEventRecorder({ client, component: COMPONENT, instance, clock, logger }),
+    connections: createConnections(options.openProxmox),
     reports: createReportWriter(options),
     memories: createObjectMemories(),
     clusterLocks: createClusterLocks(),

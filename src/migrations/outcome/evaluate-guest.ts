@@ -228,7 +228,6 @@ function describeHaState(haState: string | undefined): string {
   return haState === undefined || haState === 'ignored' ? 'taken from HA' : `${haState} in HA`;
 }
 
-/** Whether HA has put the guest into the `error` state. */
 export function isGuestInError({ source, target }: GuestFindings): boolean {
   return [source, target].some((reading) => haStateOf(reading) === 'error');
 }

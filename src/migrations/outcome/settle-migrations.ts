@@ -102,7 +102,6 @@ async function hasLeftSource({ proxmox, signal }: MigrationContext, entry: Migra
   }
 }
 
-/** The result of polling one migration. */
 interface PollResult {
   readonly verdict: Verdict;
   /** The progress to store while the verdict is Undecided. */
@@ -209,7 +208,6 @@ async function evaluateRequest(
     : { verdict, proxmoxTime };
 }
 
-/** Polls a migration run by Proxmox HA. */
 async function pollHaMigration(
   context: MigrationContext,
   entry: MigrationEntry,

@@ -70,14 +70,12 @@ export function movedBytes({ memoryBytes, companions }: PlannedMigration): numbe
   return memoryBytes + sumBy(companions, (each) => each.memoryBytes);
 }
 
-/** The source and target nodes of one guest's migration. */
 export interface GuestMove {
   readonly vmid: number;
   readonly source: string;
   readonly target: string;
 }
 
-/** Returns one move for each guest of the migration. */
 export function guestMovesOf(migration: GuestGroup & GuestMove): readonly GuestMove[] {
   const { source, target } = migration;
   return movedGuests(migration).map(({ vmid }) => ({ vmid, source, target }));

@@ -55,7 +55,6 @@ export const MAX_NAME_LENGTH = POLICY_LIMITS['migrations[].name'];
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 
-/** Builds the ID of a migration entry. The plan's ID is used as the prefix. */
 export function entryId(planId: string, vmid: number, unique: string): string {
   return `${planId}-${vmid}-${unique}`;
 }

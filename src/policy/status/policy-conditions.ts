@@ -1,4 +1,5 @@
 import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -7,6 +8,8 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
+import type { Run } from '../../migrations/migration-memory.ts';
+import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
 import {
   describeSpecWarnings,
@@ -189,28 +192,33 @@ function balancedReason({ cpuSpread }: Plan): Reason {
   return cpuSpread === undefined ? 'Balanced' : CPU_SPREADS[cpuSpread].reason;
 }
 
-/** Returns the conditions while the policy has migrations in flight. */
-export function migratingConditions(work: {
-  readonly inFlight: number;
-  readonly pending: number;
-  readonly overdue: readonly string[];
-  /** Warnings about migrations that do not converge. */
-  readonly warnings?: readonly string[];
-  /** A phrase that says which migration is waiting, and why. */
-  readonly waitReason?: string | undefined;
-  /** The rule conflict from the last evaluation, as shown in `Stalled`. */
-  readonly conflict?: string | undefined;
-}): readonly ConditionUpdate[] {
-  const pending = work.pending > 0 ? `, ${work.pending} to come` : '';
-  const waiting = work.pending > 0 && work.waitReason !== undefined ? ` ${work.waitReason}.` : '';
-  const warnings = (work.warnings ?? []).map((warning) => ` ${warning}`).join('');
-  const message = `${countOf(work.inFlight, 'migration')} in flight${pending}.${warnings}${waiting}`;
+/**
+ * Returns the conditions while the policy has migrations in flight or waiting to start.
+ *
+ * @param conflict The rule conflict from the last evaluation, as shown in `Stalled`.
+ */
+export function migratingConditions(
+  inFlight: readonly MigrationEntry[],
+  run: Pick<Run, 'remaining' | 'waitReason'> | undefined,
+  conflict?: string,
+): readonly ConditionUpdate[] {
+  const count = run?.remaining.length ?? 0;
+  const pending = count > 0 ? `, ${count} to come` : '';
+  const waiting = count > 0 && run?.waitReason !== undefined ? ` ${run.waitReason}.` : '';
+  const warnings = inFlight
+    .filter(({ notConverging }) => notConverging)
+    .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)
+    .join('');
+  const overdue = inFlight
+    .filter(({ state }) => state === 'Overdue')
+    .map(({ type, vmid, name, upid }) => `${type}/${vmid} '${name}' (${upid ?? 'task not found yet'})`);
+  const message = `${countOf(inFlight.length, 'migration')} in flight${pending}.${warnings}${waiting}`;
   const overdueMessage =
-    work.overdue.length === 0
+    overdue.length === 0
       ? undefined
-      : `Overdue: ${work.overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
+      : `Overdue: ${overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
   return [
-    ...workingConditions('Migrating', message, work.conflict, overdueMessage),
+    ...workingConditions('Migrating', message, conflict, overdueMessage),
     { type: 'Reconciling', status: 'Absent' },
   ];
 }

@@ -17,6 +17,7 @@ import {
   settlingConditions,
 } from '../../../src/policy/status/policy-conditions.ts';
 import { cluster, guest, node, settings } from '../balancing/cluster-model.ts';
+import { runningEntry } from '../policies/demo-policy.ts';
 import type { ArgoCdHealth } from '../third-party/argo-cd-health.ts';
 import type { KStatus } from '../third-party/kstatus.ts';
 
@@ -59,7 +60,9 @@ const unnamed = { subject: "rule 'web'", kind: 'NoGuests', reason: 'names no gue
 export const contradictory: Plan = { ...imbalanced, problems: [CONFLICT] };
 const STALLED = ruleConflictIn(contradictory);
 
-export const WORK = { inFlight: 2, pending: 1, overdue: [] };
+export const IN_FLIGHT = [runningEntry(100), runningEntry(101)];
+export const OVERDUE = [runningEntry(100, { state: 'Overdue' }), runningEntry(101)];
+export const RUN = { remaining: imbalanced.migrations.slice(0, 1) };
 
 /**
  * The expected Ready, Balanced and DataComplete conditions in each situation, and the health in kstatus and
@@ -143,7 +146,7 @@ export const POLICY_SITUATIONS: readonly (readonly [
     'migrating, with a rule that cannot be kept',
     [
       ...evaluatedConditions(contradictory, acting, undefined),
-      ...migratingConditions({ ...WORK, conflict: STALLED }),
+      ...migratingConditions(IN_FLIGHT, RUN, STALLED),
     ],
     { Ready: 'False RuleConflict', Balanced: 'False Migrating', kstatus: 'Failed', argoCd: 'Degraded' },
   ],
@@ -259,12 +262,12 @@ export const POLICY_SITUATIONS: readonly (readonly [
   ],
   [
     'migrating',
-    migratingConditions(WORK),
+    migratingConditions(IN_FLIGHT, RUN),
     { Ready: 'True Migrating', Balanced: 'False Migrating', kstatus: 'Current', argoCd: 'Healthy' },
   ],
   [
     'overdue',
-    migratingConditions({ ...WORK, overdue: ["qemu/100 'web'"] }),
+    migratingConditions(OVERDUE, RUN),
     {
       Ready: 'False MigrationsOverdue',
       Balanced: 'False Migrating',

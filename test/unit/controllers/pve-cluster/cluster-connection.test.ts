@@ -2,14 +2,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { inspect } from 'node:util';
 import { expect } from 'chai';
 import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
-import { createConnections } from '../../../../src/controllers/shared/connections.ts';
 import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
-import { createClusterDirectory } from '../../../../src/physical-cluster/cluster-directory.ts';
 import { createProxmoxClient } from '../../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster } from '../../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
+import { probeServices } from '../../../support/policies/probe-services.ts';
 import { credentialsSecret, storedCluster } from '../../../support/policies/stored-cluster.ts';
 import { type LoopbackServer, startLoopbackServer } from '../../../support/proxmox-api/loopback-server.ts';
 import { instantClock, LOGIN, TOKEN } from '../../../support/proxmox-api/proxmox-client.ts';
@@ -62,24 +61,12 @@ describe('the connection that a PveCluster asks for', () => {
     const { signal } = new AbortController();
     client.put(credentialsSecret('lab-pve', content));
     client.put(storedCluster({ endpoints: [server.url], ...(tls ? { tls } : {}) }));
-    const options = {
-      client,
+    const services = probeServices(client, events, {
       clock,
-      random: () => 0.5,
-      graceSignal: new AbortController().signal,
-      events: {
-        record: (_object: object, event: ObjectEvent) => void events.push(event),
-        stop: async () => {},
-      },
-      connections: createConnections((connection) =>
+      logger,
+      openProxmox: (connection) =>
         createProxmoxCluster(createProxmoxClient({ ...connection, clock, logger })),
-      ),
-      directory: createClusterDirectory(),
-      clusters: () => [],
-      isNeeded: () => false,
-      kubernetesOf: () => undefined,
-      onProbed: async () => undefined,
-    };
+    });
     const stored = () => client.read<StoredCluster>('PveCluster', key);
     return {
       clock,
@@ -87,8 +74,8 @@ describe('the connection that a PveCluster asks for', () => {
       logger,
       stored,
       condition: (type: string) => stored()?.status?.conditions?.find((condition) => condition.type === type),
-      reconcile: () => reconcileCluster(key, { signal, stopSignal: signal, logger }, options),
-      close: () => options.connections.closeAll(),
+      reconcile: () => reconcileCluster(key, { signal, stopSignal: signal, logger }, services),
+      close: () => services.connections.closeAll(),
     };
   }
 

@@ -1,17 +1,14 @@
 import { expect } from 'chai';
 import { REQUESTED_AT } from '../../../../src/api/resource.ts';
 import { reconcileCluster } from '../../../../src/controllers/pve-cluster/cluster-reconciler.ts';
-import { createConnections } from '../../../../src/controllers/shared/connections.ts';
 import type { ObjectEvent } from '../../../../src/kubernetes/events/event-object.ts';
 import { type ErrorCode, OperatorError } from '../../../../src/lib/errors.ts';
-import {
-  type ClusterState,
-  createClusterDirectory,
-} from '../../../../src/physical-cluster/cluster-directory.ts';
+import type { ClusterState } from '../../../../src/physical-cluster/cluster-directory.ts';
 import type { StoredCluster } from '../../../../src/resources/kinds.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { statusProblems } from '../../../support/crds/crd-status.ts';
 import { apiError, createFakeApiClient } from '../../../support/kubernetes/fake-api-client.ts';
+import { probeServices } from '../../../support/policies/probe-services.ts';
 import { credentialsSecret, storedCluster } from '../../../support/policies/stored-cluster.ts';
 import { createFakeProxmoxCluster } from '../../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 import { type KStatus, kstatus } from '../../../support/third-party/kstatus.ts';
@@ -27,32 +24,22 @@ function setUp() {
   const logger = createRecordingLogger();
   const events: ObjectEvent[] = [];
   const told: (ClusterState | undefined)[] = [];
-  const directory = createClusterDirectory();
-  directory.onChange((key) => told.push(directory.get(key)));
   proxmox.addGuest(100, 'pve1');
   client.put(credentialsSecret('lab-pve', TOKEN));
   const { metadata, ...cluster } = storedCluster({});
   client.put({ ...cluster, metadata: { ...metadata, creationTimestamp: '2026-01-01T00:00:00Z' } });
   const opened: object[] = [];
-  const options = {
-    client,
+  const services = probeServices(client, events, {
     clock,
-    random: () => 0.5,
-    graceSignal: new AbortController().signal,
-    events: {
-      record: (_object: object, event: ObjectEvent) => void events.push(event),
-      stop: async () => {},
-    },
-    connections: createConnections((connection) => {
+    logger,
+    openProxmox(connection) {
       opened.push(connection);
       return proxmox;
-    }),
-    directory,
-    clusters: () => client.all<StoredCluster>('PveCluster'),
-    isNeeded: () => world.isNeeded,
-    kubernetesOf: () => undefined,
-    onProbed: async () => undefined,
-  };
+    },
+  });
+  const maintenanceMemories = { ...services.maintenanceMemories, needCluster: (): boolean => world.isNeeded };
+  const { directory } = services.clusters;
+  directory.onChange((key) => told.push(directory.get(key)));
   const stored = (key = KEY) => {
     const found = client.read<StoredCluster>('PveCluster', key);
     if (!found) throw new Error(`there is no ${key}`);
@@ -76,7 +63,7 @@ function setUp() {
     async reconcile(key = KEY, signal = new AbortController().signal) {
       const stopSignal = new AbortController().signal;
       const context = { signal, stopSignal, logger };
-      const result = await reconcileCluster(key, context, options);
+      const result = await reconcileCluster(key, context, { ...services, maintenanceMemories });
       const problems = client
         .all<StoredCluster>('PveCluster')
         .flatMap(({ status }) => statusProblems('PveCluster', status));

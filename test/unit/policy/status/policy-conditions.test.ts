@@ -19,10 +19,12 @@ import {
   CONFLICT,
   contradictory,
   failedPolicy,
+  IN_FLIGHT,
   imbalanced,
+  OVERDUE,
   POLICY_SITUATIONS,
+  RUN,
   unseenPolicy,
-  WORK,
 } from '../../../support/documentation/policy-situations.ts';
 import { kstatus } from '../../../support/third-party/kstatus.ts';
 
@@ -137,11 +139,11 @@ describe('the conditions of a policy', () => {
         (type) => conditions.find((condition) => condition.type === type)?.reason,
       );
     };
-    expect(shown(migratingConditions({ ...WORK, conflict: stalled }))).to.deep.equal([
+    expect(shown(migratingConditions(IN_FLIGHT, RUN, stalled))).to.deep.equal([
       'RuleConflict',
       'RuleConflict',
     ]);
-    expect(shown(migratingConditions({ ...WORK, conflict: stalled, overdue: ['one'] }))).to.deep.equal([
+    expect(shown(migratingConditions(OVERDUE, RUN, stalled))).to.deep.equal([
       'MigrationsOverdue',
       'RuleConflict',
     ]);
@@ -154,7 +156,7 @@ describe('the conditions of a policy', () => {
     unseenPolicy,
     failedPolicy('Unreachable'),
     failedPolicy('Forbidden'),
-    migratingConditions(WORK),
+    migratingConditions(IN_FLIGHT, RUN),
   ];
 
   for (const [name, updates, expected] of POLICY_SITUATIONS) {
