@@ -12,8 +12,13 @@ import {
   withPolicy,
 } from './plan/cluster-source.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot } from './plan/loaded-cluster.ts';
-import { examineInBackground, examineRecorded } from './ui/guest-examinations.ts';
-import { createPlanFeed, planPage, REFRESH_MS } from './ui/plan-feed.ts';
+import {
+  createPlanFeed,
+  examineInBackground,
+  examineRecorded,
+  planPage,
+  REFRESH_MS,
+} from './ui/plan-feed.ts';
 import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.ts';
 
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...UI_OPTIONS } as const;

@@ -13,23 +13,27 @@ import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
+import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import type { AllowanceTerms } from '../../presentation/movability-summary.ts';
+import { type Permissions, permissions } from '../../proxmox/access/missing-privileges.ts';
 import { createReadOnlyUser } from '../../proxmox/access/read-only-user.ts';
 import { examineGuest } from '../../proxmox/guests/examine-guest.ts';
 import { createTargetChecks } from '../../proxmox/guests/target-checks.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
+import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
+import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
+import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
-import { bind, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
+import { type BoundReader, bind, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
 import type { LiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
-import { type RebootFacts, readRebootFacts } from './reboot-facts.ts';
 
 /** How messages name settings: by flag if the setting has one, and otherwise by policy field. */
 export const PLAN_TERMS: SettingTerms = {
@@ -71,6 +75,15 @@ export interface LoadedCluster {
   readonly allowanceTerms?: AllowanceTerms;
   /** Is called often while a plan is searched for. */
   readonly onSearching?: () => void;
+}
+
+/** What the preview of a maintenance reads from a live cluster or a snapshot, besides the failover facts. */
+interface RebootFacts {
+  readonly haOnReboot: HaOnReboot;
+  /** Undefined if a snapshot lacks them. */
+  readonly permissions: Permissions | undefined;
+  /** Reads which stopped guests the node's boot would start. */
+  wouldStart(node: string): Promise<readonly Guest[]>;
 }
 
 export function settingsOf({ policy }: LoadedCluster): BalanceSettings {
@@ -171,6 +184,25 @@ function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal
     examine: (guest: GuestOnNode) => examineGuest(reader, guest, signal, targetChecks),
     examineLocked: (guest: GuestOnNode) => examineGuest(configReader, guest, signal, targetChecks),
     unseen: notes,
+  };
+}
+
+async function readRebootFacts(reader: BoundReader, { guests }: Cluster): Promise<RebootFacts> {
+  const [options, granted] = await Promise.all([
+    reader.read(datacenterOptions, '/cluster/options'),
+    reader.read(permissions, '/access/permissions').catch((error: unknown) => {
+      if (!isOperatorError(error, 'InvalidInput')) throw error;
+      return undefined;
+    }),
+  ]);
+  return {
+    haOnReboot: haOnRebootOf(options.data),
+    permissions: granted?.data,
+    async wouldStart(node) {
+      const stopped = guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));
+      const vmids = await readOnbootGuests(reader, stopped);
+      return stopped.filter(({ vmid }) => vmids.includes(vmid));
+    },
   };
 }
 

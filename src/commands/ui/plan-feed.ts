@@ -17,9 +17,10 @@ import {
 import { viewLoadSeries } from '../../presentation/charts/view-load-series.ts';
 import type { ClusterView, FailoverView, NodeView } from '../../presentation/cluster-view.ts';
 import { viewCluster } from '../../presentation/view-cluster.ts';
+import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
-import { type Examinations, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
+import { type Examinations, examineAll, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
 import { maintenanceNotes } from '../plan/maintenance-text.ts';
 import { type PlanPreview, previewPlan } from '../plan/plan-preview.ts';
 import { pageAssets } from './assets.ts';
@@ -27,7 +28,7 @@ import { savedDocument } from './document.ts';
 import { publishState, type UiFeed } from './feed.ts';
 
 /** What the web UI shows without the operator. */
-export interface PlanPage {
+interface PlanPage {
   readonly preview: PlanPreview;
   readonly view: ClusterView;
 }
@@ -59,6 +60,30 @@ export const REFRESH_MS = 30_000;
  * the check.
  */
 const FAILOVER_CPU_MS = 2_000;
+
+/** Examines every guest that a snapshot has data for. */
+export function examineRecorded({
+  inventory,
+  hasExamination,
+  examine,
+}: LoadedCluster): Promise<Examinations> {
+  return examineAll(inventory.cluster.guests.filter(hasExamination), examine);
+}
+
+/**
+ * Examines a live cluster's guests in the background. Call the returned function each time the cluster is
+ * reloaded. That function returns the examinations that have completed so far.
+ */
+export function examineInBackground(first: LoadedCluster): (cluster: LoadedCluster) => Examinations {
+  let latest = first;
+  const cache = createExaminationCache((guest) => latest.examine(guest));
+  return (cluster) => {
+    latest = cluster;
+    cache.update(cluster.inventory.cluster, cluster.inventory.proxmoxTime);
+    void cache.refresh();
+    return new Map([...cache.examinations()].map(([vmid, { examination }]) => [vmid, examination]));
+  };
+}
 
 /** Makes a plan for a cluster whose guests were examined as far as `examinations` has them. */
 export async function planPage(cluster: LoadedCluster, examinations: Examinations): Promise<PlanPage> {
@@ -110,7 +135,7 @@ function conditionsOf({
 }
 
 /** A web UI data source that shows the plans for one Proxmox cluster. It does not need Kubernetes. */
-export interface PlanFeed extends UiFeed {
+interface PlanFeed extends UiFeed {
   show(page: PlanPage): void;
   /** Marks the data as stale until the next `show`. */
   fail(message: string, now: number): void;
@@ -119,15 +144,15 @@ export interface PlanFeed extends UiFeed {
 export function createPlanFeed(source: string, first: PlanPage): PlanFeed {
   let latest = first;
   let samples = withSample([], first.preview);
-  const published = publishState({
+  const { publish, state, follow } = publishState({
     source,
     clusters: [first.view],
     outage: null,
     denials: undefined,
   });
-  const { publish, state } = published;
   return {
-    ...published,
+    state,
+    follow,
     guests: async () => [contentsOf(latest.preview)],
     show(page) {
       latest = page;
@@ -178,7 +203,7 @@ function viewOfflinePlan(preview: PlanPreview, { failover, verdicts }: FailoverR
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why: plan.result.kind !== 'Undecided' ? summarize(plan, SHOWN_SEPARATELY) : '',
+    why: plan.result.kind === 'Undecided' ? '' : summarize(plan, SHOWN_SEPARATELY),
     notes: [...preview.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted],
     failover,
   };

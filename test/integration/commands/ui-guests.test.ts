@@ -6,7 +6,7 @@ import {
   readSnapshot,
 } from '../../../src/commands/plan/loaded-cluster.ts';
 import { previewPlan } from '../../../src/commands/plan/plan-preview.ts';
-import { examineInBackground, examineRecorded } from '../../../src/commands/ui/guest-examinations.ts';
+import { examineInBackground, examineRecorded } from '../../../src/commands/ui/plan-feed.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
