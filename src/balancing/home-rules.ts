@@ -17,9 +17,8 @@ export function withHomeRules(cluster: Cluster, settings: BalanceSettings): Bala
   const index = indexCluster(cluster, settings);
   const rules = displaced.flatMap(({ vmid, homeNode = '' }): readonly PlacementRule[] => {
     if (index.node(homeNode)?.availability !== 'Online' || !isOpen(homeNode, settings)) return [];
-    const hasRules = index.requiredRulesOf(vmid).length + index.rulesOf(vmid).length > 0;
     const guests = { vmids: [vmid], tags: [], pools: [] };
-    const enforcement = hasRules ? 'Preferred' : 'Required';
+    const enforcement = index.hasRules(vmid) ? 'Preferred' : 'Required';
     return [{ name: `${vmid}-is-tied-to-${homeNode}`, type: 'Pin', guests, nodes: [homeNode], enforcement }];
   });
   return {

@@ -1,10 +1,11 @@
+import { ascending, sumBy } from '../lib/collections.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { guestBlock } from './constraints/guest-block.ts';
 import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
 import { countBrokenTies, privateNetworksOf } from './constraints/node-ties.ts';
 import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
-import { compareNames } from './model/order.ts';
+import { byVmid, compareNames } from './model/order.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
 import { ignoreTiesTerm } from './model/setting-terms.ts';
 import type { TimeCheck } from './optimize/state/search-context.ts';
@@ -92,7 +93,7 @@ function planDrain(
     .filter((guest) => mayLeave(guest) && !groups.some(({ guests }) => guests.includes(guest)))
     .map((guest) => ({ guest, tiers: targetTiers(guest, index) }))
     .filter(({ tiers }) => tiers.length > 0)
-    .sort((one, other) => requiredMemoryBytes(one.guest) - requiredMemoryBytes(other.guest));
+    .sort(ascending(({ guest }) => requiredMemoryBytes(guest)));
   const wishes = (tier: number, taken: readonly Limit[]) =>
     singles.flatMap(({ guest, tiers }) => {
       const nodes = tiers[tier];
@@ -154,11 +155,11 @@ function staying(guests: readonly Guest[]): Limit {
 }
 
 function withLimits(cluster: Cluster, limits: readonly Limit[]): Cluster {
-  const byVmid = new Map(
+  const allowed = new Map(
     limits.flatMap(({ guests, nodes }) => guests.map(({ vmid }) => [vmid, nodes] as const)),
   );
   const guests = cluster.guests.map((guest) => {
-    const onlyTargets = byVmid.get(guest.vmid);
+    const onlyTargets = allowed.get(guest.vmid);
     return onlyTargets ? { ...guest, onlyTargets } : guest;
   });
   return { ...cluster, guests };
@@ -194,7 +195,7 @@ function groupsOf(guests: readonly Guest[], { ignoredTies }: BalanceSettings): r
     const members = [...joined.flatMap((group) => group.guests), guest];
     groups = [...groups.filter((group) => !joined.includes(group)), { networks, guests: members }];
   }
-  return groups.map((group) => group.guests.toSorted((one, other) => one.vmid - other.vmid));
+  return groups.map((group) => group.guests.toSorted(byVmid));
 }
 
 /** Returns the node to which an earlier plan has taken other guests of the group's networks. */
@@ -221,7 +222,7 @@ function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly st
     .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, index, others))
     .map((node) => ({
       name: node.name,
-      broken: group.reduce((sum, guest) => sum + countBrokenTies(guest, node.name, settings.ignoredTies), 0),
+      broken: sumBy(group, (guest) => countBrokenTies(guest, node.name, settings.ignoredTies)),
       freeBytes: availableMemoryBytes(node, index),
     }))
     .sort(

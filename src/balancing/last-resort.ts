@@ -1,3 +1,5 @@
+import { indexBy } from '../lib/collections.ts';
+import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
 
 /**
@@ -17,6 +19,5 @@ export function planWithLastResort(
   if (!helps) return plan;
   const moved = targetsOf(forced.migrations);
   const staying = [...forced.skipped, ...spared.filter(({ vmid }) => !moved.has(vmid))];
-  const skipped = [...new Map(staying.map((guest) => [guest.vmid, guest])).values()];
-  return { ...forced, skipped: skipped.sort((left, right) => left.vmid - right.vmid) };
+  return { ...forced, skipped: [...indexBy(staying, ({ vmid }) => vmid).values()].sort(byVmid) };
 }

@@ -48,7 +48,7 @@ export function makePlan(
   const plan = replan(cluster, settings);
   if (capacity === undefined) return { ...plan, nodeLoss };
   const isOvertimeUp: TimeCheck = (fraction = 1) => shouldStop(1 + fraction * RECHECK_TIME_FRACTION);
-  return { ...keepFailoverCapacity(plan, { cluster, settings, capacity }, replan, isOvertimeUp), nodeLoss };
+  return { ...keepFailoverCapacity(plan, { cluster, settings }, capacity, replan, isOvertimeUp), nodeLoss };
 }
 
 function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {

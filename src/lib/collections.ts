@@ -62,3 +62,8 @@ export function getOrCreate<K, V>(
   map.set(key, value);
   return value;
 }
+
+/** Adds an amount to the key's total, which starts at 0. */
+export function addTo<K>(totals: Map<K, number>, key: K, amount: number): void {
+  totals.set(key, (totals.get(key) ?? 0) + amount);
+}

@@ -1,4 +1,5 @@
 import { formatBytes } from '../../lib/bytes.ts';
+import { maxBy, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { FailoverProblem } from '../model/failover-verdict.ts';
@@ -27,17 +28,14 @@ export function summarizeFailover({ verdicts, worst, unchecked, offlineGuests }:
     ].join(' ');
   }
   const [prepared, ...others] = verdicts.filter(({ migrations }) => migrations.length > 0);
+  const otherNames = others.map(({ loss }) => loss.name);
   return present([
     `The cluster survives the loss of ${describeLosses(verdicts.map(({ loss }) => loss))}.`,
     `Of ${countOutcomes(verdicts)}.`,
     offlineGuests > 0 && `This leaves out ${countOf(offlineGuests, 'guest')} on offline nodes.`,
     prepared &&
       `If ${describeLoss(prepared.loss)}, first migrate ${abbreviateList(prepared.migrations.map(describeMigration), 3)}.`,
-    others.length > 0 &&
-      `Migrations also come first for ${abbreviateList(
-        others.map(({ loss }) => loss.name),
-        3,
-      )}.`,
+    otherNames.length > 0 && `Migrations also come first for ${abbreviateList(otherNames, 3)}.`,
   ]).join(' ');
 }
 
@@ -127,14 +125,13 @@ export function describeCpuShortage({ online }: FailoverModel, { verdicts }: Fai
     .filter(({ restarts }) => restarts.length > 0)
     .map(({ loss, restarts }) => {
       const left = online.filter(({ name }) => !loss.nodes.includes(name));
-      const cpus = left.reduce((sum, { stats }) => sum + stats.cpuThreads, 0);
-      const own = left.reduce((sum, { stats }) => sum + stats.cpuThreads * stats.cpuUsedShare, 0);
+      const cpus = sumBy(left, ({ stats }) => stats.cpuThreads);
+      const own = sumBy(left, ({ stats }) => stats.cpuThreads * stats.cpuUsedShare);
       const busy = restarts.reduce((sum, { guest }) => sum + guest.cpuCount * guest.cpuUsedShare, own);
       return { loss, cpus, busy: Math.round(busy) };
-    });
-  const [worst] = shortages
-    .filter(({ busy, cpus }) => busy > cpus)
-    .sort((one, other) => other.busy / other.cpus - one.busy / one.cpus);
+    })
+    .filter(({ busy, cpus }) => busy > cpus);
+  const worst = maxBy(shortages, ({ busy, cpus }) => busy / cpus);
   return (
     worst &&
     `If ${describeLoss(worst.loss)}, guests slow down: ${worst.busy} CPUs are busy, and ${worst.cpus} are left.`
@@ -150,15 +147,10 @@ export function describeBooting(guests: readonly Guest[]): string | undefined {
 /** Returns a note if the guests' configured memory exceeds the memory that remains after a loss. */
 export function describeOvercommitment(known: FailoverModel, { verdicts }: Failover): string | undefined {
   const { online } = known;
-  const configured = runningOn(
-    known,
-    online.map(({ name }) => name),
-  ).reduce((sum, guest) => sum + guest.memoryMaxBytes, 0);
+  const names = online.map(({ name }) => name);
+  const configured = sumBy(runningOn(known, names), (guest) => guest.memoryMaxBytes);
   const remainingBytesAfter = ({ loss }: LossVerdict) =>
-    online.reduce(
-      (sum, { name, stats }) => sum + (loss.nodes.includes(name) ? 0 : stats.memoryTotalBytes),
-      0,
-    );
+    sumBy(online, ({ name, stats }) => (loss.nodes.includes(name) ? 0 : stats.memoryTotalBytes));
   const left = Math.min(...verdicts.map(remainingBytesAfter));
   if (configured <= left) return undefined;
   return `This holds for the memory in use now: the guests are configured with ${formatBytes(configured)}, and ${formatBytes(left)} would be left.`;

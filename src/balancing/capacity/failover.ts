@@ -1,4 +1,5 @@
 import { formatBytes } from '../../lib/bytes.ts';
+import { descending, partition, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.ts';
@@ -66,10 +67,8 @@ export function assessFailover(
   const quick = new Map<Loss, LossVerdict>();
   for (const loss of byPriority(losses, model)) {
     if (shouldStop()) break;
-    quick.set(
-      loss,
-      evaluate(loss, () => true),
-    );
+    const verdict = evaluate(loss, () => true);
+    quick.set(loss, verdict);
   }
   const verdicts = losses.flatMap((loss) => {
     const verdict = quick.get(loss);
@@ -95,11 +94,9 @@ export function assessFailover(
  */
 function byPriority(losses: readonly Loss[], { online }: FailoverModel): readonly Loss[] {
   const used = new Map(online.map(({ name, stats }) => [name, stats.memoryUsedBytes]));
-  const pairs = losses
-    .filter(isPair)
-    .map((loss) => ({ loss, bytes: loss.nodes.reduce((sum, name) => sum + (used.get(name) ?? 0), 0) }))
-    .sort((one, other) => other.bytes - one.bytes);
-  return [...losses.filter((loss) => !isPair(loss)), ...pairs.map(({ loss }) => loss)];
+  const [pairs, others] = partition(losses, isPair);
+  const sized = pairs.map((loss) => ({ loss, bytes: sumBy(loss.nodes, (name) => used.get(name) ?? 0) }));
+  return [...others, ...sized.sort(descending(({ bytes }) => bytes)).map(({ loss }) => loss)];
 }
 
 /** Whether the loss stops the whole cluster or its storage, which makes placement irrelevant. */
@@ -115,8 +112,7 @@ export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boole
  * guests need the most memory.
  */
 function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
-  const missing = ({ unplaced }: LossVerdict) =>
-    unplaced.reduce((sum, { guest }) => sum + requiredMemoryBytes(guest), 0);
+  const missing = ({ unplaced }: LossVerdict) => sumBy(unplaced, ({ guest }) => requiredMemoryBytes(guest));
   const answer = worstAnswer(verdicts);
   return verdicts
     .filter((each) => answer !== 'Yes' && each.answer === answer)
@@ -138,9 +134,7 @@ function lossVerdict(model: FailoverModel, placement: LossPlacement, hasMobileGu
     ...disarmedProblems(model, loss),
     ...(!hasMobileGuest && waiting.length > 0 ? [NOTHING_FAILS_OVER] : []),
   ];
-  const problems = found.toSorted(
-    (one, other) => Number(other.answer === 'No') - Number(one.answer === 'No'),
-  );
+  const problems = found.toSorted(descending(({ answer }) => Number(answer === 'No')));
   return {
     ...placement,
     answer: worstAnswer(problems),

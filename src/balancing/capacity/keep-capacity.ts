@@ -21,11 +21,8 @@ const CAPACITY_REASON =
  */
 export function keepFailoverCapacity(
   plan: Plan,
-  {
-    cluster,
-    settings,
-    capacity,
-  }: { cluster: Cluster; settings: BalanceSettings; capacity: FailoverCapacity },
+  { cluster, settings }: { readonly cluster: Cluster; readonly settings: BalanceSettings },
+  capacity: FailoverCapacity,
   replan: (cluster: Cluster, settings: BalanceSettings) => Plan,
   shouldStop: TimeCheck,
 ): Plan {

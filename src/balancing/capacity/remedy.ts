@@ -1,3 +1,4 @@
+import { descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
 import { memoryDemandBytes } from '../load/load.ts';
@@ -27,7 +28,7 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement): stri
   const bestNodeFor = ({ guest }: UnplacedGuest) => {
     const restarted = asRestarted(guest, index);
     return nodes
-      .toSorted((one, other) => freeOn(other.name) - freeOn(one.name))
+      .toSorted(descending(({ name }) => freeOn(name)))
       .find(
         (node) =>
           !staticObstacle(restarted, node, index) &&
@@ -68,8 +69,6 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement): stri
 
 /** Advises how much memory to free or add, given the bytes that each node lacks. */
 export function describeShortage(missing: readonly (readonly [node: string, bytes: number])[]): string {
-  return `free or add ${abbreviateList(
-    missing.map(([node, bytes]) => `${Math.ceil(bytes / 2 ** 30)}Gi on ${node}`),
-    3,
-  )}`;
+  const amounts = missing.map(([node, bytes]) => `${Math.ceil(bytes / 2 ** 30)}Gi on ${node}`);
+  return `free or add ${abbreviateList(amounts, 3)}`;
 }

@@ -51,12 +51,8 @@ function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefi
   const until =
     guest.hardToMigrateUntil ??
     companionsOf(guest, index).find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
-  return until === undefined ||
-    usesLastResort ||
-    guest.homeNode !== undefined ||
-    isDrained(guest.node, placement)
-    ? undefined
-    : { kind: 'HardToMigrate', until };
+  if (until === undefined || usesLastResort || guest.homeNode !== undefined) return undefined;
+  return isDrained(guest.node, placement) ? undefined : { kind: 'HardToMigrate', until };
 }
 
 export function skippedGuest(guest: Guest, block: SkippedGuest['block'], reason: string): SkippedGuest {

@@ -1,3 +1,5 @@
+import { unique } from '../../lib/collections.ts';
+import type { GuestBlock } from '../model/block.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
@@ -6,6 +8,8 @@ import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
 
+type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
+
 /**
  * Returns why a node tie forbids the guest's migration to the target, if one does. A node tie is a dependency
  * of a guest on its node, such as a local network or a backup job.
@@ -13,7 +17,7 @@ import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
  * Load balancing respects all ties except those in `migration.ignoreTies`. A drain or a Pin rule may break a
  * tie, unless that would cause an outage (docs/development/decisions/node-ties.md).
  */
-export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
+export function tieBlock(guest: Guest, target: string, index: ClusterIndex): TieBlock | undefined {
   const { settings } = index;
   const ties = tiesAgainst(guest, target, settings.ignoredTies);
   const isLimited = guest.onlyTargets?.includes(target) === false;
@@ -22,22 +26,12 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex) {
   const mayBreak = !isLimited && isMandated(guest, target, index);
   if (!mayBreak && guest.homeNode !== undefined) {
     const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
-    return {
-      kind: 'TiedToNode',
-      detail,
-      setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])),
-    } as const;
+    return { kind: 'TiedToNode', detail, setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])) };
   }
   const tie = mayBreak ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped') : ties[0];
-  return (
-    tie &&
-    ({
-      kind: 'TiedToNode',
-      detail: tie.detail,
-      ...(tie.isUncertain && { isUncertain: true }),
-      setting: ignoreTiesTerm(settings, tie.kind),
-    } as const)
-  );
+  if (tie === undefined) return undefined;
+  const setting = ignoreTiesTerm(settings, tie.kind);
+  return { kind: 'TiedToNode', detail: tie.detail, setting, ...(tie.isUncertain && { isUncertain: true }) };
 }
 
 /** If the guest's node ties rule out every other online node, returns the reason for the first such node. */
@@ -127,11 +121,8 @@ export function tieWarnings(
         ...tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail),
         ...hiddenNetworkDetails(guest, ignoredTies),
       ];
-      return details.length === 0
-        ? []
-        : [
-            `Check ${guest.name} (${guest.vmid}) after it moves to ${target}: ${[...new Set(details)].join('; ')}.`,
-          ];
+      if (details.length === 0) return [];
+      return `Check ${guest.name} (${guest.vmid}) after it moves to ${target}: ${unique(details).join('; ')}.`;
     });
 }
 

@@ -1,3 +1,4 @@
+import { addTo } from '../../lib/collections.ts';
 import { memoryDemandBytes } from '../load/load.ts';
 import type { TargetBlock } from '../model/block.ts';
 import { type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
@@ -58,22 +59,18 @@ export function measureOvercommitment(index: ClusterIndex, isStrictMode = false)
  * its limit.
  */
 function measureCpus(index: ClusterIndex): Pick<Overcommitment, 'guestCommittedCpus' | 'remainingCpus'> {
-  const { guests, incoming } = index.cluster;
   const share = index.settings.placement.cpuOvercommitRatio;
   const guestCommittedCpus = ({ status, cpuCount }: Guest) => (status === 'stopped' ? 0 : cpuCount);
   const committed = new Map<string, number>();
   const present = new Map<string, number>();
-  const add = (counts: Map<string, number>, node: string, cpus: number) =>
-    counts.set(node, (counts.get(node) ?? 0) + cpus);
-  for (const guest of guests) {
-    add(committed, guest.node, guestCommittedCpus(guest));
-    // Leave out a guest that has not been created yet, so that it does not raise the node's limit. Only such
-    // guests have `architecture` set.
-    if (guest.architecture === undefined) add(present, guest.node, guestCommittedCpus(guest));
+  for (const guest of index.cluster.guests) {
+    addTo(committed, guest.node, guestCommittedCpus(guest));
+    // A guest that has not been created yet must not raise the node's limit.
+    if (!guest.hypothetical) addTo(present, guest.node, guestCommittedCpus(guest));
   }
-  for (const { node, vmid } of incoming) {
+  for (const { node, vmid } of index.cluster.incoming) {
     const guest = index.guest(vmid);
-    if (guest !== undefined && guest.node !== node) add(committed, node, guestCommittedCpus(guest));
+    if (guest !== undefined && guest.node !== node) addTo(committed, node, guestCommittedCpus(guest));
   }
   const remainingCpus = ({ name, stats }: OnlineNode) =>
     share === undefined
@@ -92,11 +89,10 @@ function measureMemory(
 ): Pick<Overcommitment, 'guestCommittedBytes' | 'nodeCommittedBytes'> & { readonly share: number } {
   const { cluster, settings } = index;
   const committed = new Map<string, number>();
-  const add = (node: string, bytes: number) => committed.set(node, (committed.get(node) ?? 0) + bytes);
-  for (const guest of cluster.guests) add(guest.node, guestCommittedBytes(guest));
+  for (const guest of cluster.guests) addTo(committed, guest.node, guestCommittedBytes(guest));
   for (const { node, vmid, bytes } of cluster.incoming) {
     const guest = index.guest(vmid);
-    if (guest?.node !== node) add(node, guest ? guestCommittedBytes(guest) : bytes);
+    if (guest?.node !== node) addTo(committed, node, guest ? guestCommittedBytes(guest) : bytes);
   }
   const nodeCommittedBytes = (node: string) => committed.get(node) ?? 0;
   const ratios = onlineNodes(cluster)

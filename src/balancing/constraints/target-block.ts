@@ -1,3 +1,4 @@
+import { unique } from '../../lib/collections.ts';
 import type { TargetBlock } from '../model/block.ts';
 import {
   type ClusterNode,
@@ -167,13 +168,12 @@ const clusterCpuFlags = new WeakMap<ClusterIndex, readonly string[]>();
  * Returns a substitute for the source node's CPU, because a guest that does not exist yet has no source node.
  * The substitute has every feature that any online node has.
  */
-function neededCpu({ architecture }: Guest, index: ClusterIndex): NodeCpu | undefined {
-  if (architecture === undefined) return undefined;
-  const cpuFlags = clusterCpuFlags.get(index) ?? [
-    ...new Set(onlineNodes(index).flatMap(({ stats }) => stats.cpuFlags)),
-  ];
+function neededCpu({ hypothetical }: Guest, index: ClusterIndex): NodeCpu | undefined {
+  if (hypothetical === undefined) return undefined;
+  const cpuFlags =
+    clusterCpuFlags.get(index) ?? unique(onlineNodes(index).flatMap(({ stats }) => stats.cpuFlags));
   clusterCpuFlags.set(index, cpuFlags);
-  return { architecture, cpuModel: '', cpuFlags };
+  return { architecture: hypothetical.architecture, cpuModel: '', cpuFlags };
 }
 
 /**

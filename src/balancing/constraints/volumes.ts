@@ -1,3 +1,4 @@
+import { addTo } from '../../lib/collections.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { ExaminedGuest, GuestVolume } from '../model/guest-examination.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -36,7 +37,7 @@ export function copiedBytes(guests: readonly Guest[], index: StorageIndex): Read
     if (examination?.kind !== 'Examined') continue;
     for (const { storage, bytes, replicated } of localDisks(examination, index)) {
       if (storage === undefined || (replicated && replicationTargets !== undefined)) continue;
-      copied.set(storage, (copied.get(storage) ?? 0) + bytes);
+      addTo(copied, storage, bytes);
     }
   }
   return copied;

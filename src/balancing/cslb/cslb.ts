@@ -7,6 +7,7 @@ import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findViolations } from '../diagnostics/violations.ts';
 import { type Cluster, examined } from '../model/cluster.ts';
+import { byVmid } from '../model/order.ts';
 import type { BalanceSettings, NodeRole, Plan, PlanResult } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
@@ -63,9 +64,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
   const choice = chooseWorthwhileMoves(context);
   const { moves, predicted } = choice;
-  const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(
-    (left, right) => left.vmid - right.vmid,
-  );
+  const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(byVmid);
   const result = (): PlanResult => {
     if (undecided !== undefined) return { kind: 'Undecided', reason: undecided };
     if (!acting) return { kind: 'Balanced' };

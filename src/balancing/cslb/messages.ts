@@ -1,3 +1,4 @@
+import { maxBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { RESOURCE_NAMES } from '../load/load-messages.ts';
 import { describeSlightGain } from '../load/minimum-gain.ts';
@@ -82,8 +83,7 @@ function describeFewGuests({ node, movable }: Participant, skipped: readonly Ski
 }
 
 function mostFrequentReason(skipped: readonly SkippedGuest[]): string | undefined {
-  const [mostFrequent] = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
-    ([, left], [, right]) => right.length - left.length,
-  );
-  return mostFrequent && `${mostFrequent[1].length} × ${mostFrequent[0]}`;
+  const byReason = Map.groupBy(skipped, ({ reason }) => reason);
+  const most = maxBy(byReason, ([, guests]) => guests.length);
+  return most && `${most[1].length} × ${most[0]}`;
 }

@@ -1,7 +1,6 @@
-import type { Guest, NodeStats } from '../model/cluster.ts';
-import { type OnlineNode, onlineNodes } from '../model/cluster.ts';
+import { type Guest, type NodeStats, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
-import { compareNames } from '../model/order.ts';
+import { byName } from '../model/order.ts';
 import type { BalanceSettings, Resource } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
@@ -153,7 +152,7 @@ export function findParticipants(
   const byNode = Map.groupBy(movable, ({ node }) => node);
   const participants = onlineNodes(cluster)
     .filter(({ name }) => !isExcludedNode(name, settings.exclusions))
-    .sort((left, right) => compareNames(left.name, right.name))
+    .sort(byName)
     .map((node) => ({ node, load: nodeLoad(node.stats), movable: byNode.get(node.name) ?? [] }));
   return weighNodes(participants, resourceWeights);
 }

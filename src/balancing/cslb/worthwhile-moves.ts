@@ -2,8 +2,7 @@ import { nodeUtilization } from '../diagnostics/node-assessment.ts';
 import { isBelowMinimumGain } from '../load/minimum-gain.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { PlannedLoad, Resource } from '../model/plan.ts';
-import type { WeightImbalance } from './imbalance.ts';
-import { imbalanceOf, isBalanced } from './imbalance.ts';
+import { imbalanceOf, isBalanced, type WeightImbalance } from './imbalance.ts';
 import { type CslbContext, type CslbMove, chooseMoves, isAboveLimit } from './moves.ts';
 import { cpuMhz, guestCpuMhz, type NodeLoad, type Participant, weighNodes } from './weight.ts';
 

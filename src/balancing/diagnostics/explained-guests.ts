@@ -1,4 +1,5 @@
 import { formatBytes } from '../../lib/bytes.ts';
+import { getOrCreate, indexBy } from '../../lib/collections.ts';
 import { companionsOf, examinationBlock } from '../constraints/guest-block.ts';
 import { tieBlockEverywhere } from '../constraints/node-ties.ts';
 import { persistentTargetBlock, whyNotATarget } from '../constraints/target-block.ts';
@@ -12,7 +13,7 @@ import {
   onlineNodes,
   type UnavailableNode,
 } from '../model/cluster.ts';
-import { compareNames, groupPairs } from '../model/order.ts';
+import { byName, byVmid, groupPairs } from '../model/order.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
@@ -86,10 +87,7 @@ export function explainGuests(
   plan: GuestDecisions,
   settings: BalanceSettings,
 ): ExplainedGuests {
-  return {
-    nodes: explainNodes(cluster, settings),
-    guests: [...explainOneByOne(cluster, plan, settings)],
-  };
+  return { nodes: explainNodes(cluster, settings), guests: [...explainOneByOne(cluster, plan, settings)] };
 }
 
 /** Explains which nodes accept no guests. A node's message changes only when its state does. */
@@ -106,7 +104,7 @@ export function explainNodes({ nodes }: Cluster, settings: BalanceSettings): rea
         ...(closed !== undefined && { closed }),
       };
     })
-    .sort((left, right) => compareNames(left.name, right.name));
+    .sort(byName);
 }
 
 const UNAVAILABLE_REASONS: Readonly<Record<UnavailableNode['availability'], string>> = {
@@ -125,8 +123,8 @@ export function* explainOneByOne(
   const obstaclesOf = obstacleFinder(index);
   const targets = targetsOf(plan.migrations);
   const postponed = new Set(plan.postponed);
-  const skips = new Map(plan.skipped.map((guest) => [guest.vmid, guest]));
-  const all = [...cluster.guests, ...cluster.unreadable].sort((left, right) => left.vmid - right.vmid);
+  const skips = indexBy(plan.skipped, ({ vmid }) => vmid);
+  const all = [...cluster.guests, ...cluster.unreadable].sort(byVmid);
   for (const guest of all) {
     if (!('type' in guest)) {
       const { vmid, node, detail } = guest;
@@ -210,7 +208,7 @@ function describeGlobalBlock({ kind }: GuestBlock): string {
  */
 function obstacleFinder(index: ClusterIndex): (guest: Guest) => readonly Obstacle[] {
   const known = new Map<string, readonly Obstacle[]>();
-  const online = onlineNodes(index).toSorted((left, right) => compareNames(left.name, right.name));
+  const online = onlineNodes(index).toSorted(byName);
   const cpus = Math.min(...online.map(({ stats }) => stats.cpuThreads));
   const memoryBytes = Math.min(...online.map(({ stats }) => stats.memoryTotalBytes));
 
@@ -246,9 +244,6 @@ function obstacleFinder(index: ClusterIndex): (guest: Guest) => readonly Obstacl
 
   return (guest) => {
     const key = cacheKeyOf(guest);
-    if (key === undefined) return find(guest);
-    const obstacles = known.get(key) ?? find(guest);
-    known.set(key, obstacles);
-    return obstacles;
+    return key === undefined ? find(guest) : getOrCreate(known, key, () => find(guest));
   };
 }

@@ -2,7 +2,7 @@ import { currentNodeLoad } from '../load/load.ts';
 import { averagePressure } from '../load/pressure.ts';
 import type { Cluster, ClusterNode, Load, OnlineNode } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
-import { compareNames } from '../model/order.ts';
+import { byName } from '../model/order.ts';
 import type { BalanceSettings, NodeAssessment, Utilization } from '../model/plan.ts';
 
 /** A node's role, weight and predicted load in a plan. */
@@ -19,22 +19,20 @@ export function assessNodes(
     cluster.guests.filter(({ status }) => status === 'running'),
     ({ node }) => node,
   );
-  return cluster.nodes
-    .toSorted((left, right) => compareNames(left.name, right.name))
-    .map((node) => {
-      const outcome = outcomes.get(node.name);
-      const isExcluded = node.availability === 'Online' || isExcludedNode(node.name, settings.exclusions);
-      const pressure = node.availability === 'Online' ? averagePressure(node, settings) : undefined;
-      return {
-        name: node.name,
-        role: outcome?.role ?? (isExcluded ? 'Excluded' : node.availability),
-        weight: outcome?.weight,
-        ...nodeUtilization(node),
-        ...(pressure && { pressure }),
-        ...(outcome?.planned && { planned: outcome.planned }),
-        guests: running.get(node.name)?.length ?? 0,
-      };
-    });
+  return cluster.nodes.toSorted(byName).map((node) => {
+    const outcome = outcomes.get(node.name);
+    const isExcluded = node.availability === 'Online' || isExcludedNode(node.name, settings.exclusions);
+    const pressure = node.availability === 'Online' ? averagePressure(node, settings) : undefined;
+    return {
+      name: node.name,
+      role: outcome?.role ?? (isExcluded ? 'Excluded' : node.availability),
+      weight: outcome?.weight,
+      ...nodeUtilization(node),
+      ...(pressure && { pressure }),
+      ...(outcome?.planned && { planned: outcome.planned }),
+      guests: running.get(node.name)?.length ?? 0,
+    };
+  });
 }
 
 /**

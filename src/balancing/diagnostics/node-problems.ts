@@ -21,7 +21,9 @@ function findDomainProblems(
 ): readonly PlacementProblem[] {
   const domainsOf = (node: string) =>
     domains.filter(({ nodes }) => matchesAnyGlob(nodes, node)).map(({ name }) => name);
-  const shared = names.filter((node) => domainsOf(node).length > 1);
+  const shared = names
+    .filter((node) => domainsOf(node).length > 1)
+    .map((node) => `${node} (${domainsOf(node).join(', ')})`);
   const left = rules.some(({ acrossDomains }) => acrossDomains)
     ? names.filter((node) => domainsOf(node).length === 0 && !isExcludedNode(node, exclusions))
     : [];
@@ -29,11 +31,7 @@ function findDomainProblems(
     ...domains.flatMap(({ name, nodes }) =>
       listProblem(`domain '${name}'`, 'has nodes that the cluster does not have', missingNodes(nodes, names)),
     ),
-    ...listProblem(
-      'domains',
-      'have nodes in common',
-      shared.map((node) => `${node} (${domainsOf(node).join(', ')})`),
-    ),
+    ...listProblem('domains', 'have nodes in common', shared),
     ...listProblem(
       'domains',
       'leave out nodes, which rules across domains therefore cannot use',

@@ -1,6 +1,7 @@
 import { ruleAgainstNode } from '../constraints/placement-block.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
+import { isResourceAffinity } from '../model/high-availability.ts';
 import { compareNames } from '../model/order.ts';
 import type { PlacementRule } from '../model/placement.ts';
 import type { PlacementProblem } from '../model/plan.ts';
@@ -68,9 +69,7 @@ function groupsTogether(index: ClusterIndex): ReadonlyMap<number, string> {
   const policyRules = index.placementRules.filter(
     (rule) => keepsTogether(rule) && rule.enforcement === 'Required',
   );
-  const haRules = index.ha.rules.filter(
-    (rule) => rule.kind === 'ResourceAffinity' && rule.affinity === 'Positive',
-  );
+  const haRules = index.ha.rules.filter((rule) => isResourceAffinity(rule, 'Positive'));
   const groupOf = new Map<number, string>();
   const join = (rule: string, vmids: readonly number[]) => {
     const joined = new Set(vmids.flatMap((vmid) => groupOf.get(vmid) ?? []));

@@ -14,13 +14,10 @@ export function findUnhonouredTags(index: ClusterIndex): readonly PlacementProbl
   const { proxlbTags } = settings.placement;
   const groups = proxlbTags === false ? [] : findTagGroups(cluster, settings);
   if (groups.length === 0) return [];
-  const report = (reason: string, found: readonly TagGroup[]) =>
-    listProblem(
-      'proxlbTags',
-      reason,
-      found.map(({ tag }) => tag),
-      'Unhonoured',
-    );
+  const report = (reason: string, found: readonly TagGroup[]) => {
+    const tags = found.map(({ tag }) => tag);
+    return listProblem('proxlbTags', reason, tags, 'Unhonoured');
+  };
   if (proxlbTags) {
     const names = cluster.nodes.map(({ name }) => name);
     const unknown = groups.filter(

@@ -51,21 +51,13 @@ function unmatchedByList(
   const all = [...guests, ...unreadable];
   const known = new Set(all.map(({ vmid }) => vmid));
   const nodeNames = nodes.map(({ name }) => name);
+  const guestNames = exclusions.names ? all.flatMap(({ name }) => name ?? []) : [];
   const poolNames = all.flatMap(({ pool }) => pool || []);
   const guestTags = all.flatMap(({ tags }) => tags ?? []);
   const guestTypes = guests.map(({ type }) => type);
   const unknown = exclusions.vmids.filter((vmid) => !known.has(vmid));
   return [
-    [
-      'names',
-      exclusions.names
-        ? findUnmatched(
-            exclusions.names,
-            all.flatMap(({ name }) => name ?? []),
-            matchesAnyName,
-          )
-        : [],
-    ],
+    ['names', findUnmatched(exclusions.names ?? [], guestNames, matchesAnyName)],
     ['nodes', findUnmatched(exclusions.nodes, nodeNames)],
     ['pools', findUnmatched(exclusions.pools, poolNames)],
     ['tags', findUnmatched(exclusions.tags, guestTags, (globs, tag) => matchesAnyTag(globs, tag, cluster))],

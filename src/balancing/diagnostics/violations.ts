@@ -1,6 +1,8 @@
+import { indexBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
+import { byVmid } from '../model/order.ts';
 import type { Violation } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import type { PlacedGuest } from '../rules/rule-behavior.ts';
@@ -17,9 +19,9 @@ export function findViolations(
   const required = placementRules.filter(({ enforcement }) => enforcement === 'Required');
   if (required.length === 0 && placement.drainNodes.length === 0) return [];
   const placed = [...guests.filter(({ template }) => !template), ...unreadable.filter(({ node }) => node)];
-  const byVmid = new Map(placed.map((guest) => [guest.vmid, guest]));
+  const known = indexBy(placed, ({ vmid }) => vmid);
   const broken = required.flatMap((rule) => {
-    const members = rule.vmids.flatMap((vmid) => byVmid.get(vmid) ?? []);
+    const members = rule.vmids.flatMap((vmid) => known.get(vmid) ?? []);
     const offenders = RULE_TYPES[rule.type].findOffenders(rule, members);
     if (offenders.length === 0) return [];
     return { subject: `rule '${rule.name}'`, reason: `is broken (${describePlaces(offenders)})` };
@@ -30,9 +32,6 @@ export function findViolations(
 }
 
 function describePlaces(guests: readonly PlacedGuest[]): string {
-  const sorted = guests.toSorted((left, right) => left.vmid - right.vmid);
-  return abbreviateList(
-    sorted.map(({ vmid, node }) => `${vmid} on ${node}`),
-    3,
-  );
+  const places = guests.toSorted(byVmid).map(({ vmid, node }) => `${vmid} on ${node}`);
+  return abbreviateList(places, 3);
 }

@@ -12,14 +12,8 @@ export function describeFullNodes(nodes: readonly FullNode[]): string {
   return abbreviateList(nodes.map(describeFullNode));
 }
 
-function describeFullNode({
-  name,
-  resource,
-  usedShare,
-  relieveAbove,
-  pressure,
-  isContended,
-}: FullNode): string {
+function describeFullNode(node: FullNode): string {
+  const { name, resource, usedShare, relieveAbove, pressure, isContended } = node;
   if (pressure !== undefined) {
     return `${name} ${describePressure(resource, pressure.share)} (${resource}Pressure is ${formatPercent(pressure.limit)})`;
   }

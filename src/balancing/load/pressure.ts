@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Cluster, type OnlineNode, onlineNodes, type Pressure } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
@@ -30,8 +31,7 @@ export function averagePressure(
   const newest = pressures.at(-1)?.time ?? 0;
   const minutes = pressures.filter(({ time }) => time > newest - pressureWindowMs || time === newest);
   if (minutes.length < Math.max(1, pressureWindowMs / MINUTE_MS - MAX_MISSING_MINUTES)) return undefined;
-  const average = (resource: Resource) =>
-    minutes.reduce((sum, minute) => sum + minute[resource], 0) / minutes.length;
+  const average = (resource: Resource) => sumBy(minutes, (minute) => minute[resource]) / minutes.length;
   return { cpu: average('cpu'), memory: average('memory') };
 }
 
@@ -91,11 +91,6 @@ export function findUnreportedPressure(
   );
   if (fields.length === 0 || unreportedNodes.length === 0) return [];
   const names = abbreviateList(unreportedNodes.map(({ name }) => name));
-  return [
-    {
-      subject: fields.join(' and '),
-      kind: 'Unreported',
-      reason: `cannot apply to ${names}: only Proxmox VE 9 and later report it`,
-    },
-  ];
+  const reason = `cannot apply to ${names}: only Proxmox VE 9 and later report it`;
+  return [{ subject: fields.join(' and '), kind: 'Unreported', reason }];
 }

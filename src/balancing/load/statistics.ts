@@ -1,6 +1,7 @@
+import { sum } from '../../lib/collections.ts';
 export function mean(values: readonly number[]): number {
   if (values.length === 0) return 0;
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
+  return sum(values) / values.length;
 }
 
 /**
@@ -11,14 +12,14 @@ export function mean(values: readonly number[]): number {
 export function sampleDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
   const count = BigInt(values.length);
-  let sum = 0n;
+  let total = 0n;
   let squares = 0n;
   for (const value of values) {
     const whole = BigInt(value);
-    sum += whole;
+    total += whole;
     squares += whole * whole;
   }
-  return squareRootOfFraction(count * squares - sum * sum, count * (count - 1n));
+  return squareRootOfFraction(count * squares - total * total, count * (count - 1n));
 }
 
 // The precision of the square root. A double has 53 bits, and the extra bits decide the rounding.

@@ -1,3 +1,4 @@
+import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume } from './guest-examination.ts';
@@ -58,7 +59,7 @@ const GUEST_MESSAGES = messageTable({
   LocalDisk: ({ volumes, isReplicated }: { volumes: readonly GuestVolume[]; isReplicated?: true }) =>
     isReplicated
       ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
-      : `it has disks on local storage (${abbreviateList([...new Set(volumes.map(({ storage, volume }) => storage ?? volume))].sort())}), which are only copied with migration.localDisks: true`,
+      : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`,
 });
 
 /** The message for each state of an unavailable node. `Missing` means that the node is not in the cluster. */

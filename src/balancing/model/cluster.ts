@@ -175,10 +175,8 @@ export interface Guest {
   readonly onlyTargets?: readonly string[];
   /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
-  /**
-   * The CPU architecture of a guest that does not exist yet. An existing guest has its node's architecture.
-   */
-  readonly architecture?: string;
+  /** Set if the guest does not exist yet. It then has no node whose CPU architecture would be its own. */
+  readonly hypothetical?: { readonly architecture: string };
   /**
    * The guest's examination: its configuration and Proxmox's migration precondition check. If it is
    * undefined, planning assumes that the configuration does not prevent a migration.
@@ -276,6 +274,11 @@ export interface IncomingMemory {
 
 export function onlineNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly OnlineNode[] {
   return nodes.filter((node) => node.availability === 'Online');
+}
+
+/** Whether the node runs guests and HA may start more there, whether or not its stats are known. */
+export function isUp(node: ClusterNode | undefined): boolean {
+  return node?.availability === 'Online' || node?.availability === 'Unknown';
 }
 
 /** Returns the guest's examination, or undefined if there was none or it did not succeed. */

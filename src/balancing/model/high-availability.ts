@@ -77,5 +77,10 @@ export interface ResourceAffinity {
   readonly affinity: 'Positive' | 'Negative';
 }
 
+/** Whether the rule keeps its guests on one node (`Positive`) or on different nodes (`Negative`). */
+export function isResourceAffinity(rule: HaRule, affinity: ResourceAffinity['affinity']): boolean {
+  return rule.kind === 'ResourceAffinity' && rule.affinity === affinity;
+}
+
 /** A cluster that does not use HA. */
 export const NO_HA: ClusterHa = { hold: undefined, nativeRebalancing: false, rules: [], services: [] };

@@ -6,6 +6,14 @@ export function compareNames(left: string, right: string): number {
   return left < right ? -1 : 1;
 }
 
+export function byName(left: { readonly name: string }, right: { readonly name: string }): number {
+  return compareNames(left.name, right.name);
+}
+
+export function byVmid(left: { readonly vmid: number }, right: { readonly vmid: number }): number {
+  return left.vmid - right.vmid;
+}
+
 /** Compares guests by CSLB's tie-break order: VMs before containers, then by VMID. */
 export function compareGuests(left: Guest, right: Guest): number {
   if (left.type !== right.type) return left.type === 'qemu' ? -1 : 1;
@@ -16,9 +24,9 @@ export function compareGuests(left: Guest, right: Guest): number {
 export function sortCluster(cluster: Cluster): Cluster {
   return {
     ...cluster,
-    nodes: cluster.nodes.toSorted((left, right) => compareNames(left.name, right.name)),
+    nodes: cluster.nodes.toSorted(byName),
     guests: cluster.guests.toSorted(compareGuests),
-    unreadable: cluster.unreadable.toSorted((left, right) => left.vmid - right.vmid),
+    unreadable: cluster.unreadable.toSorted(byVmid),
   };
 }
 

@@ -4,11 +4,10 @@ import { targetBlock } from '../constraints/target-block.ts';
 import { nodeUtilization } from '../diagnostics/node-assessment.ts';
 import { nodeWithGuest } from '../load/load.ts';
 import { withoutZfsCache } from '../load/zfs-cache.ts';
-import type { TargetBlock } from '../model/block.ts';
-import { describeTargetBlock } from '../model/block.ts';
+import { describeTargetBlock, type TargetBlock } from '../model/block.ts';
 import type { ClusterNode, OnlineNode } from '../model/cluster.ts';
 import { compareNames, sortCluster } from '../model/order.ts';
-import type { BalanceSettings, NodeAssessment, Resource } from '../model/plan.ts';
+import { type BalanceSettings, type NodeAssessment, type Resource, targetsOf } from '../model/plan.ts';
 import { planOptimize } from '../optimize/optimize.ts';
 import { buildProblem, hasCapacity } from '../optimize/problem/problem.ts';
 import { formUnits } from '../optimize/problem/unit.ts';
@@ -81,13 +80,7 @@ export function chooseNode(
     .filter(({ name }) => name === best.node.name)
     .map((node) => loadWith(later, node))
     .find((each) => overfilledBy(each, settings).length > overfilled.length);
-  return {
-    best: load,
-    stays: staying !== undefined,
-    overfilled,
-    crowded,
-    others: [...others, ...blocked],
-  };
+  return { best: load, stays: staying !== undefined, overfilled, crowded, others: [...others, ...blocked] };
 }
 
 /**
@@ -129,11 +122,10 @@ function wouldStay(
   shouldStop: TimeCheck,
 ): boolean {
   const { migrations } = planOptimize(withGuestOn(expected, name), settings, shouldStop);
-  const moved = migrations.flatMap(({ vmid, companions }) => [vmid, ...companions.map((each) => each.vmid)]);
-  return !moved.includes(expected.guest.vmid);
+  return !targetsOf(migrations).has(expected.guest.vmid);
 }
 
-/** Separates the nodes that may take the guest from the others. Both lists are sorted by name. */
+/** Separates the nodes that may take the guest from the others. Both lists keep the cluster's order. */
 function partitionNodes(
   expected: ExpectedGuest,
   settings: BalanceSettings,
@@ -142,7 +134,7 @@ function partitionNodes(
   const index = indexCluster({ ...cluster, guests: [...cluster.guests, guest] }, settings);
   const free: OnlineNode[] = [];
   const blocked: RejectedNode[] = [];
-  for (const node of [...cluster.nodes].sort((left, right) => compareNames(left.name, right.name))) {
+  for (const node of cluster.nodes) {
     const block = targetBlock(guest, node, index) ?? withoutCapacity(node);
     if (block === undefined && node.availability === 'Online') free.push(node);
     if (block) blocked.push({ ...loadWith(expected, node), whyNot: describeTargetBlock(block, node.name) });

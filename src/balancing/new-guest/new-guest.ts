@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import { nodesWithGuests } from '../load/load.ts';
 import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { type ExaminedGuest, isNeededToStart } from '../model/guest-examination.ts';
@@ -67,7 +68,7 @@ export function modelNewGuest(
     uptimeSeconds: 0,
     settling: false,
     examination: examinationOf(cluster, request),
-    architecture: architectureFor(cluster, like),
+    hypothetical: { architecture: architectureFor(cluster, like) },
   };
   return { cluster: like === undefined ? cluster : withHaRulesOf(like.vmid, vmid, cluster), guest };
 }
@@ -76,10 +77,7 @@ export function modelNewGuest(
 export function modelNextGuest(expected: ExpectedGuest, name: string): ExpectedGuest {
   const { guest } = expected;
   const vmid = guest.vmid + 1;
-  return {
-    cluster: withHaRulesOf(guest.vmid, vmid, withGuestOn(expected, name)),
-    guest: { ...guest, vmid },
-  };
+  return { cluster: withHaRulesOf(guest.vmid, vmid, withGuestOn(expected, name)), guest: { ...guest, vmid } };
 }
 
 function withHaRulesOf(like: number, vmid: number, cluster: Cluster): Cluster {
@@ -94,7 +92,7 @@ export function withGuestOn({ cluster, guest }: ExpectedGuest, name: string): Cl
   const placed = { ...guest, node: name };
   const volumes = examined(guest)?.volumes ?? [];
   const storages = cluster.storages.map((storage) => {
-    const added = volumes.reduce((sum, each) => sum + (each.storage === storage.name ? each.bytes : 0), 0);
+    const added = sumBy(volumes, (each) => (each.storage === storage.name ? each.bytes : 0));
     if (added === 0 || storage.fills === undefined) return storage;
     const fills = storage.fills.map((fill) =>
       fill.node === name ? { ...fill, usedBytes: fill.usedBytes + added } : fill,
@@ -158,10 +156,18 @@ function architectureFor(cluster: Cluster, like: Guest | undefined): string {
 function averageCpuUse({ guests }: Cluster): number {
   // The guests are sorted because floating-point sums depend on the order.
   const running = guests.filter(({ status }) => status === 'running').sort(compareGuests);
-  const cpus = running.reduce((sum, { cpuCount }) => sum + cpuCount, 0);
-  const busy = running.reduce((sum, { cpuCount, cpuUsedShare }) => sum + cpuCount * cpuUsedShare, 0);
+  const cpus = sumBy(running, ({ cpuCount }) => cpuCount);
+  const busy = sumBy(running, ({ cpuCount, cpuUsedShare }) => cpuCount * cpuUsedShare);
   return cpus > 0 ? busy / cpus : 1;
 }
+
+const PLAIN_DISK = {
+  kind: 'Disk',
+  local: false,
+  inSnapshot: false,
+  replicated: false,
+  fixed: undefined,
+} as const;
 
 function examinationOf(
   cluster: Cluster,
@@ -169,9 +175,11 @@ function examinationOf(
 ): ExaminedGuest {
   const known = like && examined(like);
   const disks = (known?.volumes ?? []).filter(({ kind }) => kind === 'Disk');
-  const diskBytes = disks.reduce((sum, { bytes }) => sum + bytes, 0);
   // A linked clone shares its disks with the template.
   const isLinked = isClone && like?.template === true && disk === undefined;
+  const volumes = disk
+    ? [{ key: 'disk', storage: disk.storage, bytes: disk.bytes ?? sumBy(disks, ({ bytes }) => bytes) }]
+    : disks.map(({ key, storage, bytes }) => ({ key, storage, bytes: isLinked ? 0 : bytes }));
   return {
     kind: 'Examined',
     // Proxmox's migration preconditions for the `like` guest do not apply to a new guest.
@@ -179,20 +187,7 @@ function examinationOf(
     refusals: isClone && like !== undefined ? cloneRejections(cluster, like, disk?.storage) : [],
     dependents: undefined,
     devices: known?.devices ?? [],
-    volumes: (disk
-      ? [{ key: 'disk', storage: disk.storage, bytes: disk.bytes ?? diskBytes }]
-      : disks.map(({ key, storage, bytes }) => ({ key, storage, bytes: isLinked ? 0 : bytes }))
-    ).map((volume) => ({
-      ...volume,
-      ...{
-        volume: volume.key,
-        kind: 'Disk',
-        local: false,
-        inSnapshot: false,
-        replicated: false,
-        fixed: undefined,
-      },
-    })),
+    volumes: volumes.map((volume) => ({ ...PLAIN_DISK, ...volume, volume: volume.key })),
     // A new VM that uses the host CPU can start on any node.
     cpu: known?.cpu?.kind === 'Named' ? known.cpu : undefined,
     // The NUMA requirement is dropped, because Proxmox does not report the NUMA nodes of a host.

@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import type { CephPool, CrushSelection, Osd } from './ceph-state.ts';
 
 interface Replicas {
@@ -40,8 +41,5 @@ export function replicasLeft(
 }
 
 function total(parts: readonly Replicas[]): Replicas {
-  return {
-    placed: parts.reduce((sum, { placed }) => sum + placed, 0),
-    lost: parts.reduce((sum, { lost }) => sum + lost, 0),
-  };
+  return { placed: sumBy(parts, ({ placed }) => placed), lost: sumBy(parts, ({ lost }) => lost) };
 }

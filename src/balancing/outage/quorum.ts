@@ -1,3 +1,4 @@
+import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
@@ -59,12 +60,12 @@ function assessQDeviceVote(quorum: Quorum, down: readonly string[]): readonly Ou
 }
 
 function countVotes({ members, qdevice }: Quorum, down: readonly string[]) {
-  const sum = (some: readonly QuorumMember[]) => some.reduce((total, { votes }) => total + votes, 0);
+  const votesOf = (some: readonly QuorumMember[]) => sumBy(some, ({ votes }) => votes);
   const deviceVotes = qdevice === undefined ? 0 : qdevice.algorithm === 'FiftyFifty' ? 1 : members.length - 1;
-  const nodeVotes = sum(members.filter(({ node, isOnline }) => isOnline && !down.includes(node)));
+  const nodeVotes = votesOf(members.filter(({ node, isOnline }) => isOnline && !down.includes(node)));
   return {
     left: nodeVotes + (qdevice?.isConnected && nodeVotes > 0 ? deviceVotes : 0),
-    needed: Math.floor((sum(members) + deviceVotes) / 2) + 1,
+    needed: Math.floor((votesOf(members) + deviceVotes) / 2) + 1,
   };
 }
 

@@ -1,3 +1,4 @@
+import { isResourceAffinity } from '../model/high-availability.ts';
 import type { BoundRule } from '../model/placement.ts';
 import type { ConflictContext, ProposedMove, RuleIndex, TogetherBehavior } from './rule-behavior.ts';
 import type { CountMove } from './skew.ts';
@@ -33,9 +34,7 @@ function apartInHa({ vmids }: BoundRule, { index }: ConflictContext): string | u
   const members = new Set(vmids);
   const rule = index.ha.rules.find(
     (each) =>
-      each.kind === 'ResourceAffinity' &&
-      each.affinity === 'Negative' &&
-      each.vmids.filter((vmid) => members.has(vmid)).length > 1,
+      isResourceAffinity(each, 'Negative') && each.vmids.filter((vmid) => members.has(vmid)).length > 1,
   );
   return rule && `keeps guests together that HA rule '${rule.name}' keeps apart`;
 }

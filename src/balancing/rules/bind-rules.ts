@@ -1,7 +1,8 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { Cluster, Guest, UnreadableGuest } from '../model/cluster.ts';
+import { isUp } from '../model/cluster.ts';
 import { isOpen, matchesAnyName, matchesAnyTag } from '../model/exclusions.ts';
-import { compareNames, groupPairs } from '../model/order.ts';
+import { byName, compareNames, groupPairs } from '../model/order.ts';
 import type { BoundRule, DomainOfNode, PlacementRule, RuleGuests } from '../model/placement.ts';
 import type { PlacementSettings } from '../model/plan.ts';
 import { proxlbRules } from './proxlb-tags.ts';
@@ -30,7 +31,7 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
   );
   const bound: BoundRule[] = rules
     .flatMap((rule) => expandPerTag(rule, cluster))
-    .sort((left, right) => compareNames(left.name, right.name))
+    .sort(byName)
     .map((rule) => ({
       ...rule,
       ...membersOf(rule.guests, known, cluster),
@@ -44,10 +45,7 @@ export function bindRules(cluster: Cluster, settings: PlacementSettings): readon
   if (!bound.some(comparesDomains)) return bound;
   // Spread rules also count a node that temporarily accepts no guests, for example just after a reboot.
   // Otherwise guests would leave that node and come back later.
-  const open = nodes
-    .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
-    .filter(({ name }) => isOpen(name, settings))
-    .map(({ name }) => name);
+  const open = nodes.filter((node) => isUp(node) && isOpen(node.name, settings)).map(({ name }) => name);
   const pins = bound.filter((rule) => !dependsOnOtherGuests(rule) && rule.enforcement === 'Required');
   return bound.map((rule) =>
     comparesDomains(rule) ? { ...rule, domainOf: openDomains(rule, open, pins) } : rule,
@@ -66,11 +64,10 @@ function kubernetesRules(
   places: readonly DomainOfNode[],
 ): readonly BoundRule[] {
   const memberships = guests.flatMap(({ vmid, kubernetesNode }) =>
-    (kubernetesNode?.groups ?? []).map((group) => ({ group, vmid })),
+    (kubernetesNode?.groups ?? []).map((group) => [group, vmid] as const),
   );
-  const groups = Map.groupBy(memberships, ({ group }) => group);
-  return [...groups].flatMap(([group, members]) => {
-    const vmids = members.map(({ vmid }) => vmid).sort((left, right) => left - right);
+  return [...groupPairs(memberships)].flatMap(([group, members]) => {
+    const vmids = members.toSorted((left, right) => left - right);
     const isPlaced = rules.some(
       (rule) => dependsOnOtherGuests(rule) && rule.vmids.filter((vmid) => vmids.includes(vmid)).length > 1,
     );
@@ -131,13 +128,12 @@ function membersOf(
   known: ReturnType<typeof indexGuests>,
   cluster: Cluster,
 ): Pick<BoundRule, 'vmids' | 'possibleMembers'> {
+  const named = names
+    ? known.live.filter(({ name }) => name !== undefined && matchesAnyName(names, name))
+    : [];
   const members = new Set([
     ...vmids.filter((vmid) => known.vmids.has(vmid)),
-    ...(names
-      ? known.live
-          .filter(({ name }) => name !== undefined && matchesAnyName(names, name))
-          .map(({ vmid }) => vmid)
-      : []),
+    ...named.map(({ vmid }) => vmid),
     ...(tags.length > 0 ? [...known.byTag] : []).flatMap(([tag, group]) =>
       matchesAnyTag(tags, tag, cluster) ? group : [],
     ),

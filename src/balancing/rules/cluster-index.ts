@@ -1,6 +1,9 @@
+import { addTo, indexBy } from '../../lib/collections.ts';
 import type { Cluster, Guest } from '../model/cluster.ts';
+import { isUp } from '../model/cluster.ts';
 import type { NodeAffinity } from '../model/high-availability.ts';
-import { compareNames, groupPairs } from '../model/order.ts';
+import { isResourceAffinity } from '../model/high-availability.ts';
+import { byName, groupPairs } from '../model/order.ts';
 import type { BoundRule } from '../model/placement.ts';
 import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';
 import { bindRules } from './bind-rules.ts';
@@ -15,18 +18,18 @@ interface GuestRule {
 }
 
 export function indexCluster<Settings extends PlacementSettings>(cluster: Cluster, settings: Settings) {
-  const nodes = new Map(cluster.nodes.map((node) => [node.name, node]));
-  const storages = new Map(cluster.storages.map((storage) => [storage.name, storage]));
+  const nodes = indexBy(cluster.nodes, ({ name }) => name);
+  const storages = indexBy(cluster.storages, ({ name }) => name);
   const incoming = new Map<string, number>();
-  for (const { node, bytes } of cluster.incoming) incoming.set(node, (incoming.get(node) ?? 0) + bytes);
+  for (const { node, bytes } of cluster.incoming) addTo(incoming, node, bytes);
   // This map is built lazily: there may be thousands of guests, and most callers never look one up.
-  let byVmid: ReadonlyMap<number, Guest> | undefined;
+  let guests: ReadonlyMap<number, Guest> | undefined;
   const guestOf = (vmid: number) => {
-    byVmid ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
-    return byVmid.get(vmid);
+    guests ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
+    return guests.get(vmid);
   };
   // Sort the HA rules, because PVE lists them in no particular order.
-  const explicitRules = [...cluster.ha.rules].sort((left, right) => compareNames(left.name, right.name));
+  const explicitRules = cluster.ha.rules.toSorted(byName);
   const partners = partnersByRules(explicitRules);
   const haRules = withImpliedRules(explicitRules, partners);
   const rules = byGuest(haRules);
@@ -59,16 +62,11 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     /** Returns the guests that HA keeps apart from this guest. */
     apartFrom: (vmid: number) =>
       (rules.get(vmid) ?? []).flatMap((rule) =>
-        rule.kind === 'ResourceAffinity' && rule.affinity === 'Negative'
-          ? rule.vmids.filter((other) => other !== vmid)
-          : [],
+        isResourceAffinity(rule, 'Negative') ? rule.vmids.filter((other) => other !== vmid) : [],
       ),
     /** Returns the rule's online nodes with the highest priority. A node without stats counts as online. */
     preferredNodesOf: memoize((rule: NodeAffinity) => {
-      const online = rule.nodes.filter(({ name }) => {
-        const availability = nodes.get(name)?.availability;
-        return availability === 'Online' || availability === 'Unknown';
-      });
+      const online = rule.nodes.filter(({ name }) => isUp(nodes.get(name)));
       const highest = Math.max(...online.map(({ priority }) => priority));
       return online.filter(({ priority }) => priority === highest).map(({ name }) => name);
     }),
@@ -97,6 +95,8 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     placementRules,
     /** Returns the required placement rules that apply to the guest. */
     requiredRulesOf: (vmid: number) => required.get(vmid) ?? [],
+    /** Whether an HA rule or a required placement rule applies to the guest. */
+    hasRules: (vmid: number) => rules.has(vmid) || required.has(vmid),
   };
 }
 

@@ -1,4 +1,5 @@
 import type { HaRule } from '../model/high-availability.ts';
+import { isResourceAffinity } from '../model/high-availability.ts';
 
 /** Returns the guests that HA rules keep together with the given guest, directly or transitively. */
 export type Partners = (vmid: number) => readonly number[];
@@ -12,7 +13,7 @@ const NO_GUESTS: readonly number[] = [];
 export function partnersByRules(rules: readonly HaRule[]): Partners {
   const groups = new Map<number, ReadonlySet<number>>();
   for (const rule of rules) {
-    if (rule.kind !== 'ResourceAffinity' || rule.affinity !== 'Positive') continue;
+    if (!isResourceAffinity(rule, 'Positive')) continue;
     const joined = new Set(rule.vmids.flatMap((vmid) => [vmid, ...(groups.get(vmid) ?? NO_GUESTS)]));
     for (const vmid of joined) groups.set(vmid, joined);
   }

@@ -1,6 +1,7 @@
 import type { GuestBlock, TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { HaRule, NodeAffinity } from '../model/high-availability.ts';
+import { isResourceAffinity } from '../model/high-availability.ts';
 import type { ClusterIndex } from './cluster-index.ts';
 
 /**
@@ -127,10 +128,5 @@ function isKeptOff(vmid: number, node: string, index: ClusterIndex, leaving = NO
   };
   return index
     .rulesOf(vmid)
-    .some(
-      (rule) =>
-        rule.kind === 'ResourceAffinity' &&
-        rule.affinity === 'Negative' &&
-        index.membersOn(rule, node).some(isInTheWay),
-    );
+    .some((rule) => isResourceAffinity(rule, 'Negative') && index.membersOn(rule, node).some(isInTheWay));
 }

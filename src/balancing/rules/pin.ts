@@ -5,7 +5,6 @@ import type { ConflictContext, NodesBehavior } from './rule-behavior.ts';
 /** A `Pin` wants each of its guests on one of the rule's nodes. */
 export const pin: NodesBehavior = {
   relation: 'Nodes',
-  vouchesForNodes: true,
   allowsNode,
   targetBlock: (rule, { target }) =>
     allowsNode(rule, target) ? undefined : { kind: 'PinnedElsewhere', rule: rule.name },

@@ -44,11 +44,6 @@ export interface ApartBehavior extends CommonBehavior {
 /** A rule type that restricts the nodes of each guest, regardless of where other guests are. */
 export interface NodesBehavior extends CommonBehavior {
   readonly relation: 'Nodes';
-  /**
-   * Whether the rule counts as the user's confirmation that its guests can run on the allowed nodes. If so,
-   * requirements that Proxmox cannot verify, such as 1 GiB hugepages, are assumed to be met.
-   */
-  readonly vouchesForNodes: boolean;
   allowsNode(rule: BoundRule, node: string): boolean;
 }
 

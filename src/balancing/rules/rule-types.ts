@@ -45,8 +45,11 @@ export function forbidsNode(rule: BoundRule, node: string): boolean {
   return behavior.relation === 'Nodes' && !behavior.allowsNode(rule, node);
 }
 
-/** Whether the rule is the user's confirmation that its guests can run on the node. */
+/**
+ * Whether the rule is the user's confirmation that its guests can run on the node. Requirements that Proxmox
+ * cannot verify, such as 1 GiB hugepages, are then assumed to be met.
+ */
 export function vouchesForNode(rule: BoundRule, node: string): boolean {
   const behavior = RULE_TYPES[rule.type];
-  return behavior.relation === 'Nodes' && behavior.vouchesForNodes && behavior.allowsNode(rule, node);
+  return behavior.relation === 'Nodes' && behavior.allowsNode(rule, node);
 }

@@ -1,7 +1,8 @@
+import { getOrCreate } from '../../../lib/collections.ts';
 import { availableMemoryBytes, TARGET_UPTIME_SECONDS } from '../../constraints/target-block.ts';
 import { withSwappedMemory } from '../../load/load.ts';
 import { withoutZfsCache } from '../../load/zfs-cache.ts';
-import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
+import { type Cluster, type Guest, isUp, onlineNodes } from '../../model/cluster.ts';
 import { isOpen } from '../../model/exclusions.ts';
 import type { HaSchedulerName } from '../../model/high-availability.ts';
 import { sortCluster } from '../../model/order.ts';
@@ -70,16 +71,12 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
       ({ ha, status }) => status === 'running' && ha?.state !== 'started',
     ),
     /** Returns the nodes that HA may use, in their state before any simulated failure. */
-    haNodes(scheduler: HaSchedulerName, counting: HaCounting) {
-      const key = scheduler + counting;
-      const view =
-        haViews.get(key) ??
+    haNodes: (scheduler: HaSchedulerName, counting: HaCounting) =>
+      getOrCreate(haViews, scheduler + counting, () =>
         cluster.nodes
-          .filter(({ availability }) => availability === 'Online' || availability === 'Unknown')
-          .map((node) => toHaNode(node, guests.get(node.name) ?? [], scheduler, counting));
-      haViews.set(key, view);
-      return view;
-    },
+          .filter(isUp)
+          .map((node) => toHaNode(node, guests.get(node.name) ?? [], scheduler, counting)),
+      ),
   };
 }
 

@@ -1,6 +1,6 @@
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { compareNames } from '../../model/order.ts';
+import { byName, compareNames } from '../../model/order.ts';
 import type { Placement } from '../../model/placement.ts';
 
 /** A failure scenario: a set of nodes that fail at the same time. */
@@ -15,7 +15,7 @@ export function singleNodes({ nodes }: Pick<Cluster, 'nodes'>): readonly Loss[] 
   return nodes
     .filter(({ availability }) => availability !== 'Offline')
     .map(({ name }) => ({ name, nodes: [name] }))
-    .sort((left, right) => compareNames(left.name, right.name));
+    .sort(byName);
 }
 
 /** Returns one loss for each pair of nodes. */

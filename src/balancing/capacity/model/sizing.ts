@@ -1,3 +1,4 @@
+import { addTo } from '../../../lib/collections.ts';
 import { memoryDemandBytes } from '../../load/load.ts';
 import {
   type Cluster,
@@ -45,10 +46,8 @@ export function withSizing(cluster: Cluster, { configured = 'Booting', growth = 
       memoryMaxBytes: resize(guest.memoryMaxBytes),
     };
     resized.push(larger);
-    added.set(
-      guest.node,
-      (added.get(guest.node) ?? 0) + memoryDemandBytes(larger) - memoryDemandBytes(guest),
-    );
+    addTo(added, guest.node, memoryDemandBytes(larger));
+    addTo(added, guest.node, -memoryDemandBytes(guest));
     return larger;
   });
   const sized = withStats({ ...cluster, guests }, ({ name, stats }) => ({

@@ -1,3 +1,4 @@
+import { addTo, descending } from '../../../lib/collections.ts';
 import { guestBlock } from '../../constraints/guest-block.ts';
 import { availableMemoryBytes, targetBlock } from '../../constraints/target-block.ts';
 import { memoryDemandBytes } from '../../load/load.ts';
@@ -17,23 +18,21 @@ export function spillOver(cluster: Cluster, settings: BalanceSettings) {
   const nodes = onlineNodes(cluster);
   const free = new Map(nodes.map((node) => [node, availableMemoryBytes(node, index)]));
   const freeOn = (node: OnlineNode) => free.get(node) ?? 0;
-  const largestFirst = cluster.guests.toSorted(
-    (one, other) => requiredMemoryBytes(other) - requiredMemoryBytes(one),
-  );
+  const largestFirst = cluster.guests.toSorted(descending(requiredMemoryBytes));
   const migrations: PriorMigration[] = [];
   for (const { name, stats } of nodes) {
     let excessBytes = stats.memoryUsedBytes - stats.memoryTotalBytes;
     for (const guest of largestFirst) {
       if (excessBytes <= 0) break;
       if (guest.node !== name || guest.status !== 'running' || guestBlock(guest, index)) continue;
-      if (index.rulesOf(guest.vmid).length + index.requiredRulesOf(guest.vmid).length > 0) continue;
+      if (index.hasRules(guest.vmid)) continue;
       const target = nodes
         .filter((node) => freeOn(node) >= requiredMemoryBytes(guest))
-        .sort((one, other) => freeOn(other) - freeOn(one))
+        .sort(descending(freeOn))
         .find((node) => targetBlock(guest, node, index) === undefined);
       if (target === undefined) continue;
       migrations.push({ guest, source: name, target: target.name });
-      free.set(target, freeOn(target) - memoryDemandBytes(guest));
+      addTo(free, target, -memoryDemandBytes(guest));
       excessBytes -= memoryDemandBytes(guest);
     }
   }

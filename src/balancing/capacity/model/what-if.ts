@@ -1,3 +1,4 @@
+import { addTo, maxBy } from '../../../lib/collections.ts';
 import { memoryDemandBytes } from '../../load/load.ts';
 import {
   type Cluster,
@@ -17,12 +18,11 @@ export interface NewNode {
 /** Returns the cluster after migrations, if nothing else changes. `targets` maps VMIDs to node names. */
 export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
   const added = new Map<string, number>();
-  const add = (node: string, bytes: number) => added.set(node, (added.get(node) ?? 0) + bytes);
   const guests = cluster.guests.map((guest) => {
     const target = targets.get(guest.vmid);
     if (target === undefined) return guest;
-    add(guest.node, -memoryDemandBytes(guest));
-    add(target, memoryDemandBytes(guest));
+    addTo(added, guest.node, -memoryDemandBytes(guest));
+    addTo(added, target, memoryDemandBytes(guest));
     // If a guest moves to its replication target, Proxmox reverses the direction of the replication job.
     const replicationTargets = guest.replicationTargets?.map((name) => (name === target ? guest.node : name));
     return { ...guest, node: target, replicationTargets };
@@ -39,9 +39,7 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
  * storages and no Ceph daemon.
  */
 export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Cluster | undefined {
-  const [like] = onlineNodes(cluster).toSorted(
-    (left, right) => right.stats.memoryTotalBytes - left.stats.memoryTotalBytes,
-  );
+  const like = maxBy(onlineNodes(cluster), ({ stats }) => stats.memoryTotalBytes);
   if (like === undefined) return undefined;
   const names = new Set(cluster.nodes.map((node) => node.name));
   let name = 'new-node';

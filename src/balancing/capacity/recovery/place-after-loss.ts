@@ -1,3 +1,4 @@
+import { ascending, descending } from '../../../lib/collections.ts';
 import { memoryDemandBytes, nodesWithGuests } from '../../load/load.ts';
 import {
   type Cluster,
@@ -136,10 +137,8 @@ function placeOthers(
     guests: ha.guests,
     restarts: [...ha.restarts, ...found.restarts],
     migrations: found.migrations,
-    unplaced: unplaced.sort(
-      (one, other) => requiredMemoryBytes(other.guest) - requiredMemoryBytes(one.guest),
-    ),
-    waiting: waiting.sort((one, other) => one.guest.vmid - other.guest.vmid),
+    unplaced: unplaced.sort(descending(({ guest }) => requiredMemoryBytes(guest))),
+    waiting: waiting.sort(ascending(({ guest }) => guest.vmid)),
     isCutShort: isUndecided && createSearch(shouldStop).isStopped(),
   };
 }

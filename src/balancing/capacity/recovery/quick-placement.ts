@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/collections.ts';
 import { placementTargetBlock, ruleForbidding } from '../../constraints/placement-block.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { memoryDemandBytes } from '../../load/load.ts';
@@ -42,17 +43,14 @@ export function placeQuickly(
   freeMemory: ReadonlyMap<string, number>,
 ): PlacementResult {
   const { index } = model;
-  const sum = (some: readonly Guest[], bytesOf: (guest: Guest) => number) =>
-    some.reduce((total, guest) => total + bytesOf(guest), 0);
   const targets = openNodes(model, lost)
     .map((node) => ({ node, freeBytes: Math.max(0, freeMemory.get(node.name) ?? 0) }))
     .sort((one, other) => other.freeBytes - one.freeBytes);
   const hasRules = guests.some(({ vmid }) => index.requiredRulesOf(vmid).length > 0);
   const isInfeasible =
-    !hasRules &&
-    sum(guests, memoryDemandBytes) > targets.reduce((total, { freeBytes }) => total + freeBytes, 0);
+    !hasRules && sumBy(guests, memoryDemandBytes) > sumBy(targets, ({ freeBytes }) => freeBytes);
   const units = (hasRules ? joinUnits(guests, index).map(unitGuests) : guests.map((guest) => [guest]))
-    .map((together) => ({ together, bytes: sum(together, requiredMemoryBytes) }))
+    .map((together) => ({ together, bytes: sumBy(together, requiredMemoryBytes) }))
     .sort((one, other) => other.bytes - one.bytes);
   const restarts: GuestRestart[] = [];
   const unplaced: Guest[] = [];
@@ -72,13 +70,8 @@ export function placeQuickly(
     targets.splice(targets.indexOf(target), 1);
     targets.splice(targets.findLastIndex(({ freeBytes }) => freeBytes >= target.freeBytes) + 1, 0, target);
   }
-  return {
-    restarts,
-    migrations: [],
-    unplaced,
-    keptApart: [],
-    isProven: unplaced.length === 0 || isInfeasible,
-  };
+  const isProven = unplaced.length === 0 || isInfeasible;
+  return { restarts, migrations: [], unplaced, keptApart: [], isProven };
 }
 
 /** Whether these guests share a required rule with other guests that also have to be restarted. */

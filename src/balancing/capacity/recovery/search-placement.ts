@@ -1,3 +1,4 @@
+import { ascending } from '../../../lib/collections.ts';
 import { partitionGuests } from '../../constraints/movable-guests.ts';
 import { requiredFreeBytes } from '../../load/load.ts';
 import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
@@ -56,14 +57,9 @@ export function searchPlacement(
   const search = createSearch(shouldStop);
   const problemFor = (all: readonly Unit[]) => buildProblem(cluster, all, index, settings);
 
-  const lostGuestsProblem = problemFor(units);
-  const greedy = currentAssignment(lostGuestsProblem);
-  searchGreedily({
-    assignment: greedy,
-    goal: findLoadGoal(lostGuestsProblem),
-    held: lostGuestsProblem.held,
-    search,
-  });
+  const restarting = problemFor(units);
+  const greedy = currentAssignment(restarting);
+  searchGreedily({ assignment: greedy, goal: findLoadGoal(restarting), held: restarting.held, search });
   const direct = { ...found, ...outcomeOf(greedy, [], lost) };
   if (direct.unplaced.length === 0) return direct;
   if (search.isStopped()) return { ...direct, isProven: false };
@@ -152,7 +148,7 @@ function findExcessMembers(index: ClusterIndex, lost: ReadonlySet<string>): Read
     free.delete(undefined);
     const displaced = guests
       .filter((guest) => lost.has(guest.node) && !waiting.has(guest))
-      .sort((one, other) => requiredFreeBytes(one) - requiredFreeBytes(other));
+      .sort(ascending(requiredFreeBytes));
     for (const guest of displaced.slice(free.size)) waiting.add(guest);
   }
   return waiting;
