@@ -5,7 +5,7 @@ import type { Logger } from '../lib/logger.ts';
 import { formatPercent } from '../lib/percent.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import type { MigrationAnnouncer } from '../migrations/migration-context.ts';
-import { movedGuests } from '../migrations/record/companions.ts';
+import { movedGuests, nameOf } from '../migrations/record/companions.ts';
 import { describeNotConverging, formatDowntime, isLongDowntime } from '../migrations/record/downtime.ts';
 import { HARD_TO_MIGRATE_DAYS } from '../migrations/record/hard-to-migrate.ts';
 import type { MigrationEnd } from '../migrations/record/migration-record.ts';
@@ -123,10 +123,10 @@ export function createPolicyAnnouncer(
 }
 
 export function describeMigration(entry: MigrationEntry | HistoryEntry): string {
-  const { type, vmid, name, source, target, companions = [] } = entry;
+  const { source, target, companions = [] } = entry;
   const others =
     companions.length === 0 ? '' : ` with ${abbreviateList(companions.map((each) => String(each.vmid)))}`;
-  return `${type}/${vmid} '${name}'${others} ${source} → ${target}`;
+  return `${nameOf(entry)}${others} ${source} → ${target}`;
 }
 
 /** The message of a finished migration, with its downtime if that is known. */

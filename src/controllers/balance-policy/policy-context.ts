@@ -23,7 +23,7 @@ import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
 /** The context of one reconcile of a BalancePolicy. */
-export interface PolicyContext extends EvaluationContext {
+export interface PolicyContext extends EvaluationContext, FoundCluster {
   readonly record: PolicyRecord;
   readonly memory: ObjectMemory;
   readonly host: PolicyHost;

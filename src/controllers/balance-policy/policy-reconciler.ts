@@ -2,7 +2,7 @@ import { type ConditionUpdate, failedConditions, initialConditions } from '../..
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
-import { isOperatorError, messageOf, type OperatorError } from '../../lib/errors.ts';
+import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
@@ -70,7 +70,7 @@ export async function reconcilePolicy(
       await confirmSuspension(record);
       const cluster = findCluster(record.object, clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
-      return await runSteps(createPolicyContext(reconcile, cluster, ended), cluster.notReady);
+      return await runSteps(createPolicyContext(reconcile, cluster, ended));
     },
     fail: (error) => fail(reconcile, error),
   });
@@ -84,37 +84,29 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
   return metadata.deletionTimestamp !== undefined && (status?.migrations ?? []).length === 0;
 }
 
-/**
- * Runs the steps of one reconcile. The caller stores any thrown error in the status.
- *
- * @param notReady If set, in-flight migrations are tracked and then this error is thrown.
- */
-async function runSteps(
-  context: PolicyContext,
-  notReady: OperatorError | undefined,
-): Promise<ReconcileResult> {
-  await backfillSpecDigest(context.record);
-  const nextPollMs = await followMigrations(context, notReady);
-  const result = isBusy(context) ? await reportMigrating(context) : await evaluateWhenDue(context);
-  if (result.kind !== 'RequeueAfter' || nextPollMs === undefined) return result;
-  return { ...result, milliseconds: Math.min(result.milliseconds, nextPollMs) };
+/** Runs the steps of one reconcile. The caller stores any thrown error in the status. */
+async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
+  const { record, host, notReady } = context;
+  await backfillSpecDigest(record);
+  const nextPollMs = (await followMigrations(context, notReady)) ?? Number.POSITIVE_INFINITY;
+  if (!isBusy(context)) {
+    host.releaseCluster();
+    if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
+  }
+  const delayMs = isBusy(context) ? await reportMigrating(context) : await evaluateWhenDue(context);
+  return { kind: 'RequeueAfter', milliseconds: Math.min(delayMs, nextPollMs) };
 }
 
-async function evaluateWhenDue(context: PolicyContext): Promise<ReconcileResult> {
+/** Like the steps below, returns the milliseconds until the next reconcile. */
+async function evaluateWhenDue(context: PolicyContext): Promise<number> {
   const { record, memory, clock, signal } = context;
-  context.host.releaseCluster();
-  if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   if (record.status.activity === 'Migrating') {
-    const conditions = withDrained(
-      settlingConditions(currentEvaluation(record)?.ruleConflict),
-      record.policy,
-    );
-    await storeActivity(record, 'Settling', conditions);
+    const conditions = settlingConditions(currentEvaluation(record)?.ruleConflict);
+    await storeActivity(record, 'Settling', withDrained(conditions, record.policy));
   }
   if (evaluationDelayMs(record.policy, memory, clock.now()) > 0) {
     const refreshDelayMs = (await refreshIfOutdated(context)) ?? Number.POSITIVE_INFINITY;
-    const milliseconds = Math.min(refreshDelayMs, evaluationDelayMs(record.policy, memory, clock.now()));
-    return { kind: 'RequeueAfter', milliseconds };
+    return Math.min(refreshDelayMs, evaluationDelayMs(record.policy, memory, clock.now()));
   }
   const statsDelayMs = await statisticsDelayMs(context);
   if (statsDelayMs === 0) return await evaluateAndStart(context);
@@ -123,10 +115,10 @@ async function evaluateWhenDue(context: PolicyContext): Promise<ReconcileResult>
   if (mayAdopt(context) && (await adoptUntrackedMigrations(context, await context.readInventory(signal))))
     return await reportMigrating(context);
   await acceptSpec(record, clock.now());
-  return { kind: 'RequeueAfter', milliseconds: Math.min(statsDelayMs, SETTLE_POLL_MS) };
+  return Math.min(statsDelayMs, SETTLE_POLL_MS);
 }
 
-async function evaluateAndStart(context: PolicyContext): Promise<ReconcileResult> {
+async function evaluateAndStart(context: PolicyContext): Promise<number> {
   const { record, memory } = context;
   const situation = context.situation();
   const inventory = await evaluatePolicy(context);
@@ -137,17 +129,15 @@ async function evaluateAndStart(context: PolicyContext): Promise<ReconcileResult
   if (isBusy(context)) return await reportMigrating(context);
   if (hasRun)
     await storeActivity(record, 'Idle', nothingStartedConditions(currentEvaluation(record)?.ruleConflict));
-  const milliseconds = Math.max(1_000, evaluationDelayMs(record.policy, memory, context.clock.now()));
-  return { kind: 'RequeueAfter', milliseconds };
+  return Math.max(1_000, evaluationDelayMs(record.policy, memory, context.clock.now()));
 }
 
-async function reportMigrating({ record, memory, clock }: PolicyContext): Promise<ReconcileResult> {
+async function reportMigrating({ record, memory, clock }: PolicyContext): Promise<number> {
   await acceptSpec(record, clock.now());
   const { migrations = [] } = record.status;
   const conditions = migratingConditions(migrations, memory.run, currentEvaluation(record)?.ruleConflict);
   await storeActivity(record, 'Migrating', withDrained(conditions, record.policy));
-  const milliseconds = migrations.length > 0 ? POLL_MS : BUSY_CLUSTER_POLL_MS;
-  return { kind: 'RequeueAfter', milliseconds };
+  return migrations.length > 0 ? POLL_MS : BUSY_CLUSTER_POLL_MS;
 }
 
 const PENDING = {

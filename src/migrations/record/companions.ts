@@ -27,6 +27,10 @@ interface GuestGroup extends MovedGuest {
   readonly companions?: readonly MovedGuest[];
 }
 
+export function nameOf({ type, vmid, name }: MovedGuest): string {
+  return `${type}/${vmid} '${name}'`;
+}
+
 /** Returns the `companions` field of an entry, or an empty object if there are no companions. */
 export function companionsField(companions: GuestGroup['companions']): Pick<MigrationEntry, 'companions'> {
   if (companions === undefined || companions.length === 0) return {};

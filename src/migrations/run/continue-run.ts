@@ -8,7 +8,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MigrationContext, OtherMigrations } from '../migration-context.ts';
 import type { Run } from '../migration-memory.ts';
 import { readQuorateInventory } from '../quorum.ts';
-import { guestMovesOf, movedGuests } from '../record/companions.ts';
+import { guestMovesOf, movedGuests, nameOf } from '../record/companions.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../record/cooldowns.ts';
 import { markDisplaced } from '../record/displaced.ts';
 import { withFailingTargets } from '../record/failing-targets.ts';
@@ -151,10 +151,6 @@ function currentCluster(
   const marked = markDisplaced(cluster, [...displaced, ...others.displaced], settings.ignoredTies);
   const reserved = withIncomingMemory(marked, allInFlightEntries(context, others));
   return withFailingTargets(reserved, [...failingTargets, ...others.failingTargets], proxmoxTime, settings);
-}
-
-function nameOf({ type, vmid, name }: PlannedMigration): string {
-  return `${type}/${vmid} '${name}'`;
 }
 
 /**

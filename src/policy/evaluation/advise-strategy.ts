@@ -1,4 +1,4 @@
-import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
@@ -14,8 +14,9 @@ import { messageOf } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { countReturns } from '../../migrations/record/returns.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Policy } from '../policy.ts';
 import { digestOf, specDigest } from '../spec-digest.ts';
 
 /** How long a comparison is cached if no guest moves. */
@@ -47,24 +48,17 @@ export interface AdviceCache {
 
 interface AdviceSources {
   readonly planning: Planning;
-  readonly request: {
-    readonly spec: BalancePolicySpec;
-    readonly status: BalancePolicyStatus;
-    readonly inventory: Inventory;
-    readonly isRequested: boolean;
-  };
+  readonly request: Pick<Policy, 'spec' | 'status'> & Pick<PlanRequest, 'inventory' | 'isRequested'>;
   readonly cache: AdviceCache;
   /** Makes a plan for another spec, in the same way as the advised plan was made. */
   planFor(spec: BalancePolicySpec, planning: Planning): Promise<LivePlan>;
 }
 
-/** Adds advice about Optimize if the strategy Cslb has one of the faults of `StrategyFault`. */
-export async function withStrategyAdvice(live: LivePlan, sources: AdviceSources): Promise<LivePlan> {
-  const advice = await adviceFor(live, sources);
-  return advice ? { ...live, plan: { ...live.plan, advice } } : live;
-}
-
-async function adviceFor(live: LivePlan, sources: AdviceSources): Promise<StrategyAdvice | undefined> {
+/** Returns advice about Optimize if the strategy Cslb has one of the faults of `StrategyFault`. */
+export async function adviseStrategy(
+  live: LivePlan,
+  sources: AdviceSources,
+): Promise<StrategyAdvice | undefined> {
   const { plan, settings } = live;
   const { status, inventory } = sources.request;
   const { chooseOptimize } = termsOf(settings);

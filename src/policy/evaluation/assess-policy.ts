@@ -12,7 +12,7 @@ import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
-import { isEvaluationRequested, isRetryRequested } from '../requests.ts';
+import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 

@@ -7,8 +7,7 @@ import { liveDailyMigrations } from '../../migrations/record/daily-migrations.ts
 import { liveDepartures } from '../../migrations/record/departures.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { isBalancing } from '../policy.ts';
-import { handledRequests } from '../requests.ts';
+import { handledRequests, isBalancing } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
 import { assessPolicy } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';

@@ -9,7 +9,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
 import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
-import { type AdviceCache, withStrategyAdvice } from './advise-strategy.ts';
+import { type AdviceCache, adviseStrategy } from './advise-strategy.ts';
 
 export interface PolicyRequest {
   readonly inventory: Inventory;
@@ -32,7 +32,8 @@ export async function planPolicy(
   const planFor = (spec: BalancePolicySpec, using: Planning) =>
     planMigrations(using, { inventory, history, isRequested, settings: settingsOf({ ...request, spec }) });
   const live = await planFor(request.spec, planning);
-  return inventory.quorate ? withStrategyAdvice(live, { planning, request, cache, planFor }) : live;
+  const advice = inventory.quorate && (await adviseStrategy(live, { planning, request, cache, planFor }));
+  return advice ? { ...live, plan: { ...live.plan, advice } } : live;
 }
 
 function settingsOf({ spec, status, terms }: PolicyRequest): PlanSettings {

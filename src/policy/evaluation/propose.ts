@@ -6,7 +6,7 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { MAX_PLANNED_COMPANIONS, withinCompanionLimit } from '../../migrations/record/companions.ts';
 import { planId } from '../../migrations/run/run.ts';
 import type { Policy } from '../policy.ts';
-import { isApproved } from '../requests.ts';
+import { isApproved } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
 import { type PlanStatusFields, planStatusFields } from '../status/plan-status.ts';

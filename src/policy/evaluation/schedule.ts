@@ -1,6 +1,6 @@
 import { withJitter } from '../../lib/backoff.ts';
 import type { Policy } from '../policy.ts';
-import { isApproved, isEvaluationRequested } from '../requests.ts';
+import { isApproved, isEvaluationRequested } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { PolicyMemory } from './evaluation-context.ts';
 

@@ -9,6 +9,7 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Run } from '../../migrations/migration-memory.ts';
+import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
 import {
@@ -211,7 +212,7 @@ export function migratingConditions(
     .join('');
   const overdue = inFlight
     .filter(({ state }) => state === 'Overdue')
-    .map(({ type, vmid, name, upid }) => `${type}/${vmid} '${name}' (${upid ?? 'task not found yet'})`);
+    .map((entry) => `${nameOf(entry)} (${entry.upid ?? 'task not found yet'})`);
   const message = `${countOf(inFlight.length, 'migration')} in flight${pending}.${warnings}${waiting}`;
   const overdueMessage =
     overdue.length === 0

@@ -3,7 +3,7 @@ import type { BalancePolicyStatus, PlanStatus } from '../../../../src/api/genera
 import { APPROVE, REQUESTED_AT } from '../../../../src/api/resource.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
 import { evaluationDelayMs, nextEvaluation } from '../../../../src/policy/evaluation/schedule.ts';
-import { handledRequests } from '../../../../src/policy/requests.ts';
+import { handledRequests } from '../../../../src/policy/policy.ts';
 import { specDuration } from '../../../../src/policy/settings.ts';
 import { policyOf } from '../../../../src/resources/stored-policy.ts';
 import { policySpec } from '../../../support/policies/policy-spec.ts';
