@@ -3,7 +3,7 @@ import { isSuspended } from '../api/suspension.ts';
 import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
-import { type ClusterView, type Indicator, type Problem, SEVERITY_INDICATORS } from './cluster-view.ts';
+import { type ClusterView, type Indicator, type ProblemView, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { type MovabilitySummary, movabilityText, summarizeMovability } from './movability-summary.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
@@ -16,7 +16,7 @@ type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
  * If a cluster has one of these problems, the policy's activity is not shown. The activity would be outdated,
  * or would only repeat the problem.
  */
-const HIDES_ACTIVITY: readonly Problem['kind'][] = [
+const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
   'Stale',
   'NoOperator',
   'ClusterNotReady',

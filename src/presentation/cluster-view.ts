@@ -15,7 +15,7 @@ export interface ClusterView extends NodesView {
   /** The cluster's state in one sentence. */
   readonly headline: string;
   /** Everything that is wrong, worst first. The headline names the first problem. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ProblemView[];
   /** What the policy or a maintenance is doing, and why. Empty if that is unknown, as with a stale status. */
   readonly why: string;
   /** Set if the strategy Cslb is at fault. */
@@ -87,7 +87,7 @@ export const PROBLEM_KINDS = [
   'TokenExpiring',
 ] as const;
 
-export interface Problem {
+export interface ProblemView {
   readonly kind: (typeof PROBLEM_KINDS)[number];
   readonly severity: Severity;
   /** A short sentence without its period, such as `pve3 is offline`. */
@@ -234,6 +234,6 @@ export interface MaintainedNodeView {
 }
 
 /** Whether the problems mean that the stored loads and migration states may no longer be true. */
-export function isOutdated(problems: readonly Problem[]): boolean {
+export function isOutdated(problems: readonly ProblemView[]): boolean {
   return problems.some(({ kind }) => kind === 'Stale' || kind === 'ClusterNotReady');
 }

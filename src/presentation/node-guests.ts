@@ -6,16 +6,16 @@ import { type ExplainedGuest, type ExplainedGuests, explainGuest } from './guest
  * Whether a guest can leave its node. `Held` means that the guest is blocked only temporarily, or only from
  * load-balancing migrations.
  */
-export type Mobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
+export type ShownMobility = 'Blocked' | 'Held' | 'Unknown' | 'Planned' | 'Movable' | 'Stopped';
 
 export interface NodeGuest extends ExplainedGuest {
-  readonly mobility: Mobility;
+  readonly mobility: ShownMobility;
   /** The configured memory, or 0 if the report does not have it. */
   readonly bytes: number;
 }
 
-/** Maps the reason codes of a GuestReport to a `Mobility`. Any unlisted reason means `Blocked`. */
-const MOBILITIES = new Map<string, Mobility>(
+/** Maps the reason codes of a GuestReport to a `ShownMobility`. Any unlisted reason means `Blocked`. */
+const MOBILITIES = new Map<string, ShownMobility>(
   Object.entries({
     Planned: 'Planned',
     Stopped: 'Stopped',
@@ -33,7 +33,7 @@ const MOBILITIES = new Map<string, Mobility>(
     HardToMigrate: 'Held',
     Overcommitted: 'Held',
   } as const satisfies Partial<
-    Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', Mobility>
+    Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>
   >),
 );
 
@@ -49,7 +49,7 @@ export function guestsOfNode(node: string, { guests, nodes }: ExplainedGuests): 
     .toSorted((a, b) => b.bytes - a.bytes);
 }
 
-function mobilityOf(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): Mobility {
+function mobilityOf(guest: ExplainedGuest, nodes: ExplainedGuests['nodes']): ShownMobility {
   const mobility = MOBILITIES.get(guest.reason) ?? 'Blocked';
   if (mobility !== 'Movable' && mobility !== 'Held') return mobility;
   const { possible, uncertainty } = explainGuest(guest, nodes);

@@ -8,7 +8,7 @@ import {
   type VisibleObjects,
 } from '../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
-import { isOutdated, type Problem } from '../../presentation/cluster-view.ts';
+import { isOutdated, type ProblemView } from '../../presentation/cluster-view.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
@@ -195,7 +195,10 @@ function onePolicy(
     : [...above, ...caption, ...dashboard(observation, view, currentNodes(facts))];
 }
 
-function problemLines(problems: readonly Problem[], { io, style, wrap }: PolicyRequest): readonly string[] {
+function problemLines(
+  problems: readonly ProblemView[],
+  { io, style, wrap }: PolicyRequest,
+): readonly string[] {
   return problems.flatMap(({ severity, title, message, since }) => {
     const age = since === undefined ? '' : ` (${relativeTime(since, io.clock.now(), 'starts', 'since')})`;
     return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>

@@ -1,6 +1,6 @@
 import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
 import { parseBytes } from '../../lib/bytes.ts';
-import type { Outcome } from '../../migrations/record/migration-record.ts';
+import type { OutcomeName } from '../../migrations/record/migration-record.ts';
 import type { PolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import type { Downtime } from '../../proxmox/tasks/migration-log.ts';
 
@@ -11,7 +11,7 @@ export interface MigrationObserver {
 export interface EndedMigration {
   readonly namespace: string;
   readonly policy: string;
-  readonly outcome: Outcome;
+  readonly outcome: OutcomeName;
   /** The migrated memory size, rounded as in the policy's status. Undefined if unknown. */
   readonly memoryBytes: number | undefined;
   /** The migration task's duration, by Proxmox's clock. Undefined if no task was started. */

@@ -15,7 +15,7 @@ import {
   nodeLabelAuthority,
 } from './node-api.ts';
 import { createNodeStore, MAX_EMPTY_AGE_MS, type NodeStore } from './node-store.ts';
-import { type ConnectionOptions, connectOtherCluster } from './other-clusters.ts';
+import { connectOtherCluster, type OtherClusterOptions } from './other-clusters.ts';
 
 /**
  * Decides what each PveCluster may do to Kubernetes nodes:
@@ -63,7 +63,7 @@ export interface OtherNodes extends Source {
   close(): Promise<void>;
 }
 
-export interface NodeAccessOptions extends ConnectionOptions {
+export interface NodeAccessOptions extends OtherClusterOptions {
   readonly client: ApiClient;
   readonly clusters: Pick<ClusterSource, 'cluster'>;
   /** The label settings. Absent if the operator does not label its own cluster's Nodes. */

@@ -36,7 +36,7 @@ export interface OpenedKubernetes {
  */
 export type OpenKubernetes = (credentials: InlineCredentials, tenant: string) => OpenedKubernetes;
 
-export interface ConnectionOptions {
+export interface OtherClusterOptions {
   readonly client: Pick<ApiClient, 'get'>;
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly openKubernetes: OpenKubernetes;
@@ -55,7 +55,7 @@ interface Target {
 /** Creates the connection. The Secret is read before each node list, so changes apply within seconds. */
 export function connectOtherCluster(
   { cluster, tenant, secret }: Target,
-  { client, clock, openKubernetes }: ConnectionOptions,
+  { client, clock, openKubernetes }: OtherClusterOptions,
 ) {
   let current: (OpenedKubernetes & { readonly credentials: InlineCredentials }) | undefined;
   /** The memory account for the cached nodes. */

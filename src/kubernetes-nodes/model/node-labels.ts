@@ -30,12 +30,12 @@ export const MACHINE_LABELS: LabelNames = {
  * CSI drivers for Proxmox expect the host name.
  */
 export const ZONES = ['Host', 'Domain'] as const;
-export type Zone = (typeof ZONES)[number];
+export type ZoneSource = (typeof ZONES)[number];
 
 export interface NodeLabels {
   /** The namespaces whose PveClusters may label the operator's own Nodes and Machines. */
   readonly namespaces: readonly string[];
-  readonly zone: Zone | undefined;
+  readonly zone: ZoneSource | undefined;
 }
 
 /**
@@ -58,7 +58,7 @@ export function labelChange(
   names: LabelNames,
   host: string,
   domains: readonly PlacementDomain[],
-  zone: Zone | undefined,
+  zone: ZoneSource | undefined,
 ): LabelChange | undefined {
   const domain = domains.find(({ nodes }) => matchesAnyGlob(nodes, host))?.name;
   const zoneName = zone === 'Domain' ? domain : host;

@@ -3,7 +3,7 @@ import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import { HA_PICKUP_TIMEOUT_MS } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
-import type { MigrationEnd, Outcome } from '../record/migration-record.ts';
+import type { MigrationEnd, OutcomeName } from '../record/migration-record.ts';
 import type { Arrival, PresentGuest } from './arrival.ts';
 
 /**
@@ -262,6 +262,6 @@ export function haRejection({ exitStatus, errorText }: TaskEnd): Ended | undefin
   return ended('Refused', withCause(exitStatus, errorText));
 }
 
-function ended(outcome: Outcome, message: string): Ended {
+function ended(outcome: OutcomeName, message: string): Ended {
   return { kind: 'Ended', outcome, message };
 }

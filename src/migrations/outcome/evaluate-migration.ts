@@ -1,6 +1,6 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import type { Outcome } from '../record/migration-record.ts';
+import type { OutcomeName } from '../record/migration-record.ts';
 import {
   type Ended,
   evaluateGuest,
@@ -41,7 +41,12 @@ export function evaluateMigration(
   const [lead, ...companions] = ended;
   if (lead === undefined || ended.length < guests.length) return { kind: 'Undecided' };
   const downGuest = ended.find((each) => each.downGuest !== undefined)?.downGuest;
-  const end = (outcome: Outcome, message: string): Ended => ({ kind: 'Ended', outcome, message, downGuest });
+  const end = (outcome: OutcomeName, message: string): Ended => ({
+    kind: 'Ended',
+    outcome,
+    message,
+    downGuest,
+  });
   if (companions.length === 0) return end(lead.outcome, lead.message);
 
   const onTarget = ended.filter((each) => each.target.kind === 'Present');
@@ -71,7 +76,7 @@ function listOf(guests: readonly GuestFindings[]): string {
   return abbreviateList(guests.map(({ vmid }) => String(vmid)));
 }
 
-function outcomeOf(ended: readonly EndedGuest[]): Outcome {
+function outcomeOf(ended: readonly EndedGuest[]): OutcomeName {
   const outcomes = new Set(ended.map(({ outcome }) => outcome));
   const [only] = outcomes;
   if (outcomes.size === 1 && only !== undefined) return only;

@@ -3,7 +3,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { MigrationRecord, Outcome } from './migration-record.ts';
+import type { MigrationRecord, OutcomeName } from './migration-record.ts';
 
 /**
  * Maintains `status.cooldowns`, which lists the guests that may not migrate for a while. The list is stored
@@ -72,7 +72,7 @@ export function normalizeCooldowns(
 export function withCooldown<S extends MigrationRecord>(
   status: S,
   { vmid, type }: Pick<MigrationEntry, 'vmid' | 'type'>,
-  outcome: Outcome,
+  outcome: OutcomeName,
   cooldownMs: number,
   now: number,
 ): S {

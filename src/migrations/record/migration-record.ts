@@ -53,7 +53,7 @@ export type MigrationRestrictions = Required<
 export const MAX_NAME_LENGTH = POLICY_LIMITS['migrations[].name'];
 
 export const OUTCOMES = ['Succeeded', 'Failed', 'Refused', 'NotStarted', 'Superseded', 'Unknown'] as const;
-export type Outcome = (typeof OUTCOMES)[number];
+export type OutcomeName = (typeof OUTCOMES)[number];
 
 export function entryId(planId: string, vmid: number, unique: string): string {
   return `${planId}-${vmid}-${unique}`;
@@ -157,7 +157,7 @@ export function restoreRemovedEntries<S extends Pick<MigrationRecord, 'migration
 }
 
 export interface MigrationEnd extends GuestImpact {
-  readonly outcome: Outcome;
+  readonly outcome: OutcomeName;
   readonly message: string;
   /** The VMID of a guest that is down on the target because of the migration. */
   readonly downGuest?: number | undefined;

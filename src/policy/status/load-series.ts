@@ -13,7 +13,7 @@ export interface LoadRange {
 }
 
 /** One line of `status.loadSeries` (docs/development/decisions/load-series.md). */
-export interface LoadSample {
+export interface SeriesSample {
   readonly timeMs: number;
   readonly memory: LoadRange;
   readonly cpu: LoadRange;
@@ -26,7 +26,7 @@ export interface LoadSample {
 }
 
 /** The result of one evaluation, from which a sample is taken. */
-export interface LoadReading extends Pick<LoadSample, 'timeMs' | 'migrated'> {
+export interface LoadReading extends Pick<SeriesSample, 'timeMs' | 'migrated'> {
   readonly nodes: readonly Pick<NodeAssessment, 'name' | 'role' | 'cpuUsedShare' | 'memoryUsedShare'>[];
   readonly drainNodes: readonly string[];
   /** The usual time between two evaluations. */
@@ -65,7 +65,7 @@ export function appendLoadSample(lines: readonly string[], reading: LoadReading)
   const oldestMs = timeMs - Math.max(RETENTION_MS, MIN_RETAINED_INTERVALS * intervalMs);
   // Drop expired samples. Also drop samples from the future, which exist if the clock was set back.
   const kept = parseLoadSeries(lines).filter((each) => each.timeMs >= oldestMs && each.timeMs < timeMs);
-  const sample: LoadSample = {
+  const sample: SeriesSample = {
     timeMs,
     memory: rangeOf(loads.map(({ memory }) => memory)),
     cpu: rangeOf(loads.map(({ cpu }) => cpu)),
@@ -89,7 +89,7 @@ function rangeOf(fractions: readonly number[]): LoadRange {
  * Reduces the series to its limit by dropping the samples whose removal changes the chart least. Nothing
  * is averaged, so peaks and sudden changes keep their height.
  */
-function downsample(samples: readonly LoadSample[]): readonly LoadSample[] {
+function downsample(samples: readonly SeriesSample[]): readonly SeriesSample[] {
   if (samples.length <= POLICY_LIMITS.loadSeries) return samples;
   const costs = samples.map((sample, index) => removalCost(samples[index - 1], sample, samples[index + 1]));
   const dropped = costs.indexOf(Math.min(...costs));
@@ -111,7 +111,11 @@ const EDGE_ERROR = 100;
  * Returns how much dropping the sample would distort the chart, as time span × percentage points. The cost is
  * infinite for the first and last samples, so they are never dropped.
  */
-function removalCost(before: LoadSample | undefined, sample: LoadSample, after: LoadSample | undefined) {
+function removalCost(
+  before: SeriesSample | undefined,
+  sample: SeriesSample,
+  after: SeriesSample | undefined,
+) {
   if (before === undefined || after === undefined) return Number.POSITIVE_INFINITY;
   const spanMs = after.timeMs - before.timeMs;
   const bordersPartial = before.isPartial !== sample.isPartial || after.isPartial !== sample.isPartial;
@@ -127,7 +131,7 @@ function removalCost(before: LoadSample | undefined, sample: LoadSample, after: 
   return spanMs * (1 + Math.max(...errors));
 }
 
-function formatSample(sample: LoadSample): string {
+function formatSample(sample: SeriesSample): string {
   return present([
     formatTime(sample.timeMs),
     ...RESOURCES.map((name) => `${name}=${STATISTICS.map((each) => sample[name][each]).join('/')}`),
@@ -138,8 +142,8 @@ function formatSample(sample: LoadSample): string {
 }
 
 /** Parses a stored series. A line that is malformed or out of order becomes a gap. */
-export function parseLoadSeries(lines: readonly string[]): readonly LoadSample[] {
-  const samples: LoadSample[] = [];
+export function parseLoadSeries(lines: readonly string[]): readonly SeriesSample[] {
+  const samples: SeriesSample[] = [];
   let hasSkipped = false;
   for (const sample of lines.map(parseSample)) {
     if (sample === undefined || sample.timeMs <= (samples.at(-1)?.timeMs ?? Number.NEGATIVE_INFINITY)) {
@@ -153,7 +157,7 @@ export function parseLoadSeries(lines: readonly string[]): readonly LoadSample[]
 }
 
 /** Parses one line. Unknown fields are ignored, so that a later version can add new fields. */
-function parseSample(line: string): LoadSample | undefined {
+function parseSample(line: string): SeriesSample | undefined {
   const [time = '', ...words] = line.split(' ');
   const field = (key: string) => words.find((word) => word.startsWith(`${key}=`))?.slice(key.length + 1);
   const [memory, cpu] = RESOURCES.map((name) => parseRange(field(name) ?? ''));

@@ -1,11 +1,11 @@
-import type { LoadSample } from '../../policy/status/load-series.ts';
+import type { SeriesSample } from '../../policy/status/load-series.ts';
 
-export type { LoadSample } from '../../policy/status/load-series.ts';
+export type { SeriesSample } from '../../policy/status/load-series.ts';
 
 /** A cluster's load over time. */
 export interface LoadSeriesView {
   /** The samples, the oldest first. */
-  readonly samples: readonly LoadSample[];
+  readonly samples: readonly SeriesSample[];
   /** The maximum age of the last sample. If the sample is older, the chart shows a gap after it. */
   readonly maxAgeMs: number;
   /**
@@ -26,7 +26,7 @@ export interface Period {
   readonly fromMs: number;
   readonly toMs: number;
   /** The samples to connect with lines. A gap has none. */
-  readonly samples: readonly LoadSample[];
+  readonly samples: readonly SeriesSample[];
 }
 
 /** Splits a series into periods, so that no line is drawn across a gap. */
@@ -57,8 +57,8 @@ export function periodsOf({ samples, maxAgeMs }: LoadSeriesView, nowMs: number):
  * ignored. Returns undefined if there are fewer than two complete samples.
  */
 export function samplesToCompare(
-  samples: readonly LoadSample[],
-): readonly [LoadSample, LoadSample] | undefined {
+  samples: readonly SeriesSample[],
+): readonly [SeriesSample, SeriesSample] | undefined {
   const complete = samples.filter(({ isPartial }) => !isPartial);
   const beforeMigration = complete.find(
     ({ migrated }, index) => (complete[index + 1]?.migrated ?? 0) > migrated,

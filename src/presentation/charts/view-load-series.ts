@@ -1,6 +1,6 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { maxSampleDistanceMs, parseLoadSeries } from '../../policy/status/load-series.ts';
-import type { LoadSample, LoadSeriesView } from './load-chart.ts';
+import type { LoadSeriesView, SeriesSample } from './load-chart.ts';
 
 /**
  * Builds the load chart's data from a policy's status. `intervalMs` is the usual time between two samples.
@@ -34,7 +34,7 @@ export function viewLoadSeries(
  * clock, which may differ from the clock that timestamps the samples. If necessary, the time is shifted so
  * that it lies between the samples taken just before and just after the migration ended.
  */
-function alignEndTime(endMs: number, nth: number, samples: readonly LoadSample[]): number {
+function alignEndTime(endMs: number, nth: number, samples: readonly SeriesSample[]): number {
   const beforeMs = samples.findLast(({ migrated }) => migrated < nth)?.timeMs;
   const afterMs = samples.find(({ migrated }) => migrated >= nth)?.timeMs;
   if (beforeMs === undefined) return Math.min(endMs, afterMs ?? endMs);

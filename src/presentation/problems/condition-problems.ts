@@ -5,7 +5,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
-import type { Problem } from '../cluster-view.ts';
+import type { ProblemView } from '../cluster-view.ts';
 import { isRebooting } from '../current-nodes.ts';
 import { severityOf } from './severity.ts';
 
@@ -19,7 +19,7 @@ const TITLES: Readonly<Record<string, string>> = {
 } satisfies Partial<Record<Reason, string>>;
 
 /** Returns the problems that the conditions of a cluster's objects report. */
-export function conditionProblems({ cluster, policy, maintenances }: ClusterFacts): readonly Problem[] {
+export function conditionProblems({ cluster, policy, maintenances }: ClusterFacts): readonly ProblemView[] {
   const clusterProblems = notReady(
     cluster?.status?.conditions,
     'ClusterNotReady',
@@ -53,7 +53,7 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
  * Adds a note about planned reboots to a failover problem, so that a user does not reset a node that is only
  * rebooting.
  */
-function withRebootNote(problem: Problem, maintenances: readonly StoredMaintenance[]): Problem {
+function withRebootNote(problem: ProblemView, maintenances: readonly StoredMaintenance[]): ProblemView {
   if (problem.kind !== 'NoFailover') return problem;
   const notes = maintenances.flatMap(({ metadata, status }) =>
     (status?.nodes ?? [])
@@ -63,13 +63,13 @@ function withRebootNote(problem: Problem, maintenances: readonly StoredMaintenan
   return { ...problem, message: [...notes, problem.message].join(' ') };
 }
 
-export function maintenanceProblems({ metadata, status }: StoredMaintenance): readonly Problem[] {
+export function maintenanceProblems({ metadata, status }: StoredMaintenance): readonly ProblemView[] {
   const state = isStalled(status?.conditions) ? 'stalled' : 'blocked';
   const title = `Maintenance ${metadata.name} is ${state}`;
   return notReady(status?.conditions, 'MaintenanceStalled', title).map((problem) => ({ ...problem, title }));
 }
 
-function policyProblems(policy: PolicyFacts): readonly Problem[] {
+function policyProblems(policy: PolicyFacts): readonly ProblemView[] {
   const conditions = policy.status?.conditions;
   const ready = findCondition(conditions, 'Ready');
   // Skip the Unknown conditions that only repeat the reason of `Ready`. A failed evaluation copies that
@@ -97,7 +97,7 @@ function policyProblems(policy: PolicyFacts): readonly Problem[] {
   ];
 }
 
-function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFacts): readonly Problem[] {
+function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFacts): readonly ProblemView[] {
   const { drainNodes } = spec.placement;
   const isPlanned = status?.plan?.migrations.some(({ source }) => matchesAnyGlob(drainNodes, source));
   const title = (state: string) => `The drain of ${abbreviateList(drainNodes, 3)} is ${state}`;
@@ -110,7 +110,7 @@ function stuckDrain(drained: Condition | undefined, { spec, status }: PolicyFact
   return [{ kind: 'DrainStuck', severity, title: title(isPlanned ? 'waiting' : 'stuck'), message }];
 }
 
-function brokenRules({ status = {} }: PolicyFacts): readonly Problem[] {
+function brokenRules({ status = {} }: PolicyFacts): readonly ProblemView[] {
   const stalled = findCondition(status.conditions, 'Stalled');
   const broken = { kind: 'RuleBroken', severity: 'Warning', title: 'Placement rules are broken' } as const;
   const violations = status.evaluation?.violations;
@@ -140,9 +140,9 @@ function countViolations({ imbalance, conditions }: NonNullable<PolicyFacts['sta
 
 function notReady(
   conditions: readonly Condition[] | undefined,
-  kind: Problem['kind'],
+  kind: ProblemView['kind'],
   defaultTitle: string,
-): readonly Problem[] {
+): readonly ProblemView[] {
   const ready = findCondition(conditions, 'Ready');
   if (!ready) return [];
   const title = TITLES[ready.reason] ?? defaultTitle;
@@ -153,9 +153,9 @@ function notReady(
 
 function fromCondition(
   condition: Condition | undefined,
-  kind: Problem['kind'],
+  kind: ProblemView['kind'],
   title: string,
-): readonly Problem[] {
+): readonly ProblemView[] {
   const severity = condition && severityOf(condition);
   return severity ? [{ kind, severity, title, message: condition.message }] : [];
 }

@@ -1,6 +1,6 @@
 import { ascending } from '../../lib/collections.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
-import { PROBLEM_KINDS, type Problem } from '../cluster-view.ts';
+import { PROBLEM_KINDS, type ProblemView } from '../cluster-view.ts';
 import { conditionProblems } from './condition-problems.ts';
 import { migrationProblems } from './migration-problems.ts';
 import { offlineNodeProblems } from './offline-nodes.ts';
@@ -10,7 +10,7 @@ import { stalenessProblems } from './staleness.ts';
  * Returns everything that is wrong with a cluster, ranked by severity and then by kind. The overview, the
  * headline and `kubectl cslb status` all show this list.
  */
-export function findProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+export function findProblems(facts: ClusterFacts, now: number): readonly ProblemView[] {
   return [
     ...stalenessProblems(facts, now),
     ...conditionProblems(facts),
@@ -20,11 +20,11 @@ export function findProblems(facts: ClusterFacts, now: number): readonly Problem
   ].toSorted(ascending(rankOf));
 }
 
-function rankOf({ severity, kind }: Problem): number {
+function rankOf({ severity, kind }: ProblemView): number {
   return (severity === 'Critical' ? 0 : PROBLEM_KINDS.length) + PROBLEM_KINDS.indexOf(kind);
 }
 
-function unreadableKindProblems({ unreadableKinds = [] }: ClusterFacts): readonly Problem[] {
+function unreadableKindProblems({ unreadableKinds = [] }: ClusterFacts): readonly ProblemView[] {
   return unreadableKinds.map((kind) => ({
     kind: 'DataIncomplete',
     severity: 'Warning',

@@ -3,7 +3,7 @@ import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
-import type { Problem } from '../cluster-view.ts';
+import type { ProblemView } from '../cluster-view.ts';
 import { guestLabel, movesGuest } from '../guest-migrations.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
@@ -11,11 +11,11 @@ import { clusterHistory, statusesOf } from '../view-migrations.ts';
 const RECENT_FAILURE_MS = 3_600_000;
 
 /** Reports the failed and the stuck migrations of the policy and of all maintenances. */
-export function migrationProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+export function migrationProblems(facts: ClusterFacts, now: number): readonly ProblemView[] {
   return [...downGuests(facts), ...recentFailures(facts, now), ...slowMigrations(facts)];
 }
 
-function downGuests(facts: ClusterFacts): readonly Problem[] {
+function downGuests(facts: ClusterFacts): readonly ProblemView[] {
   return statusesOf(facts)
     .flatMap(({ failingTargets = [] }) => failingTargets)
     .filter(({ downGuest }) => downGuest !== undefined)
@@ -28,7 +28,7 @@ function downGuests(facts: ClusterFacts): readonly Problem[] {
     }));
 }
 
-function recentFailures(facts: ClusterFacts, now: number): readonly Problem[] {
+function recentFailures(facts: ClusterFacts, now: number): readonly ProblemView[] {
   const history = clusterHistory(facts);
   const plan = facts.policy?.status?.plan;
   const cooldowns = statusesOf(facts)
@@ -52,7 +52,7 @@ function recentFailures(facts: ClusterFacts, now: number): readonly Problem[] {
   ];
 }
 
-function slowMigrations(facts: ClusterFacts): readonly Problem[] {
+function slowMigrations(facts: ClusterFacts): readonly ProblemView[] {
   // The Ready condition already reports the policy's own overdue migrations.
   const own = (facts.policy?.status?.migrations ?? []).filter(({ state }) => state !== 'Overdue');
   return [...own, ...facts.maintenances.flatMap(({ status }) => status?.migrations ?? [])]

@@ -5,7 +5,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
-import type { Problem } from '../cluster-view.ts';
+import type { ProblemView } from '../cluster-view.ts';
 import { maintainedNames, offlineAtNewerProbe, offlineNames } from '../current-nodes.ts';
 import { guestLabel } from '../guest-migrations.ts';
 import { reportedGuests } from '../guest-reasons.ts';
@@ -16,7 +16,7 @@ const ADVICE = 'Run `pvecm status` on another node.';
  * Reports nodes that are offline, unless they were drained or rebooted on purpose. Nodes that an older operator's
  * probe has only counted are reported by their number.
  */
-export function offlineNodeProblems(facts: ClusterFacts): readonly Problem[] {
+export function offlineNodeProblems(facts: ClusterFacts): readonly ProblemView[] {
   const offline = namedOffline(facts);
   const maintained = maintainedNames(facts, mayBeOff);
   const down = offline.filter((name) => !maintained.includes(name) && !isDrained(name, facts));
@@ -56,7 +56,7 @@ function isDrained(node: string, { policy }: ClusterFacts): boolean {
   );
 }
 
-function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): Problem {
+function describeNodes(names: readonly string[], { reports = [] }: ClusterFacts): ProblemView {
   const title =
     names.length === 1
       ? `${names[0]} is offline`

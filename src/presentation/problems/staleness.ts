@@ -3,7 +3,7 @@ import { isSuspended } from '../../api/suspension.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
-import type { Problem } from '../cluster-view.ts';
+import type { ProblemView } from '../cluster-view.ts';
 import { isInProgress } from '../current-nodes.ts';
 import { notReconciledMessage } from '../readiness.ts';
 
@@ -22,7 +22,7 @@ const MAX_SILENCE_MS = 900_000;
 const ADVICE = "Check the operator's pod and its log.";
 
 /** Returns the problems that suggest that no operator is updating the cluster's status. */
-export function stalenessProblems(facts: ClusterFacts, now: number): readonly Problem[] {
+export function stalenessProblems(facts: ClusterFacts, now: number): readonly ProblemView[] {
   const problem = expiredLease(facts) ?? overdueEvaluation(facts, now) ?? silentMaintenance(facts, now);
   return problem ? [problem] : unreconciledObjects(facts, now);
 }
@@ -37,7 +37,7 @@ export function withLeaseCaveat(message: string, { policy, lease }: ClusterFacts
   return `${message} It is unknown whether the operator is running, so this may be stale.`.trimStart();
 }
 
-function expiredLease({ lease, policy, cluster }: ClusterFacts): Problem | undefined {
+function expiredLease({ lease, policy, cluster }: ClusterFacts): ProblemView | undefined {
   if (lease?.kind !== 'Expired') return undefined;
   const writtenAt = latest([policy?.status?.lastEvaluationTime, cluster?.status?.lastProbeTime]);
   // Ignore the expired Lease if a status was written after it expired. An operator is then running, and the
@@ -55,7 +55,7 @@ function expiredLease({ lease, policy, cluster }: ClusterFacts): Problem | undef
 function overdueEvaluation(
   { policy, lease, statusChangedAt = 0 }: ClusterFacts,
   now: number,
-): Problem | undefined {
+): ProblemView | undefined {
   if (policy?.status?.nextEvaluationTime === undefined) return undefined;
   const { nextEvaluationTime, lastEvaluationTime, activity, migrations = [], history = [] } = policy.status;
   const times = [lastEvaluationTime, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
@@ -88,7 +88,10 @@ function overdueEvaluation(
  * Reports a maintenance that has made no progress for too long. Without a policy or a live Lease, nothing
  * else shows whether the operator is running.
  */
-function silentMaintenance({ policy, lease, maintenances }: ClusterFacts, now: number): Problem | undefined {
+function silentMaintenance(
+  { policy, lease, maintenances }: ClusterFacts,
+  now: number,
+): ProblemView | undefined {
   if (policy || lease?.kind === 'Live') return undefined;
   const times = maintenances.flatMap((maintenance) => {
     const { nodes = [], migrations = [], history = [] } = maintenance.status ?? {};
@@ -110,7 +113,7 @@ function silentMaintenance({ policy, lease, maintenances }: ClusterFacts, now: n
 function unreconciledObjects(
   { policy, cluster, maintenances }: ClusterFacts,
   now: number,
-): readonly Problem[] {
+): readonly ProblemView[] {
   const objects = [
     policy ? { object: policy, subject: 'this policy' } : { object: cluster, subject: 'this cluster' },
     ...maintenances.map((object) => ({ object, subject: `maintenance ${object.metadata.name}` })),

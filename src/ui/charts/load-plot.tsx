@@ -2,8 +2,8 @@ import { useState } from 'preact/hooks';
 import { minBy, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import {
-  type LoadSample,
   type Period,
+  type SeriesSample,
   samplesToCompare,
   timeTicks,
 } from '../../presentation/charts/load-chart.ts';
@@ -21,7 +21,7 @@ export interface MigrationMark {
 interface LoadPlotProps {
   readonly resource: 'memory' | 'cpu';
   readonly title: string;
-  readonly samples: readonly LoadSample[];
+  readonly samples: readonly SeriesSample[];
   readonly periods: readonly Period[];
   readonly marks: readonly MigrationMark[];
   readonly fromMs: number;
@@ -38,7 +38,7 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
   const end =
     Math.ceil(Math.max(1, ...samples.map(({ cpu, memory }) => Math.max(cpu.highest, memory.highest))) / 20) *
     20;
-  const points = (some: readonly LoadSample[], line: (typeof LINES)[number]) =>
+  const points = (some: readonly SeriesSample[], line: (typeof LINES)[number]) =>
     some.map((sample) => `${x(sample.timeMs) * 1_000},${end - sample[resource][line]}`).join(' ');
   // Omit ticks near the right edge, where they would overlap the "now" label.
   const ticks = timeTicks(fromMs, toMs).filter((timeMs) => x(timeMs) < 0.87);
@@ -145,23 +145,23 @@ function Migrations({ marks, x }: Pick<LoadPlotProps, 'marks'> & { readonly x: (
 }
 
 /** Returns the sample nearest to a time, or undefined if the time is in a gap. */
-function sampleAt(periods: readonly Period[], timeMs: number): LoadSample | undefined {
+function sampleAt(periods: readonly Period[], timeMs: number): SeriesSample | undefined {
   const { samples = [] } = periods.findLast(({ fromMs }) => fromMs <= timeMs) ?? {};
   return minBy(samples, (sample) => Math.abs(sample.timeMs - timeMs));
 }
 
-function describeSample(sample: LoadSample | undefined, resource: LoadPlotProps['resource']): string {
+function describeSample(sample: SeriesSample | undefined, resource: LoadPlotProps['resource']): string {
   if (sample === undefined) return 'Not measured at this time.';
   const { highest, mean, lowest } = sample[resource];
   const caveat = sample.isPartial ? ' (incomplete)' : '';
   return `${shortTime(sample.timeMs)}: busiest ${highest}%, mean ${mean}%, idlest ${lowest}%${caveat}`;
 }
 
-function describeChange(samples: readonly LoadSample[], resource: LoadPlotProps['resource']): string {
+function describeChange(samples: readonly SeriesSample[], resource: LoadPlotProps['resource']): string {
   const pair = samplesToCompare(samples);
   if (pair === undefined) return 'Too few complete measurements to compare.';
   const [before, after] = pair;
-  const spread = ({ [resource]: { highest, lowest } }: LoadSample) => highest - lowest;
+  const spread = ({ [resource]: { highest, lowest } }: SeriesSample) => highest - lowest;
   const end = after === samples.at(-1) ? 'the last evaluation' : shortTime(after.timeMs);
   return `Nodes were ${countOf(spread(before), 'point')} apart at ${shortTime(before.timeMs)}, and ${spread(after)} at ${end}.`;
 }

@@ -4,7 +4,7 @@ import { countOf, present } from '../../lib/text/listing.ts';
 import { layOutTreemap } from '../../presentation/charts/treemap.ts';
 import type { ClusterView, NodeView } from '../../presentation/cluster-view.ts';
 import { explainGuest, type ReportedGuests } from '../../presentation/guest-reasons.ts';
-import { guestsOfNode, type Mobility, type NodeGuest } from '../../presentation/node-guests.ts';
+import { guestsOfNode, type NodeGuest, type ShownMobility } from '../../presentation/node-guests.ts';
 import { QuotedCode } from '../components/quoted-code.tsx';
 import type { Source } from '../data/source.ts';
 import { useGuests } from '../data/use-guests.ts';
@@ -47,7 +47,7 @@ export function NodeDetails({ node: { name, state, failover }, cluster, source, 
 }
 
 /** The labels that say whether a guest can migrate, in the order of the legend. */
-const LABELS: Readonly<Record<Mobility, string>> = {
+const LABELS: Readonly<Record<ShownMobility, string>> = {
   Blocked: 'cannot move',
   Held: 'held for now',
   Unknown: 'not checked',

@@ -1,7 +1,7 @@
 import {
   type ClusterView,
   type FailoverView,
-  type Problem,
+  type ProblemView,
   SEVERITY_INDICATORS,
 } from '../../presentation/cluster-view.ts';
 import type { ConnectionProblem } from '../../presentation/ui-data.ts';
@@ -37,7 +37,7 @@ export function Problems({ problems: [worst, ...others] }: Pick<ClusterView, 'pr
 }
 
 /** Renders a problem's message, with text in backquotes as code. */
-export function ProblemMessage({ kind, message, since }: Problem) {
+export function ProblemMessage({ kind, message, since }: ProblemView) {
   return (
     <>
       {since && `${kind === 'Stale' ? 'No update since' : 'Since'} ${shortTime(since)}. `}

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { layOutTreemap } from '../../../src/presentation/charts/treemap.ts';
 import type { ExplainedGuest } from '../../../src/presentation/guest-reasons.ts';
-import { guestsOfNode, type Mobility } from '../../../src/presentation/node-guests.ts';
+import { guestsOfNode, type ShownMobility } from '../../../src/presentation/node-guests.ts';
 
 describe('the guests of a node', () => {
   const guest = {
@@ -14,7 +14,7 @@ describe('the guests of a node', () => {
     obstacles: [],
   };
   const nodes = [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3', offline: true, closed: 'is offline' }];
-  const cases: readonly (readonly [Mobility, string, Partial<ExplainedGuest>])[] = [
+  const cases: readonly (readonly [ShownMobility, string, Partial<ExplainedGuest>])[] = [
     ['Movable', 'another node accepts them', {}],
     ['Blocked', 'no node accepts them', { obstacles: [{ detail: 'no bridge', nodes: ['pve2'] }] }],
     ['Blocked', 'they use a device', { reason: 'Passthrough' }],

@@ -3,7 +3,7 @@ import type { Json, KubernetesObject } from '../../../kubernetes/client/kubernet
 import { countOf } from '../../../lib/text/listing.ts';
 
 export type Deployment = KubernetesObject & Json<Pick<V1Deployment, 'spec' | 'status'>>;
-export type Pod = KubernetesObject & Json<Pick<V1Pod, 'status'>>;
+export type PodObject = KubernetesObject & Json<Pick<V1Pod, 'status'>>;
 
 export type OperatorState =
   | { readonly kind: 'Ready' }
@@ -14,7 +14,7 @@ export type OperatorState =
 const STARTING_REASONS = ['ContainerCreating', 'PodInitializing'];
 
 /** Says whether the operator has a ready pod, and otherwise why not, as far as Kubernetes reports it. */
-export function operatorState({ spec, status }: Deployment, pods: readonly Pod[]): OperatorState {
+export function operatorState({ spec, status }: Deployment, pods: readonly PodObject[]): OperatorState {
   if (status?.readyReplicas) return { kind: 'Ready' };
   const { replicas = 1 } = spec ?? {};
   if (replicas === 0) return { kind: 'Failing', description: 'it is scaled to 0 replicas' };
@@ -31,7 +31,7 @@ export function operatorState({ spec, status }: Deployment, pods: readonly Pod[]
   return { kind: 'Failing', description: `${count}; ${cause}` };
 }
 
-function failuresOf({ status }: Pod) {
+function failuresOf({ status }: PodObject) {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status ?? {};
   return [
     ...conditions.filter(({ reason }) => reason === 'Unschedulable'),

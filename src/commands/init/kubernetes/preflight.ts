@@ -8,7 +8,7 @@ import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS } from '../../../resources/kinds.ts';
 import { inContext, type KubernetesSession } from '../../kubectl/shared/kubernetes-options.ts';
 import { printSection, report } from '../progress.ts';
-import { type Deployment, operatorState, type Pod } from './operator-pods.ts';
+import { type Deployment, operatorState, type PodObject } from './operator-pods.ts';
 
 export const OPERATOR_NAMESPACE = 'pve-cslb-system';
 export const OPERATOR_SELECTOR =
@@ -107,7 +107,7 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   const scope = { namespace, labelSelector: OPERATOR_SELECTOR };
   const deadline = io.clock.monotonic() + timeoutMs;
   for (let deployment = first; ; ) {
-    const pods = await orForbidden(client.list<Pod>(PODS, scope, NEVER_ABORTED));
+    const pods = await orForbidden(client.list<PodObject>(PODS, scope, NEVER_ABORTED));
     const state = operatorState(deployment, pods === 'Forbidden' ? [] : pods.items);
     if (state.kind === 'Ready') return;
     if (state.kind === 'Failing' || io.clock.monotonic() >= deadline) {

@@ -2,18 +2,18 @@ import { expect } from 'chai';
 import {
   type Deployment,
   operatorState,
-  type Pod,
+  type PodObject,
 } from '../../../../src/commands/init/kubernetes/operator-pods.ts';
 
 const metadata = { namespace: 'pve-cslb-system', name: 'operator', uid: '1', resourceVersion: '1' };
 
-function stateOf(status: Pod['status'], deployment: object = {}) {
+function stateOf(status: PodObject['status'], deployment: object = {}) {
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, ...(status && { status }) };
   const owner: Deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, ...deployment };
   return operatorState(owner, [pod]);
 }
 
-function waiting(reason: string): Pod['status'] {
+function waiting(reason: string): PodObject['status'] {
   const container = { name: 'operator', image: 'cslb', imageID: '', ready: false, restartCount: 0 };
   return { containerStatuses: [{ ...container, state: { waiting: { reason } } }] };
 }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { describeUnmet } from '../../../../src/policy/status/placement-messages.ts';
 import { summarizeCluster } from '../../../../src/presentation/cluster-headline.ts';
-import type { Problem } from '../../../../src/presentation/cluster-view.ts';
+import type { ProblemView } from '../../../../src/presentation/cluster-view.ts';
 import { findProblems } from '../../../../src/presentation/problems/find-problems.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import {
@@ -176,7 +176,9 @@ describe('the problem list of kubectl cslb status', () => {
       })
     ).stdout;
   const titles = async () =>
-    JSON.parse(await output('status', '-o', 'json')).policies[0].problems.map(({ title }: Problem) => title);
+    JSON.parse(await output('status', '-o', 'json')).policies[0].problems.map(
+      ({ title }: ProblemView) => title,
+    );
 
   for (const { title, detail, objects } of PROBLEM_STATES) {
     it(`reports "${title}" once`, async () => {
@@ -265,7 +267,7 @@ describe('the problem list of kubectl cslb status', () => {
 
   describe('for an offline node', () => {
     const covering = (...ranges: readonly string[]) => ranges.map((range) => reportWith([], 'pve3', range));
-    const problem = async (): Promise<Problem> =>
+    const problem = async (): Promise<ProblemView> =>
       JSON.parse(await output('status', '-o', 'json')).policies[0].problems[0];
 
     it('is a warning if the GuestReports cover every VMID and list no guest there', async () => {

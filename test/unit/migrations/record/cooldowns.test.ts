@@ -7,14 +7,14 @@ import {
   normalizeCooldowns,
   withCooldown,
 } from '../../../../src/migrations/record/cooldowns.ts';
-import type { Outcome } from '../../../../src/migrations/record/migration-record.ts';
+import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
 
 const NOW = Date.UTC(2026, 6, 1);
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const GUEST = { vmid: 100, type: 'qemu' } as const;
 
-function rests(outcomes: readonly Outcome[], cooldownMs = HOUR): BalancePolicyStatus {
+function rests(outcomes: readonly OutcomeName[], cooldownMs = HOUR): BalancePolicyStatus {
   return outcomes.reduce<BalancePolicyStatus>(
     (status, outcome) => withCooldown(status, GUEST, outcome, cooldownMs, NOW),
     {},
@@ -42,7 +42,7 @@ describe('cooldowns', () => {
 
   it('grow with each failure of a guest, up to a day, and not below the cooldown of the policy', () => {
     const minutes = [1, 2, 3, 4, 12].map((times) =>
-      restMinutes(rests(Array<Outcome>(times).fill('Failed'), 0)),
+      restMinutes(rests(Array<OutcomeName>(times).fill('Failed'), 0)),
     );
 
     expect(minutes).to.deep.equal([10, 20, 40, 80, 24 * 60]);

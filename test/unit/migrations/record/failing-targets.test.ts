@@ -6,14 +6,14 @@ import {
   withFailingTargets,
   withTargetOutcome,
 } from '../../../../src/migrations/record/failing-targets.ts';
-import type { Outcome } from '../../../../src/migrations/record/migration-record.ts';
+import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
 import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = Date.UTC(2026, 6, 1);
 const MINUTE_MS = 60_000;
 
 /** Returns the status after successive migrations to pve2 with these outcomes, all ending now. */
-function statusAfter(...outcomes: Outcome[]): BalancePolicyStatus {
+function statusAfter(...outcomes: OutcomeName[]): BalancePolicyStatus {
   return outcomes.reduce<BalancePolicyStatus>(
     (status, outcome) => withTargetOutcome(status, 'pve2', { outcome, message: '', endTime: NOW }),
     {},
@@ -43,7 +43,7 @@ describe('a target of migrations that fail', () => {
     expect(restMinutes(statusAfter('Failed'))).to.equal(0);
     expect(restMinutes(statusAfter('Failed', 'Refused'))).to.equal(10);
     expect(restMinutes(statusAfter('Failed', 'Unknown', 'Failed'))).to.equal(20);
-    expect(restMinutes(statusAfter(...Array<Outcome>(12).fill('Failed')))).to.equal(360);
+    expect(restMinutes(statusAfter(...Array<OutcomeName>(12).fill('Failed')))).to.equal(360);
   });
 
   it('is reset by a success, and unaffected by unrelated outcomes', () => {

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import type { HistoryEntry } from '../../../../src/api/generated/balance-policy.ts';
 import { failureBackoff } from '../../../../src/migrations/record/failure-backoff.ts';
-import type { Outcome } from '../../../../src/migrations/record/migration-record.ts';
+import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
 
 const NOW = Date.UTC(2026, 6, 1);
 
 /** Builds a history from outcomes, newest first. */
-function history(...outcomes: Outcome[]): { readonly history: readonly HistoryEntry[] } {
+function history(...outcomes: OutcomeName[]): { readonly history: readonly HistoryEntry[] } {
   return {
     history: outcomes.map((outcome, index) => ({
       id: String(index),
@@ -21,7 +21,7 @@ function history(...outcomes: Outcome[]): { readonly history: readonly HistoryEn
   };
 }
 
-function pauseMinutes(...outcomes: Outcome[]): number | undefined {
+function pauseMinutes(...outcomes: OutcomeName[]): number | undefined {
   const pause = failureBackoff(history(...outcomes), NOW);
   return pause && (pause.until - NOW) / 60_000;
 }
@@ -31,7 +31,7 @@ describe('the backoff of a policy whose migrations fail', () => {
     expect(pauseMinutes('Failed', 'Failed')).to.equal(undefined);
     expect(pauseMinutes('Failed', 'Refused', 'Unknown')).to.equal(10);
     expect(pauseMinutes('Failed', 'Failed', 'Failed', 'Failed')).to.equal(20);
-    expect(pauseMinutes(...Array<Outcome>(20).fill('Failed'))).to.equal(360);
+    expect(pauseMinutes(...Array<OutcomeName>(20).fill('Failed'))).to.equal(360);
   });
 
   it('does not start while all failures are of one target, which is avoided then', () => {
