@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises';
+import { NEVER_ABORTED } from '../lib/abort.ts';
 import { orInvalidInput, usageError } from '../lib/errors.ts';
 import { WITHOUT_VM_MIGRATE } from '../proxmox/access/read-only-user.ts';
 import { recordSnapshot } from '../proxmox/snapshots/record-snapshot.ts';
@@ -53,9 +54,7 @@ Examples:
     const setUp = await readSetUp(values, io);
     const policy =
       values.policy === undefined ? setUp.configuredPolicy : await readPolicyFile(values.policy, io);
-    const recorded = await withSetUpCluster(setUp, io, ({ client }, signal) =>
-      recordSnapshot(client, signal),
-    );
+    const recorded = await withSetUpCluster(setUp, io, ({ client }) => recordSnapshot(client, NEVER_ABORTED));
     const errors = Object.entries(recorded.errors ?? {});
     if (errors.some(([path, { code }]) => code === 'Forbidden' && path.endsWith('/migrate'))) {
       io.stderr.write(`cslb: ${WITHOUT_VM_MIGRATE}\n`);

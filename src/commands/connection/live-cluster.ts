@@ -50,7 +50,7 @@ const REQUEST_TIMEOUT_MS = 35_000;
 export async function withLiveCluster<T>(
   settings: ConnectionSettings,
   io: CommandIo,
-  use: (cluster: LiveCluster, signal: AbortSignal) => Promise<T>,
+  use: (cluster: LiveCluster) => Promise<T>,
   { purpose = 'Look', isQuiet = false }: LiveOptions = {},
 ): Promise<T> {
   const connection = backendOf(settings) === 'https' ? await readConnection(settings, io) : undefined;
@@ -75,7 +75,7 @@ export async function withLiveCluster<T>(
     );
     if (missing.length > 0) throw new MissingPrivilegesError(missing);
     const [name = ''] = probed.identity.split('/');
-    return await use({ name, client, probe: probed, endProgress: progress.end }, NEVER_ABORTED);
+    return await use({ name, client, probe: probed, endProgress: progress.end });
   } catch (error) {
     // Add no advice if a proxy is used, because `withAdvice` needs to resolve and contact the nodes directly.
     throw connection && connection.proxy === undefined ? await withAdvice(error, connection) : error;

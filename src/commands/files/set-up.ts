@@ -85,17 +85,17 @@ function withoutOtherSecret(settings: ConnectionSettings, tokenId: string | unde
 export async function withSetUpCluster<T>(
   { connection, configFile }: SetUp,
   io: CommandIo,
-  use: (cluster: LiveCluster, signal: AbortSignal) => Promise<T>,
+  use: (cluster: LiveCluster) => Promise<T>,
 ): Promise<T> {
   if (configFile === undefined) return withLiveCluster(connection, io, use);
   const announce = (cluster: string) =>
     io.stderr.write(`${fitTerminal(io, 'stderr', `Using ${cluster} from ${nameOf(configFile)}.`)}\n`);
   let isConnected = false;
   try {
-    return await withLiveCluster(connection, io, (cluster, signal) => {
+    return await withLiveCluster(connection, io, (cluster) => {
       isConnected = true;
       announce(`cluster ${cluster.name}`);
-      return use(cluster, signal);
+      return use(cluster);
     });
   } finally {
     if (!isConnected) announce('the connection');

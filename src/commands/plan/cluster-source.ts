@@ -2,6 +2,7 @@ import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import { findUnhonouredTags } from '../../balancing/diagnostics/unhonoured-tags.ts';
 import type { StrategyName } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
 import { type AllowanceTerms, POLICY_ALLOWANCES } from '../../presentation/movability-summary.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
@@ -152,7 +153,7 @@ export async function withLoadedCluster<T>(
   const useLoaded = (cluster: LoadedCluster) =>
     use({ ...withPolicy(cluster, source, options), onSearching: createSearchProgress(io) });
   if (source.snapshot !== undefined) return useLoaded(await readSnapshot(source.snapshot, io));
-  return withSetUpCluster(source, io, async (live, signal) => useLoaded(await readLiveCluster(live, signal)));
+  return withSetUpCluster(source, io, async (live) => useLoaded(await readLiveCluster(live, NEVER_ABORTED)));
 }
 
 /** Like `withLoadedCluster`, for a command that has `inspectionOptions`. It warns about tags that have no effect. */

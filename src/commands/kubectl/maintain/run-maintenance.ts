@@ -37,6 +37,9 @@ export interface MaintenanceOrder {
   readonly asks: boolean;
 }
 
+const BLOCKED =
+  'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.';
+
 /** Previews a maintenance, asks once, creates it and follows it. */
 export async function runMaintenance(
   session: MaintenanceSession,
@@ -44,6 +47,7 @@ export async function runMaintenance(
 ): Promise<ExitCode> {
   const { io, client, namespace } = session;
   const { spec, goal } = order;
+  const reboots = rebootsNodes(spec.action);
   const all = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
   const begun = all.find((each) => isUnderWay(each, spec));
   if (begun && (goal === 'Start' || goal === 'Watch')) {
@@ -54,7 +58,7 @@ export async function runMaintenance(
   await deleteAbandonedDrafts(session, all);
   io.stderr.write('Asking the operator for a preview…\n');
   // A draft selects every named node, whatever the clocks say.
-  const everyNode = rebootsNodes(spec.action) ? ({ onlyIf: 'Always' } as const) : {};
+  const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
   const wish = { spec, accepted: order.accepted, mayInheritRestarts: await mayInheritRestarts(session) };
   const proposal = await propose(wish, (each) => previewOf(session, { ...each, ...everyNode }));
   const { preview } = proposal;
@@ -64,24 +68,19 @@ export async function runMaintenance(
     isTerminal: goal === 'Export' ? io.isStderrTerminal : io.isTerminal,
   });
   const isBlocked = preview.blockers.some(needsPerson);
+  const subject = reboots
+    ? `These nodes of ${spec.clusterRef.name} reboot, one at a time:`
+    : `This node of ${spec.clusterRef.name} is drained:`;
   write(sink, [
-    noteLines([
-      rebootsNodes(spec.action)
-        ? `These nodes of ${spec.clusterRef.name} reboot, one at a time:`
-        : `This node of ${spec.clusterRef.name} is drained:`,
-    ]),
+    noteLines([subject]),
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
     noteLines(alternatives(proposal, order)),
-    isBlocked
-      ? noteLines([
-          'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.',
-        ])
-      : [],
+    isBlocked ? noteLines([BLOCKED]) : [],
   ]);
   const name = nameOf(spec, preview.time);
-  const once = rebootsNodes(spec.action) ? oneRound(preview.time) : {};
+  const once = reboots ? oneRound(preview.time) : {};
   const complete = { ...spec, ...once, ...proposal.settings };
   if (goal === 'Export')
     io.stdout.write(stringify(manifestOf(session, { name }, complete), { version: '1.1' }));

@@ -1,3 +1,4 @@
+import { unique } from '../../../lib/collections.ts';
 import { usageError } from '../../../lib/errors.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { similarName } from '../../../lib/text/similar-name.ts';
@@ -28,7 +29,7 @@ export function findVmid(text: string, guests: readonly NamedGuest[], isComplete
   const isVmid = /^[1-9]\d{2,8}$/.test(text);
   // Match VMIDs before names, because one guest's name may equal another guest's VMID.
   if (isVmid && guests.some(({ vmid }) => vmid === Number(text))) return Number(text);
-  const vmids = [...new Set(guests.filter(({ name }) => name === text).map(({ vmid }) => vmid))];
+  const vmids = unique(guests.filter(({ name }) => name === text).map(({ vmid }) => vmid));
   if (vmids.length > 1) {
     throw usageError(`several guests are called '${text}': name one by its VMID, ${vmids.join(', ')}.`);
   }
@@ -44,7 +45,7 @@ export function findVmid(text: string, guests: readonly NamedGuest[], isComplete
 
 /** Returns the names that contain the text, or else the closest spelling. */
 function similarNames(text: string, guests: readonly NamedGuest[]): readonly string[] {
-  const names = [...new Set(guests.flatMap(({ name }) => name ?? []))];
+  const names = unique(guests.flatMap(({ name }) => name ?? []));
   const containing = names.filter((name) => name.toLowerCase().includes(text.toLowerCase()));
   return containing.length > 0 ? containing : present([similarName(text, names)]);
 }

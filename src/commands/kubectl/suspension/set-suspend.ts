@@ -4,6 +4,7 @@ import { isStopped, isSuspended } from '../../../api/suspension.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import type { Clock } from '../../../lib/clock.ts';
+import { indexBy } from '../../../lib/collections.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { isManagedByTool, isSuspendedByTool } from '../../../resources/deployment-tools.ts';
@@ -114,7 +115,7 @@ export async function awaitConfirmation(
       if (!isOperatorError(error)) throw error;
       return [];
     });
-    const latest = new Map(listed.map((object) => [objectKey(object), object]));
+    const latest = indexBy(listed, objectKey);
     objects = objects.map((object) => latest.get(objectKey(object)) ?? object);
   }
   return objects;

@@ -3,6 +3,7 @@ import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { exponentialBackoff } from '../../../lib/backoff.ts';
+import { indexBy } from '../../../lib/collections.ts';
 import { invalidInput, isOperatorError, messageOf, type OperatorError } from '../../../lib/errors.ts';
 import { createConcurrencyLimit } from '../../../proxmox/client/concurrency-limit.ts';
 import { BALANCE_POLICIES, NODE_MAINTENANCES } from '../../../resources/kinds.ts';
@@ -146,7 +147,7 @@ async function setSuspendOnKind(request: PolicyRequest, kind: ResourceKind, susp
   const latest = suspend
     ? await awaitConfirmation(accepted, () => list(listed.isPartial), io.clock)
     : accepted;
-  const byKey = new Map(latest.map((object) => [objectKey(object), object]));
+  const byKey = indexBy(latest, objectKey);
   const results = patched.map((result): Result => {
     const object = byKey.get(objectKey(result.object));
     return object ? { object, error: whyNotAsRequested(object, suspend) } : result;
