@@ -13,6 +13,7 @@ import { runCslb } from '../../../support/commands/run-cslb.ts';
 describe('a web UI that cannot start', () => {
   let folder: string;
   let server: Server;
+  let httpStatus: number;
 
   async function refusal(args: readonly string[], kubeconfig: string): Promise<string> {
     const io = recordedIo({ env: { KUBECONFIG: kubeconfig } });
@@ -21,11 +22,34 @@ describe('a web UI that cannot start', () => {
     return io.written.stderr;
   }
 
+  /** Returns a kubeconfig for an API server that answers every request with this status. */
+  function kubeconfigFor(status: number): string {
+    httpStatus = status;
+    const { port } = server.address() as AddressInfo;
+    const config = {
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': 'lab',
+      clusters: [{ name: 'lab', cluster: { server: `http://127.0.0.1:${port}` } }],
+      users: [{ name: 'me', user: { token: 'secret' } }],
+      contexts: [{ name: 'lab', context: { cluster: 'lab', user: 'me' } }],
+    };
+    const file = join(folder, 'config');
+    writeFileSync(file, JSON.stringify(config));
+    return file;
+  }
+
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'cslb-ui-'));
     server = createServer((_, response) => {
-      const status = { kind: 'Status', apiVersion: 'v1', status: 'Failure', message: 'not found', code: 404 };
-      response.writeHead(404, { 'content-type': 'application/json' }).end(JSON.stringify(status));
+      const status = {
+        kind: 'Status',
+        apiVersion: 'v1',
+        status: 'Failure',
+        message: 'refused',
+        code: httpStatus,
+      };
+      response.writeHead(httpStatus, { 'content-type': 'application/json' }).end(JSON.stringify(status));
     });
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -44,20 +68,13 @@ describe('a web UI that cannot start', () => {
   });
 
   it('reports that the operator is not installed', async () => {
-    const { port } = server.address() as AddressInfo;
-    const config = {
-      apiVersion: 'v1',
-      kind: 'Config',
-      'current-context': 'lab',
-      clusters: [{ name: 'lab', cluster: { server: `http://127.0.0.1:${port}` } }],
-      users: [{ name: 'me', user: { token: 'secret' } }],
-      contexts: [{ name: 'lab', context: { cluster: 'lab', user: 'me' } }],
-    };
-    const file = join(folder, 'config');
-    writeFileSync(file, JSON.stringify(config));
-    expect(await refusal(['--namespace', 'lab'], file)).to.equal(
+    expect(await refusal(['--namespace', 'lab'], kubeconfigFor(404))).to.equal(
       'kubectl cslb: this Kubernetes cluster does not know BalancePolicies: install the operator first (docs/guides/install.md), or choose another --context.\n',
     );
+  });
+
+  it('asks for a new login if Kubernetes rejects the old one, also without --namespace', async () => {
+    expect(await refusal([], kubeconfigFor(401))).to.include('does not accept your login');
   });
 
   it('rejects an invalid port before it reads anything', async () => {
