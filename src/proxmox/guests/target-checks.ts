@@ -88,13 +88,12 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     ]);
     const { unverifiedNodes, hiddenNetworks } = networks;
     const hasFailed = (target: string) => failedNodes.has(target) || failedNodes.has(guest.node);
-    const ties = [
-      ...knownOutages.merge(guest, [...networks.ties, ...snippets, ...backups], hasFailed),
-      ...hostResourceTies(keysOf(guest.type, config, 'HostResource'), targets),
-    ];
+    const found = { ...networks, ties: [...networks.ties, ...snippets, ...backups] };
+    const known = knownOutages.merge(guest, found, hasFailed);
+    const ties = [...known.ties, ...hostResourceTies(keysOf(guest.type, config, 'HostResource'), targets)];
     return {
       // A network comes first, because the failover check is certain of it, but not of a machine version.
-      lacks: [...knownOutages.mergeLacks(guest, networks), ...tooOld],
+      lacks: [...known.lacks, ...tooOld],
       ...(ties.length > 0 && { ties }),
       ...(unverifiedNodes.length > 0 && { unverifiedNodes }),
       ...(hiddenNetworks.length > 0 && { hiddenNetworks }),

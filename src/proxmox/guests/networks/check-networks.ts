@@ -1,10 +1,10 @@
 import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
 import { apiPath } from '../../responses/reader.ts';
 import { DECIMAL, list, object, text } from '../../responses/schema.ts';
-import { type CachedReader, parsedOnce } from '../response-cache.ts';
+import { type CachedReader, type CachedResponse, parsedOnce } from '../response-cache.ts';
 import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
 import { type BridgeReading, bridgeOf } from './bridge.ts';
-import { type CardFacts, DEFAULT_MTU, judgeCard, type Zone } from './judge-card.ts';
+import { type CardFacts, DEFAULT_MTU, judgeCard, type Presence, type Zone } from './judge-card.ts';
 import type { NetworkCard } from './network-card.ts';
 import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
 
@@ -25,7 +25,7 @@ const zonesIn = parsedOnce(
 
 export interface NetworkFindings {
   /** The networks that do not work on a target, the worst effect first. */
-  readonly lacks: readonly UnmetRequirement[];
+  readonly lacks: readonly Extract<UnmetRequirement, { kind: 'Network' }>[];
   readonly ties: readonly NodeTie[];
   readonly unverifiedNodes: readonly string[];
   readonly hiddenNetworks: readonly string[];
@@ -98,8 +98,9 @@ async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: Ne
     zone.kind === 'OnBridge' ? await readBridges(zone.bridge, zone.mtu ?? mtu, context) : [];
   const facts = bridges.map((target, at): CardFacts => {
     const uplink = sourceUplink && { source: sourceUplink, target: uplinks[at] ?? 'Failed' };
-    const presence = uplink?.target === 'Failed' && presences[at] === 'Present' ? 'Unknown' : presences[at];
-    return { source, target, presence: presence ?? 'Unknown', zone, uplink };
+    const presence = presences[at] ?? 'Unread';
+    const isUplinkUnread = presence === 'Present' && uplink?.target === 'Failed';
+    return { source, target, presence: isUplinkUnread ? 'Unread' : presence, zone, uplink };
   });
   return { facts, isHidden: seenZone === undefined };
 }
@@ -143,22 +144,29 @@ async function readPresences(
   source: BridgeReading,
   bridges: readonly BridgeReading[],
   { guest, targets, cached }: NetworkContext,
-): Promise<readonly CardFacts['presence'][]> {
+): Promise<readonly Presence[]> {
   async function readLists(nodes: readonly string[]) {
     const lists = await cached.ofNodes(nodes, '/network', { type: 'any_bridge' });
-    return new Map(lists.map((each) => [each.node, interfacesIn(each)?.has(network)]));
+    return new Map(lists.map((each) => [each.node, presenceIn(each, network)]));
   }
-  const isListed = await readLists(targets.filter((_, at) => bridges[at] === 'Missing'));
-  // A network is absent only if the guest's own node shows it. Otherwise, it is merely hidden from this user.
-  const isVisible =
-    source === 'Missing' && [...isListed.values()].includes(false)
+  const listed = await readLists(targets.filter((_, at) => bridges[at] === 'Missing'));
+  const onSource =
+    source === 'Missing' && [...listed.values()].includes('Absent')
       ? (await readLists([guest.node])).get(guest.node)
-      : typeof source === 'object';
+      : undefined;
   return targets.map((node, at) => {
-    if (bridges[at] === 'Failed') return 'Unknown';
-    if (bridges[at] !== 'Missing' || isListed.get(node)) return 'Present';
-    return isListed.get(node) === false && isVisible ? 'Absent' : 'Unknown';
+    const presence = bridges[at] === 'Failed' ? 'Unread' : (listed.get(node) ?? 'Present');
+    // A network is absent only if the guest's own node shows it. Otherwise, it may be hidden from this user.
+    if (presence !== 'Absent' || typeof source === 'object' || onSource === 'Present') return presence;
+    return source === 'Failed' || onSource === 'Unread' ? 'Unread' : 'Hidden';
   });
+}
+
+function presenceIn(interfaceList: CachedResponse, network: string): Presence {
+  if (interfaceList.kind === 'Unavailable') return 'Hidden';
+  const names = interfacesIn(interfaceList);
+  if (names === undefined) return 'Unread';
+  return names.has(network) ? 'Present' : 'Absent';
 }
 
 const OTHER_ZONE: Zone = { kind: 'Other' };

@@ -34,10 +34,12 @@ export type Zone =
       readonly mtu: number | undefined;
     };
 
+/** Whether a node has a bridge or VNet of some name. It is `Hidden` if the user may not see the answer. */
+export type Presence = 'Present' | 'Absent' | 'Hidden' | 'Unread';
+
 /** What is known about a card's network on one target. */
 export interface CardFacts extends NetworkPair {
-  /** Whether the target has a bridge or VNet of that name. */
-  readonly presence: 'Present' | 'Absent' | 'Unknown';
+  readonly presence: Presence;
   readonly zone: Zone;
   /** The bridge of an `OnBridge` zone. */
   readonly uplink: NetworkPair | undefined;
@@ -53,7 +55,9 @@ const UNTAGGED = parseVlans(1);
 export function judgeCard(card: NetworkCard, facts: CardFacts): CardVerdict {
   if (facts.presence === 'Absent') return { lack: { network: card.network } };
   const verdict = facts.source === 'Missing' ? judgeVnet(card, facts) : judgeBridge(card, facts);
-  return facts.presence === 'Unknown' ? { ...verdict, isUnverified: true } : verdict;
+  if (facts.presence === 'Present') return verdict;
+  const isUnread = facts.presence === 'Unread' && card.isPluggedIn;
+  return { ...(isUnread && { tie: unreadable(card.network) }), ...verdict, isUnverified: true };
 }
 
 function judgeVnet(card: NetworkCard, { zone, uplink }: CardFacts): CardVerdict {
@@ -76,7 +80,7 @@ function judgeVnet(card: NetworkCard, { zone, uplink }: CardFacts): CardVerdict 
 }
 
 function judgeBridge(card: NetworkCard, pair: NetworkPair): CardVerdict {
-  if (pair.target === 'Missing') return {};
+  if (pair.target === 'Missing' && pair.source !== 'Failed') return {};
   const [source, target] = [pair.source, pair.target].map((each) =>
     typeof each === 'object' ? each : undefined,
   );

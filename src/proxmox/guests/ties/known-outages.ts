@@ -1,63 +1,57 @@
-import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
+import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
 import type { GuestOnNode } from '../../responses/guest-responses.ts';
 import type { NetworkFindings } from '../networks/check-networks.ts';
 
+type Findings = Pick<NetworkFindings, 'lacks' | 'ties'>;
+
 /**
- * Remembers each guest's ties (dependencies on its node) that are certain to cause an outage if the guest
- * migrates. Without this record, one failed request could make such a tie look uncertain. A node drain
- * ignores uncertain ties, and would migrate the guest.
+ * Remembers the networks that targets lack, and the ties (dependencies on its node) that are certain to cause
+ * an outage if a guest migrates. Without this record, one failed request could make them look uncertain. A node
+ * drain ignores uncertain ties, and would migrate the guest.
  */
 export function createKnownOutages() {
-  const outages = new Map<string, readonly NodeTie[]>();
-  const networkLacks = new Map<string, readonly UnmetRequirement[]>();
+  const known = new Map<string, Findings>();
   const keyOf = ({ vmid, node }: GuestOnNode) => `${vmid} ${node}`;
   return {
     /** Forgets the guests that have moved or are gone. */
     retain(guests: readonly GuestOnNode[]): void {
-      if (outages.size + networkLacks.size === 0) return;
+      if (known.size === 0) return;
       const present = new Set(guests.map(keyOf));
-      for (const known of [outages, networkLacks]) {
-        for (const key of known.keys()) if (!present.has(key)) known.delete(key);
+      for (const key of known.keys()) if (!present.has(key)) known.delete(key);
+    },
+    /** Returns `found`, plus the remembered findings that could not be confirmed because a request failed. */
+    merge(
+      guest: GuestOnNode,
+      found: Omit<NetworkFindings, 'hiddenNetworks'>,
+      hasFailed: (target: string) => boolean,
+    ): Findings {
+      const { lacks: oldLacks = [], ties: oldTies = [] } = known.get(keyOf(guest)) ?? {};
+      const tiesOn = (target: string, kind: NodeTie['kind']) =>
+        found.ties.filter((tie) => tie.kind === kind && tie.nodes.includes(target));
+      function isLackInDoubt({ node, network }: NetworkFindings['lacks'][number]): boolean {
+        const isUnverified =
+          found.unverifiedNodes.includes(node) || tiesOn(node, 'LocalNetwork').some(isUnread);
+        return isUnverified && !found.lacks.some((lack) => lack.node === node && lack.network === network);
       }
-    },
-    /** Returns the networks that targets lack, including what was known of targets that are unreadable now. */
-    mergeLacks(guest: GuestOnNode, { lacks, ties, unverifiedNodes }: NetworkFindings) {
-      const unread = new Set([
-        ...unverifiedNodes,
-        ...ties.flatMap(({ harm, nodes }) => (harm === 'Unread' ? nodes : [])),
-      ]);
-      for (const { node } of lacks) unread.delete(node);
-      const all = [
-        ...lacks,
-        ...(networkLacks.get(keyOf(guest)) ?? []).filter(({ node }) => unread.has(node)),
-      ];
-      if (all.length > 0) networkLacks.set(keyOf(guest), structuredClone(all));
-      else networkLacks.delete(keyOf(guest));
-      return all;
-    },
-    /**
-     * Returns the ties in `found`, plus any remembered outage ties that could not be confirmed this time
-     * because a request failed.
-     */
-    merge(guest: GuestOnNode, found: readonly NodeTie[], hasFailed: (target: string) => boolean) {
-      const isInDoubt = ({ kind }: NodeTie, target: string) => {
-        if (!hasFailed(target)) return false;
-        const sameKind = found.filter((tie) => tie.kind === kind && tie.nodes.includes(target));
-        return sameKind.length > 0 && !sameKind.some(isOutage);
-      };
-      const hidden = (outages.get(keyOf(guest)) ?? [])
-        .map((tie) => ({ ...tie, nodes: tie.nodes.filter((target) => isInDoubt(tie, target)) }))
+      function isTieInDoubt({ kind }: NodeTie, target: string): boolean {
+        const sameKind = tiesOn(target, kind);
+        return !sameKind.some(isOutage) && sameKind.some((tie) => isUnread(tie) || hasFailed(target));
+      }
+      const hidden = oldTies
+        .map((tie) => ({ ...tie, nodes: tie.nodes.filter((target) => isTieInDoubt(tie, target)) }))
         .filter(({ nodes }) => nodes.length > 0);
-      const ties = [...hidden, ...found];
+      const lacks = [...oldLacks.filter(isLackInDoubt), ...found.lacks];
+      const ties = [...hidden, ...found.ties];
+      const outages = ties.filter(isOutage);
       // Make a deep copy. In V8, a substring keeps its source string alive, here the guest's whole
       // configuration.
-      if (ties.some(isOutage)) outages.set(keyOf(guest), structuredClone(ties.filter(isOutage)));
-      else outages.delete(keyOf(guest));
-      return ties;
+      if (lacks.length + outages.length > 0)
+        known.set(keyOf(guest), structuredClone({ lacks, ties: outages }));
+      else known.delete(keyOf(guest));
+      return { lacks, ties };
     },
   };
 }
 
-function isOutage({ harm }: NodeTie): boolean {
-  return harm === 'Outage';
-}
+const isOutage = ({ harm }: NodeTie) => harm === 'Outage';
+const isUnread = ({ harm }: NodeTie) => harm === 'Unread';

@@ -118,6 +118,17 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
     });
   }
 
+  it("remains an outage while the target's bridge is malformed", async () => {
+    const responses: Fields = {
+      '/nodes/pve1/network/net': uplink,
+      '/nodes/pve2/network/net': { bridge_ports: 'none' },
+    };
+    const check = checker(responses, NETWORKED);
+    await check();
+    responses['/nodes/pve2/network/net'] = { bridge_ports: 1 };
+    expect((await check(60_000, { target: 'pve2' })).ties?.[0]?.harm).to.equal('Outage');
+  });
+
   for (const [title, options, source, target, harm] of [
     ['a target that lists no VLANs', 'tag=30', aware, { ...aware, bridge_vids: undefined }, 'Possible'],
     ['VLAN 1 and a target that would tag it', 'tag=1', aware, uplink, 'Possible'],
@@ -189,6 +200,41 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
       expect(await harmOf({ ...vnet, '/cluster/sdn/zones': zones }, NETWORKED)).to.equal(harm);
     });
   }
+
+  const listed = [{ iface: 'net' }];
+  for (const [title, [source, sourceList], [target, targetList]] of [
+    ['a bridge that the target lacks, if its VNets fail', [uplink, []], [MISSING, FAILS]],
+    ['a bridge that the target lacks, if the source fails', [FAILS, []], [MISSING, []]],
+    ['a VNet of the target, if the source fails', [FAILS, []], [MISSING, listed]],
+    ['a VNet, if the target fails', [MISSING, listed], [FAILS, FAILS]],
+    ["a VNet that the target lacks, if the source's VNets fail", [MISSING, FAILS], [MISSING, []]],
+  ] as const) {
+    it(`is Unread with ${title}`, async () => {
+      const responses = {
+        ...vnet,
+        '/cluster/sdn/zones': [{ zone: 'z', type: 'vxlan' }],
+        '/nodes/pve1/network/net': source,
+        '/nodes/pve1/network': sourceList,
+        '/nodes/pve2/network/net': target,
+        '/nodes/pve2/network': targetList,
+      };
+      expect(await harmOf(responses, NETWORKED)).to.equal('Unread');
+    });
+  }
+
+  it("keeps a missing VLAN while its bridge is unreadable, although another card's MTU is too large", async () => {
+    const responses: Fields = {
+      '/nodes/pve1/network/net': aware,
+      '/nodes/pve2/network/net': { ...aware, bridge_vids: '10' },
+      '/nodes/pve1/network/jumbo': { ...uplink, mtu: 9000 },
+      '/nodes/pve2/network/jumbo': uplink,
+    };
+    const check = checker(responses, { net0: 'bridge=net,tag=30', net1: 'virtio,bridge=jumbo,mtu=1' });
+    const { lacks } = await check();
+    expect(lacks).to.have.lengthOf(2);
+    responses['/nodes/pve2/network/net'] = FAILS;
+    expect((await check(60_000, { target: 'pve2' })).lacks).to.deep.equal(lacks);
+  });
 
   it("rules out a target that lacks the outer VLAN of a QinQ zone, whatever the VNet's own tag", async () => {
     const { lacks } = await checker(
