@@ -1,9 +1,10 @@
 import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
+import { groupPairs } from '../../../balancing/model/order.ts';
 import { apiPath } from '../../responses/reader.ts';
 import { DECIMAL, list, object, text } from '../../responses/schema.ts';
 import { type CachedReader, type CachedResponse, parsedOnce } from '../response-cache.ts';
 import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
-import { type BridgeReading, bridgeOf } from './bridge.ts';
+import { type Bridge, type BridgeReading, bridgeOf } from './bridge.ts';
 import { type CardFacts, DEFAULT_MTU, judgeCard, type Presence, type Zone } from './judge-card.ts';
 import type { NetworkCard } from './network-card.ts';
 import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
@@ -114,22 +115,30 @@ async function readBridges(
   mtu: number | undefined,
   { guest, targets, cached }: NetworkContext,
 ) {
-  const responses = await cached.ofNodes([guest.node, ...targets], apiPath('network', name));
-  const bridges = responses.map(bridgeOf);
+  const nodes = [guest.node, ...targets];
+  const bridges = (await cached.ofNodes(nodes, apiPath('network', name))).map(bridgeOf);
   const [source] = bridges;
-  if ((mtu ?? 0) <= DEFAULT_MTU || typeof source !== 'object' || source.mtu !== undefined) return bridges;
-  return Promise.all(responses.map((each) => withPortMtu(bridgeOf(each), each.node, cached)));
+  if ((mtu ?? 0) <= DEFAULT_MTU || !hasNoMtu(source)) return bridges;
+  const nodesByDevice = groupPairs(
+    nodes.flatMap((node, at) => {
+      const bridge = bridges[at];
+      return hasNoMtu(bridge) ? bridge.devices.map((device) => [device, node] as const) : [];
+    }),
+  );
+  const reads = [...nodesByDevice].map(([device, users]) =>
+    cached.ofNodes(users, apiPath('network', device)),
+  );
+  const portsByNode = Map.groupBy((await Promise.all(reads)).flat(), ({ node }) => node);
+  return bridges.map((bridge, at) => withPortMtu(bridge, portsByNode.get(nodes[at] ?? '')?.map(bridgeOf)));
 }
 
-/** Gives a bridge without an MTU the smallest one of its ports, if each of them has one. */
-async function withPortMtu(
-  bridge: BridgeReading,
-  node: string,
-  cached: CachedReader,
-): Promise<BridgeReading> {
-  if (typeof bridge !== 'object' || bridge.mtu !== undefined || bridge.devices.length === 0) return bridge;
-  const reads = bridge.devices.map((device) => cached.ofNode(node, apiPath('network', device)));
-  const ports = (await Promise.all(reads)).map(bridgeOf);
+function hasNoMtu(bridge: BridgeReading | undefined): bridge is Bridge & { readonly mtu: undefined } {
+  return typeof bridge === 'object' && bridge.mtu === undefined;
+}
+
+/** Gives a bridge the smallest MTU of its ports, if they were read and each of them has one. */
+function withPortMtu(bridge: BridgeReading, ports: readonly BridgeReading[] | undefined): BridgeReading {
+  if (typeof bridge !== 'object' || ports === undefined) return bridge;
   if (ports.includes('Failed')) return 'Failed';
   const mtus = ports.flatMap((port) => (typeof port === 'object' ? (port.mtu ?? []) : []));
   return mtus.length === ports.length ? { ...bridge, mtu: Math.min(...mtus) } : bridge;

@@ -23,12 +23,12 @@ export function parseVlans(list: string | number = ''): VlanSet {
 
 /** Formats a set, such as `10, 100-199`. */
 export function formatVlans(set: VlanSet): string {
-  const runs = [...set.toString(2)].reverse().join('').matchAll(/1+/g);
-  return abbreviateList(
-    [...runs].map(({ index, 0: { length } }) =>
-      length === 1 ? `${index}` : `${index}-${index + length - 1}`,
-    ),
-  );
+  const bits = set.toString(2);
+  const runs = [...bits.matchAll(/1+/g)].map(({ index, 0: { length } }) => {
+    const last = bits.length - 1 - index;
+    return length === 1 ? `${last}` : `${last - length + 1}-${last}`;
+  });
+  return abbreviateList(runs.reverse());
 }
 
 export function hasSeveralVlans(set: VlanSet): boolean {

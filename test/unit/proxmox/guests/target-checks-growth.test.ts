@@ -7,7 +7,7 @@ import { cluster, guest, node } from '../../../support/balancing/cluster-model.t
 import { fakeReader } from '../../../support/proxmox-api/fake-reader.ts';
 
 const GUESTS_PER_NODE = 10;
-const CONFIG = { net0: 'bridge=vmbr0', net1: 'bridge=vnet', hookscript: 'local:snippets/a' };
+const CONFIG = { net0: 'virtio,bridge=vmbr0,mtu=9000', net1: 'bridge=vnet', hookscript: 'local:snippets/a' };
 const MISSING = new ProxmoxError('InvalidRequest', 'no such interface', {
   status: 400,
   text: '',
@@ -37,6 +37,7 @@ async function workFor(nodeCount: number) {
       names.flatMap((name) => [
         [`/nodes/${name}/capabilities/qemu/machines`, [counted({ version: '10.1' })]],
         [`/nodes/${name}/network/vmbr0`, counted({ bridge_ports: 'eno1' })],
+        [`/nodes/${name}/network/eno1`, counted({ type: 'eth', mtu: 9000 })],
         [`/nodes/${name}/network/vnet`, MISSING],
         [`/nodes/${name}/network`, [counted({ iface: 'vnet' })]],
         [`/nodes/${name}/storage/local/content`, [counted({ volid: CONFIG.hookscript })]],
