@@ -37,12 +37,12 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   const targetChecks = createTargetChecks(recorder);
   targetChecks.setCluster(inventory.cluster);
   const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));
-  await Promise.all(guests.map((guest) => examineGuest(recorder, guest, signal, targetChecks)));
+  const user = createReadOnlyUser(recorder);
+  await Promise.all(guests.map((guest) => examineGuest(user.reader, guest, signal, targetChecks)));
   // Examine locked guests again, using only their configuration, as the failover check does. Proxmox rejects
   // the precondition request for a locked guest.
-  const { configReader } = createReadOnlyUser(recorder);
   const locked = guests.filter(({ lock }) => lock !== undefined);
-  await Promise.all(locked.map((guest) => examineGuest(configReader, guest, signal, targetChecks)));
+  await Promise.all(locked.map((guest) => examineGuest(user.configReader, guest, signal, targetChecks)));
   await readFailoverFacts(bind(recorder, signal), inventory);
   return { times, responses, errors };
 }

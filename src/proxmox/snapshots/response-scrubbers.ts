@@ -93,6 +93,12 @@ const haRule = record({
   errors: byFixedKey(() => 1),
 });
 
+const datacenterOptions = record({
+  ...keep('crs'),
+  'tag-style': record(keep('case-sensitive')),
+  ha: record(keep('shutdown_policy')),
+});
+
 const nodeStatus = record({
   ...keep('pveversion'),
   cpuinfo: record(keep('model', 'flags', 'mhz')),
@@ -238,7 +244,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
     listOf((entry, rename) => (Object(entry).type === 'cluster' ? clusterEntry : member)(entry, rename)),
   ],
   [/^\/cluster\/tasks$/, listOf(task)],
-  [/^\/cluster\/options$/, record({ ...keep('crs'), 'tag-style': record(keep('case-sensitive')) })],
+  [/^\/cluster\/options$/, datacenterOptions],
   [/^\/cluster\/replication$/, listOf(record({ ...keep('remove_job'), target: node, source: node }))],
   [/^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/, record(keep('reported-model', 'flags'))],
   [/^\/cluster\/backup$/, listOf(backupJob)],

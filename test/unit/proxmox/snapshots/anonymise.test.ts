@@ -19,6 +19,11 @@ describe('an anonymised snapshot', () => {
     });
   });
 
+  it("keeps HA's shutdown policy, on which the preview of a reboot depends", () => {
+    const options = { '/cluster/options': { ha: { shutdown_policy: 'migrate' } } };
+    expect(scrubbed(options)).to.deep.equal(options);
+  });
+
   it('distinguishes tasks with warnings from failed ones', () => {
     const tasks = (...statuses: string[]) => ({ '/cluster/tasks': statuses.map((status) => ({ status })) });
     expect(scrubbed(tasks('WARNINGS: 2', 'WARNINGS: acme'))).to.deep.equal(tasks('WARNINGS: 2', 'failed'));
