@@ -1,4 +1,5 @@
 import { exponentialBackoff, withJitter } from '../../lib/backoff.ts';
+import { getOrCreate, unique } from '../../lib/collections.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import {
   createMemoryBudget,
@@ -146,12 +147,6 @@ export function createClient(parts: ClientParts): ProxmoxClient {
     return errorOf(response, authentication.user, redaction.clean);
   }
 
-  /** Rejects a response that echoes a secret, because parts of responses end up in messages. */
-  function rejectEchoedSecret(response: HttpResponse): void {
-    if (redaction.containsSecret(response.body))
-      throw notProxmoxError(response, 'it echoes the credentials of the request');
-  }
-
   /** Sends a GET. If PVE no longer accepts the ticket, logs in again and retries once. */
   async function getOnce(
     call: { readonly path: string; readonly query: Query; readonly account: MemoryAccount },
@@ -200,7 +195,9 @@ export function createClient(parts: ClientParts): ProxmoxClient {
 
   function outcomeOf(response: HttpResponse): WriteOutcome {
     if (isSuccess(response)) {
-      rejectEchoedSecret(response);
+      // Parts of responses end up in messages, so they must not contain a secret.
+      if (redaction.containsSecret(response.body))
+        throw notProxmoxError(response, 'it echoes the credentials of the request');
       return { kind: 'Done', response };
     }
     const error = toError(response);
@@ -259,7 +256,7 @@ export function createClient(parts: ClientParts): ProxmoxClient {
 
 /** Validates the options and returns the normalised endpoints without duplicates. */
 function checkOptions(options: ProxmoxClientOptions, names: SettingNames): readonly string[] {
-  const endpoints = [...new Set(options.endpoints.map(parseEndpoint))];
+  const endpoints = unique(options.endpoints.map(parseEndpoint));
   if (endpoints.length === 0) throw new OperatorError('InvalidSpec', 'No endpoint is given.');
   const problem = credentialsProblem(options.credentials);
   if (problem !== undefined) throw new OperatorError('CredentialsInvalid', problem);
@@ -311,12 +308,8 @@ function isRejectedLogin(response: HttpResponse): boolean {
  */
 function combineWith(closed: AbortSignal): (signal: AbortSignal | undefined) => AbortSignal {
   const combined = new WeakMap<AbortSignal, AbortSignal>();
-  return (signal) => {
-    if (!signal) return closed;
-    const either = combined.get(signal) ?? AbortSignal.any([signal, closed]);
-    combined.set(signal, either);
-    return either;
-  };
+  return (signal) =>
+    signal ? getOrCreate(combined, signal, () => AbortSignal.any([signal, closed])) : closed;
 }
 
 /** The result of a request that is sent at most once. `T` is the data of an accepted request. */

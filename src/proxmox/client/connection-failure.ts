@@ -126,7 +126,7 @@ export function responseFailure(error: OperatorError): ConnectionFailure {
 
 function untrustedMessage(error: unknown, endpoint: string, names: SettingNames): string | undefined {
   const pinned = rootCauses(error).find((root) => root instanceof FingerprintError);
-  if (pinned instanceof FingerprintError) {
+  if (pinned) {
     return (
       `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${names.fingerprints} does not list. ` +
       'If `pvenode cert info` on that node shows the same one, it was renewed: add it there.'

@@ -1,5 +1,6 @@
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { unique } from '../../lib/collections.ts';
 import type { OperatorError } from '../../lib/errors.ts';
 
 interface EndpointFailure {
@@ -47,7 +48,7 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
   }
 
   function startingWith(first: string | undefined): readonly string[] {
-    return [...new Set([...(first === undefined ? [] : [first]), ...working(), ...endpoints])];
+    return unique([...(first === undefined ? [] : [first]), ...working(), ...endpoints]);
   }
 
   return {

@@ -1,4 +1,5 @@
 import type { Clock } from '../../lib/clock.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { nodeOfPath } from '../responses/reader.ts';
@@ -45,12 +46,7 @@ export function createFailover(
 ) {
   const { clock, logger, observer } = options;
   const endpoints = createEndpointSelector(options.endpoints, clock);
-  const limits = new Map(
-    options.endpoints.map((endpoint) => [
-      endpoint,
-      createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS),
-    ]),
-  );
+  const limits = new Map<string, ReturnType<typeof createConcurrencyLimit>>();
 
   function markFailed(endpoint: string, error: OperatorError): void {
     const { code, message } = error;
@@ -94,7 +90,9 @@ export function createFailover(
     sequence: number,
     signal: AbortSignal,
   ): Promise<Exchange> {
-    const limit = limits.get(endpoint) ?? createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS);
+    const limit = getOrCreate(limits, endpoint, () =>
+      createConcurrencyLimit(MAX_IN_FLIGHT, CONNECTION_REUSE_WAIT_MS),
+    );
     const limited: typeof limit = transport.batchesReads && call.method === 'GET' ? (task) => task() : limit;
     return limited(async () => {
       const known = endpoints.failedSince(endpoint, sequence);

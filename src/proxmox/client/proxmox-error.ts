@@ -6,6 +6,7 @@ import {
   hasProxmoxServerHeader,
   notProxmoxError,
 } from './http-response.ts';
+import { isTokenId } from './settings.ts';
 
 /** An error response of Proxmox VE itself, with the details by which callers distinguish errors. */
 export class ProxmoxError extends OperatorError {
@@ -107,13 +108,9 @@ function plainText(response: HttpResponse): string {
 }
 
 function describeRejectedLogin(user: string, text: string): string {
-  return isToken(user)
+  return isTokenId(user)
     ? `the API token ${user}: ${text}. Check that token and user exist, are enabled and have not expired, and that the secret is right.`
     : `the login of ${user}: ${text}. Check that the user exists, is enabled and has not expired, and that the password is right.`;
-}
-
-function isToken(user: string): boolean {
-  return user.includes('!');
 }
 
 function describeParameterErrors(text: string, fields: Readonly<Record<string, string>>): string {
@@ -126,5 +123,5 @@ function describeForbidden(user: string, text: string): string {
   if (!match) return `${user} may not do this: ${text}.`;
   const [, path, privileges = ''] = match;
   const privilege = privileges.replaceAll('|', ' or ');
-  return `${user} lacks ${privilege} on ${path}. ${isToken(user) ? 'Grant a role with it to the user and, with privilege separation, to the token.' : 'Grant the user a role with it.'}`;
+  return `${user} lacks ${privilege} on ${path}. ${isTokenId(user) ? 'Grant a role with it to the user and, with privilege separation, to the token.' : 'Grant the user a role with it.'}`;
 }

@@ -1,3 +1,4 @@
+import { descending, unique } from '../../lib/collections.ts';
 import { isRecord } from '../../lib/fields.ts';
 import { oneLine } from '../../lib/text/untrusted-text.ts';
 
@@ -21,7 +22,7 @@ export function createRedaction() {
   const temporary: (readonly string[])[] = [];
   const allSecrets = () =>
     // Longest first: otherwise a short secret could break up a longer one and leave parts of it.
-    [...permanent, ...temporary.flat()].sort((left, right) => right.length - left.length);
+    [...permanent, ...temporary.flat()].sort(descending(({ length }) => length));
 
   function maskFreeText(value: unknown, isFreeText: boolean): unknown {
     if (Array.isArray(value)) return value.map((item) => maskFreeText(item, isFreeText));
@@ -57,9 +58,7 @@ export function createRedaction() {
     maskFreeText,
     /** Whether the text contains a secret. Ignores short secrets, which may occur by chance. */
     containsSecret(text: string): boolean {
-      return [...permanent, ...temporary.flat()].some(
-        (secret) => secret.length >= MIN_DETECTABLE_LENGTH && text.includes(secret),
-      );
+      return allSecrets().some((secret) => secret.length >= MIN_DETECTABLE_LENGTH && text.includes(secret));
     },
   };
 }
@@ -72,6 +71,5 @@ function mask(text: string, secrets: readonly string[]): string {
 function encodings(secret: string): readonly string[] {
   if (secret === '') return [];
   const form = new URLSearchParams([['', secret]]).toString().slice(1);
-  const all = [secret, encodeURIComponent(secret), form, JSON.stringify(secret).slice(1, -1)];
-  return [...new Set(all)];
+  return unique([secret, encodeURIComponent(secret), form, JSON.stringify(secret).slice(1, -1)]);
 }

@@ -1,12 +1,13 @@
 import type { X509Certificate } from 'node:crypto';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
+import type { Readable } from 'node:stream';
 import got, { type Request } from 'got';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { MemoryAccount } from '../responses/memory-budget.ts';
 import type { Query } from '../responses/reader.ts';
 import { type ConnectionFailure, classifyConnectionError, responseFailure } from './connection-failure.ts';
 import type { HttpResponse, RequestLine } from './http-response.ts';
-import { readBody } from './response-body.ts';
+import { createJsonMeter } from './json-meter.ts';
 import { PVE_CLUSTER_SETTINGS, type SettingNames } from './settings.ts';
 import { createTlsAgents, peerCertificate, type TlsTrust, verifiesChain } from './tls-agent.ts';
 
@@ -136,6 +137,41 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
       single.destroy();
     },
   };
+}
+
+/** How much of an error response is read. This is enough for any error message. */
+const MAX_ERROR_BODY_BYTES = 64 * 1024;
+
+/**
+ * Reads a body and charges `account` for it, so an oversized response is rejected before it is parsed. It
+ * listens to events, because an async iterator costs more than reading a typical body.
+ *
+ * @param status Returns the response's status, which is known by the first chunk.
+ */
+export function readBody(stream: Readable, status: () => number, account: MemoryAccount): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const chunks: Uint8Array[] = [];
+    const meter = createJsonMeter();
+    let size = 0;
+    const finish = () => resolve(Buffer.concat(chunks).toString('utf8'));
+    const read = (chunk: Uint8Array) => {
+      try {
+        account.charge(meter.read(chunk));
+        chunks.push(chunk);
+        size += chunk.length;
+        if (size <= MAX_ERROR_BODY_BYTES || status() < 300) return;
+        finish();
+      } catch (error) {
+        reject(error);
+      }
+      // Destroying the stream closes the connection.
+      stream.off('data', read).destroy();
+    };
+    const rejectIfCutShort = () => {
+      if (!stream.readableEnded) reject(new Error('the stream closed before its end'));
+    };
+    stream.on('data', read).on('end', finish).on('error', reject).on('close', rejectIfCutShort);
+  });
 }
 
 /**

@@ -1,3 +1,4 @@
+import { maxBy } from '../../lib/collections.ts';
 import { isRunning } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -41,14 +42,14 @@ export async function readDownCause(
   since: number,
 ): Promise<DownCause> {
   const { entries } = await readTaskList(reader, guest);
-  const [newest] = entries
+  const tasks = entries
     .filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since)
     // Skip failed stop tasks, because they did not stop the guest.
     .filter(
       ({ type, status }) =>
         START_TASK_TYPES.includes(type) || (STOP_TASK_TYPES.includes(type) && !hasFailed(status)),
-    )
-    .sort((left, right) => right.starttime - left.starttime);
+    );
+  const newest = maxBy(tasks, ({ starttime }) => starttime);
   if (!newest) return { kind: 'Unexplained' };
   if (isRunning(newest)) return { kind: 'Pending' };
   if (STOP_TASK_TYPES.includes(newest.type))

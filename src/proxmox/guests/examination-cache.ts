@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { type Cluster, type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { ExaminedGuest, GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { groupPairs } from '../../balancing/model/order.ts';
+import { exponentialBackoff } from '../../lib/backoff.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import {
   MAX_RESPONSE_BYTES,
@@ -85,7 +86,7 @@ export function createExaminationCache(
       entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : SHORT_TTL_MS);
       entry.failures = 0;
     } else {
-      entry.dueTime = time + Math.min(REFRESH_INTERVAL_MS, RETRY_DELAY_MS * 2 ** entry.failures);
+      entry.dueTime = time + exponentialBackoff(entry.failures, RETRY_DELAY_MS, REFRESH_INTERVAL_MS);
       entry.failures += 1;
     }
     return examination;

@@ -1,4 +1,10 @@
-import type { GuestCpu, HardwareRequirements } from '../../balancing/model/guest-examination.ts';
+import type {
+  ExaminedGuest,
+  GuestCpu,
+  HardwareRequirements,
+} from '../../balancing/model/guest-examination.ts';
+import { indexBy, unique } from '../../lib/collections.ts';
+import { listOf } from '../../lib/fields.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import {
   type GuestConfig,
@@ -8,11 +14,10 @@ import {
   vmConfig,
   vmPrecondition,
 } from '../responses/guest-responses.ts';
-import { compareVersions, isSet } from '../responses/lenient.ts';
+import { compareVersions, isSet, ownValue } from '../responses/lenient.ts';
 import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
 import { partial, text } from '../responses/schema.ts';
 import type { GuestToExamine } from './guest.ts';
-import { mappedDevicesOf } from './mapped-devices.ts';
 import { parseNodeRejections } from './node-refusals.ts';
 import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
@@ -72,10 +77,38 @@ function clipboardRejections(
  * Returns the devices that bind the VM to its node. Mapped devices that support live migration are omitted.
  */
 function devicesOf(precondition: VmPrecondition): readonly string[] {
-  const mapped = precondition['mapped-resource-info'] ?? {};
-  return precondition.local_resources.filter(
-    (key) => !(Object.hasOwn(mapped, key) && Boolean(mapped[key]?.['live-migration'])),
+  const mapped = precondition['mapped-resource-info'];
+  return precondition.local_resources.filter((key) => !ownValue(mapped, key)?.['live-migration']);
+}
+
+/** Finds the devices that a VM takes from resource mappings (docs/development/proxmox-api.md §6.1). */
+function mappedDevicesOf(
+  node: string,
+  config: GuestConfig,
+  precondition: VmPrecondition,
+): Pick<ExaminedGuest, 'mappedDevices'> {
+  const {
+    allowed_nodes: allowed,
+    not_allowed_nodes: refused = {},
+    'mapped-resource-info': info = {},
+  } = precondition;
+  const names = new Map(Object.entries(info).map(([key, { name = '' }]) => [key, name]));
+  // On older releases, and for users without VM.Migrate, the mapping names are only in the configuration.
+  for (const key of precondition.local_resources) {
+    const pattern = /^virtiofs\d/.test(key) ? /(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/ : /(?:^|,)mapping=([^,]+)/;
+    const name = pattern.exec(String(config[key]))?.[1];
+    if (name !== undefined) names.set(key, name);
+  }
+  if (names.size === 0) return {};
+  const nodesWithMappings = Object.keys(refused).filter(
+    (name) => listOf(refused[name]?.['unavailable-resources']).length === 0,
   );
+  return {
+    mappedDevices: {
+      devices: [...names].sort().map(([key, mapping]) => ({ key, mapping })),
+      nodes: allowed && unique([node, ...allowed, ...nodesWithMappings]).sort(),
+    },
+  };
 }
 
 async function cpuOf(reader: BoundReader, config: GuestConfig): Promise<GuestCpu> {
@@ -106,7 +139,7 @@ function flagsOf(cpu: string): Pick<GuestCpu, 'flags'> {
 
 /** Returns the VM's configured drives, plus its other volumes on local storage, such as snapshot volumes. */
 function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly LocalDisk[]) {
-  const local = new Map(localDisks.map((disk) => [disk.volid, disk]));
+  const local = indexBy(localDisks, ({ volid }) => volid);
   const drives = volumesIn(config, DRIVES).map(([key, found]) =>
     volumeOf(vmid, key, found, local.get(found.volume)),
   );
@@ -124,10 +157,11 @@ function volumesOf(vmid: number, config: GuestConfig, localDisks: readonly Local
 function hardwareNeeds(config: GuestConfig): HardwareRequirements {
   const sockets = countOf(config.sockets ?? config.smp);
   const { hugepages } = config;
+  const hostNodes = highest(numaOptions(config, /hostnodes=([\d;-]+)/).join()) + 1;
   return {
     vcpus: sockets * countOf(config.cores),
     cpus: highest(String(config.affinity ?? '')) + 1,
-    numaNodes: isSet(config.numa) ? Math.max(hostNodes(config), hugepages === undefined ? 0 : sockets) : 0,
+    numaNodes: isSet(config.numa) ? Math.max(hostNodes, hugepages === undefined ? 0 : sockets) : 0,
     hugepages: hugepages === undefined ? undefined : String(hugepages) === '1024' ? 'Gigabyte' : 'Any',
     ...(hugepages === 'any' &&
       fillsGigabytePages(config, sockets) && { hugepages: 'Gigabyte', acceptsSmallPages: true }),
@@ -141,9 +175,7 @@ function hardwareNeeds(config: GuestConfig): HardwareRequirements {
 function fillsGigabytePages(config: GuestConfig, sockets: number): boolean {
   // Hot-pluggable memory always includes 1 GiB blocks: the base memory and the larger DIMMs.
   if (/\bmemory\b/.test(String(config.hotplug))) return true;
-  const customMib = Object.entries(config).flatMap(([key, value]) =>
-    /^numa\d+$/.test(key) ? (/\bmemory=(\d+)/.exec(String(value))?.[1] ?? []) : [],
-  );
+  const customMib = numaOptions(config, /\bmemory=(\d+)/);
   const totalMib = Number(/(?:^|current=)(\d+)/.exec(String(config.memory))?.[1] ?? 512);
   return (customMib.length > 0 ? customMib.map(Number) : [totalMib / sockets]).some(
     (mib) => mib % 1024 === 0,
@@ -155,12 +187,11 @@ function countOf(value: unknown): number {
   return count >= 1 ? count : 1;
 }
 
-/** Returns how many host NUMA nodes the VM needs, from options such as `numa0: cpus=0-3,hostnodes=0-1`. */
-function hostNodes(config: GuestConfig): number {
-  const lists = Object.entries(config).flatMap(([key, value]) =>
-    /^numa\d+$/.test(key) ? (/hostnodes=([\d;-]+)/.exec(String(value))?.[1] ?? []) : [],
+/** Returns what the pattern's group matches in each option such as `numa0: cpus=0-3,hostnodes=0-1`. */
+function numaOptions(config: GuestConfig, pattern: RegExp): readonly string[] {
+  return Object.entries(config).flatMap(([key, value]) =>
+    /^numa\d+$/.test(key) ? (pattern.exec(String(value))?.[1] ?? []) : [],
   );
-  return Math.max(-1, ...lists.map(highest)) + 1;
 }
 
 /** The highest number in a list such as `0-3,8`; -1 when it has none. */

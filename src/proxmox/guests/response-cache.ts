@@ -1,5 +1,6 @@
 import { orAborted } from '../../lib/abort.ts';
 import { isRecent } from '../../lib/clock.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { isLocalOrForbidden } from '../../lib/local-error.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { MAX_RESPONSE_BYTES, type MemoryAccount, type OpenAccount } from '../responses/memory-budget.ts';
@@ -39,11 +40,11 @@ export interface CachedReader {
 export interface CachedReaderOptions {
   /** Proxmox time, in milliseconds since the epoch. */
   readonly now: number;
-  /** How old a response may be. `node` is undefined for a path that belongs to no node. */
-  readonly maxAgeMs: (node: string | undefined) => number;
+  /** How old the response of a node, or of `CLUSTER`, may be. */
+  readonly maxAgeMs: (node: string) => number;
   readonly signal: AbortSignal;
   /** Called whenever the reader returns a `Failed` response. */
-  readonly onFailed?: (node: string | undefined) => void;
+  readonly onFailed?: (node: string) => void;
 }
 
 interface CacheEntry {
@@ -54,8 +55,8 @@ interface CacheEntry {
   response: NodeResponse | undefined;
 }
 
-/** The key for a path that belongs to no node. No node has an empty name. */
-const CLUSTER = '';
+/** Stands for the node of a path that belongs to no node. No node has an empty name. */
+export const CLUSTER = '';
 
 function isUsable({ time, response }: CacheEntry, now: number, maxAgeMs: number): boolean {
   if (response === undefined) return isRecent(time, now, SHORT_TTL_MS);
@@ -113,7 +114,7 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
       },
       () => evict(path, node, entry),
     );
-    entries.set(path, (entries.get(path) ?? new Map<string, CacheEntry>()).set(node, entry));
+    getOrCreate(entries, path, () => new Map()).set(node, entry);
     return entry;
   }
 
@@ -121,12 +122,11 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
     reader({ now, maxAgeMs, signal, onFailed }: CachedReaderOptions): CachedReader {
       function entryOf(node: string, path: string, query: Query): CacheEntry {
         const known = entries.get(path)?.get(node);
-        const isKnown = known && isUsable(known, now, maxAgeMs(node === CLUSTER ? undefined : node));
-        return isKnown ? known : load(path, node, query, now);
+        return known && isUsable(known, now, maxAgeMs(node)) ? known : load(path, node, query, now);
       }
 
       function reported(response: NodeResponse): NodeResponse {
-        if (response.kind === 'Failed') onFailed?.(response.node === CLUSTER ? undefined : response.node);
+        if (response.kind === 'Failed') onFailed?.(response.node);
         return response;
       }
 
@@ -162,10 +162,7 @@ export function parsedOnce<Data, Parsed>(schema: Schema<Data>, parse: (data: Dat
   const results = new WeakMap<CachedResponse, { readonly parsed: Parsed | undefined }>();
   return (response: CachedResponse): Parsed | undefined => {
     if (response.kind !== 'Data') return undefined;
-    const known = results.get(response);
-    if (known) return known.parsed;
-    const parsed = matches(schema, response.data) ? parse(response.data) : undefined;
-    results.set(response, { parsed });
-    return parsed;
+    const read = () => ({ parsed: matches(schema, response.data) ? parse(response.data) : undefined });
+    return getOrCreate(results, response, read).parsed;
   };
 }

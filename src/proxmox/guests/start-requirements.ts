@@ -16,22 +16,16 @@ const machineVersionsIn = parsedOnce(
   },
 );
 
-/** The machine version that a VM needs on another node. */
-export interface MachineRequirement {
-  /** Such as `10.1` or `9.2+pve1`. */
-  readonly machine: string;
-  /** The other online nodes. */
-  readonly nodes: readonly string[];
-  /** The node that the VM is about to migrate to. */
-  readonly target: string | undefined;
-}
-
 /**
  * Returns the nodes whose QEMU is too old. A node that is unreachable or denies access is skipped. A response
- * is used for an hour, or for five minutes if it rules the node out or the node is the `target`.
+ * is used for an hour, or for five minutes if it rules the node out or the VM is about to migrate there.
+ *
+ * @param machine The VM's machine version, such as `10.1` or `9.2+pve1`.
  */
 export async function findTooOldNodes(
-  { machine, nodes, target }: MachineRequirement,
+  machine: string,
+  nodes: readonly string[],
+  target: string | undefined,
   readerFor: (maxAgeMs: number) => CachedReader,
 ): Promise<readonly UnmetRequirement[]> {
   const others = nodes.filter((name) => name !== target);
@@ -46,13 +40,11 @@ async function checkMachineVersion(
   nodes: readonly string[],
   machine: string,
 ): Promise<readonly UnmetRequirement[]> {
-  const unmet: UnmetRequirement[] = [];
-  for (const response of await cached.ofNodes(nodes, '/capabilities/qemu/machines')) {
+  return (await cached.ofNodes(nodes, '/capabilities/qemu/machines')).flatMap((response) => {
     const versions = machineVersionsIn(response);
-    if (versions === undefined || supports(versions, machine)) continue;
-    unmet.push({ node: response.node, kind: 'Machine', machine, newest: versions.newest });
-  }
-  return unmet;
+    if (versions === undefined || supports(versions, machine)) return [];
+    return [{ node: response.node, kind: 'Machine', machine, newest: versions.newest }];
+  });
 }
 
 /**

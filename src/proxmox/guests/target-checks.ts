@@ -7,7 +7,7 @@ import type { ProxmoxReader } from '../responses/reader.ts';
 import type { GuestToExamine } from './guest.ts';
 import { checkNetworks } from './networks/check-networks.ts';
 import { cardsOf } from './networks/network-card.ts';
-import { createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
+import { CLUSTER, createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
 import { findTooOldNodes } from './start-requirements.ts';
 import { backupTies } from './ties/backup-jobs.ts';
 import { keysOf } from './ties/guest-options.ts';
@@ -43,48 +43,41 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks'>> {
     const targets = [...nodes.keys()].filter((name) => name !== guest.node);
     if (targets.length === 0) return { lacks: [] };
-    const isForPreflight = (node: string | undefined) =>
-      guest.target !== undefined && [undefined, guest.node, guest.target].includes(node);
     const failedNodes = new Set<string>();
+    const isShared = (node: string) => node === CLUSTER || node === guest.node;
     /** `maxAgeMs` applies to the responses of the cluster, the guest's node, and these targets. */
-    const context = (maxAgeMs: number, ofTargets?: ReadonlySet<string>): TieContext => ({
+    const context = (maxAgeMs: number, ofTargets: ReadonlySet<string> = new Set()): TieContext => ({
       ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages },
       cached: responses.reader({
         now,
         maxAgeMs(node) {
-          if (isForPreflight(node)) return MAX_PREFLIGHT_AGE_MS;
-          return node === undefined || node === guest.node || (ofTargets?.has(node) ?? true)
-            ? maxAgeMs
-            : LONG_TTL_MS;
+          const isForPreflight = guest.target !== undefined && (isShared(node) || node === guest.target);
+          if (isForPreflight) return MAX_PREFLIGHT_AGE_MS;
+          return isShared(node) || ofTargets.has(node) ? maxAgeMs : LONG_TTL_MS;
         },
         signal,
-        onFailed: (node) => failedNodes.add(node ?? guest.node),
+        onFailed: (node) => failedNodes.add(isShared(node) ? guest.node : node),
       }),
     });
-    // If cached data shows a problem, check again with recent data, so that a user's fix does not take an hour
-    // to be noticed.
-    async function confirmedSnippets() {
-      return (await snippetTies(context(LONG_TTL_MS))).length === 0
-        ? []
-        : await snippetTies(context(SHORT_TTL_MS));
+    /** Repeats a check with recent data if cached data shows a problem, so that a fix is noticed in minutes. */
+    async function confirmed<T>(
+      find: (context: TieContext) => Promise<T>,
+      doubtfulOf: (found: T) => readonly string[],
+    ) {
+      const found = await find(context(LONG_TTL_MS));
+      const doubtful = new Set(doubtfulOf(found));
+      return doubtful.size === 0 ? found : await find(context(SHORT_TTL_MS, doubtful));
     }
-    async function confirmedNetworks() {
-      const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
-      const found = await checkNetworks(cards, context(LONG_TTL_MS));
-      const doubtful = new Set([
-        ...found.lacks.map(({ node }) => node),
-        ...found.ties.flatMap((tie) => tie.nodes),
-      ]);
-      return doubtful.size === 0 ? found : await checkNetworks(cards, context(SHORT_TTL_MS, doubtful));
-    }
+    const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
     const readerFor = (maxAgeMs: number) => responses.reader({ now, maxAgeMs: () => maxAgeMs, signal });
     const [networks, snippets, backups, tooOld] = await Promise.all([
-      confirmedNetworks(),
-      confirmedSnippets(),
+      confirmed(
+        (each) => checkNetworks(cards, each),
+        ({ lacks, ties }) => [...lacks.map(({ node }) => node), ...ties.flatMap((tie) => tie.nodes)],
+      ),
+      confirmed(snippetTies, (ties) => (ties.length === 0 ? [] : targets)),
       backupTies(context(MAX_BACKUP_JOBS_AGE_MS)),
-      machine === undefined
-        ? []
-        : findTooOldNodes({ machine, nodes: targets, target: guest.target }, readerFor),
+      machine === undefined ? [] : findTooOldNodes(machine, targets, guest.target, readerFor),
     ]);
     const { unverifiedNodes, hiddenNetworks } = networks;
     const hasFailed = (target: string) => failedNodes.has(target) || failedNodes.has(guest.node);

@@ -1,8 +1,9 @@
 import type { GuestVolume } from '../../balancing/model/guest-examination.ts';
+import { compareNames } from '../../balancing/model/order.ts';
 import type { GuestConfig, LocalDisk } from '../responses/guest-responses.ts';
 
 /** A drive of a VM or a mount point of a container, from its configuration. */
-export interface VolumeValue {
+interface VolumeValue {
   /** A volume ID such as `ceph-vm:vm-100-disk-0`, or a host path. */
   readonly volume: string;
   /** The storage name, or undefined for a host path. */
@@ -14,7 +15,7 @@ export interface VolumeValue {
 export function volumesIn(config: GuestConfig, keys: RegExp): readonly (readonly [string, VolumeValue])[] {
   return Object.entries(config)
     .filter(([key]) => keys.test(key))
-    .sort(([left], [right]) => (left < right ? -1 : 1))
+    .sort(([left], [right]) => compareNames(left, right))
     .flatMap(([key, value]) => {
       const volume = parseVolumeValue(String(value));
       return volume ? [[key, volume] as const] : [];

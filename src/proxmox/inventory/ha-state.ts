@@ -3,7 +3,7 @@ import type { ClusterHa, HaSchedulerName, HaService } from '../../balancing/mode
 import { type Fields, fieldsOf } from '../../lib/fields.ts';
 import type { DatacenterOptions } from '../responses/cluster.ts';
 import type { ResourceEntry } from '../responses/cluster-resources.ts';
-import { isSet, textOf } from '../responses/lenient.ts';
+import { isSet } from '../responses/lenient.ts';
 import type { ProxmoxResponse } from '../responses/reader.ts';
 import { ANYTHING, describeMismatch, type Infer, matches, partial, record } from '../responses/schema.ts';
 import { type HaPlacement, type HaResources, haResource, vmidOfSid } from './ha-rules.ts';
@@ -54,7 +54,7 @@ export function readHa(
      * upgrade.
      */
     clusterHa(nodes: readonly ClusterNode[]): ClusterHa {
-      const master = nodes.find(({ name }) => name === textOf(manager.master_node));
+      const master = nodes.find(({ name }) => name === shortText(manager.master_node));
       const scheduler = schedulerOf(options, nodes);
       const hiddenRulesReason =
         !placement.supportsRules && master !== undefined && majorOf(master) >= MIN_MAJOR_WITH_RULES
@@ -130,7 +130,7 @@ function servicesOf(status: Fields = {}) {
     const vmid = vmidOfSid(sid);
     if (vmid === undefined) return [];
     const { node, state } = fieldsOf(service);
-    return [{ vmid, node: textOf(node), state: textOf(state) ?? 'unknown' }];
+    return [{ vmid, node: shortText(node), state: shortText(state) ?? 'unknown' }];
   });
 }
 
@@ -144,7 +144,7 @@ function disarmingOf(disarm: unknown) {
   if (mode === 'ignore' && state === 'disarmed') return { ignoring: true };
   return {
     ignoring: false,
-    hold: `HA is ${textOf(state) ?? 'disarmed'} (${textOf(mode) ?? 'unknown mode'})`,
+    hold: `HA is ${shortText(state) ?? 'disarmed'} (${shortText(mode) ?? 'unknown mode'})`,
   };
 }
 
@@ -250,11 +250,16 @@ function unsettledNodeReason(
   for (const [node, state] of states.filter(([name]) => name !== '')) {
     if (isSettled(state) || (state === 'unknown' && !nodesWithHaGuests.has(node))) continue;
     const left = state === 'unknown' ? ', and still has HA guests' : '';
-    return `its node ${node} is in HA state '${textOf(state) ?? 'unreadable'}'${left}`;
+    return `its node ${node} is in HA state '${shortText(state) ?? 'unreadable'}'${left}`;
   }
   return undefined;
 }
 
 function isSettled(state: unknown): boolean {
   return ['online', 'maintenance', 'gone', '', undefined, null].some((settled) => settled === state);
+}
+
+/** Truncates a string for use in a message. Returns undefined for an empty string or any other type. */
+function shortText(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? value.slice(0, 63) : undefined;
 }

@@ -1,4 +1,5 @@
 import { type Cluster, type ClusterNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
@@ -56,7 +57,7 @@ const MAX_PLACEMENTS = 4_000_000;
  */
 export async function readInventory(
   reader: ProxmoxReader,
-  signal: AbortSignal = new AbortController().signal,
+  signal = NEVER_ABORTED,
   targets: TargetCache = createTargetCache(),
   hostMemory: HostMemory = createHostMemory(),
 ): Promise<Inventory> {

@@ -5,6 +5,7 @@ import {
   DAY_INTERVALS,
   INTERVAL_MS,
 } from '../../balancing/model/cpu-history.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
 
 /** The average CPU use in the period that ends at `time`, which is Proxmox time in milliseconds. */
@@ -79,7 +80,7 @@ export function createCpuRecorder(openAccount?: OpenAccount) {
       const series = seriesOf(vmid);
       if (!series) return;
       for (const [last, group] of Map.groupBy(readings, ({ time }) => intervalOf(time))) {
-        const busyCpus = group.reduce((sum, reading) => sum + reading.busyCpus, 0) / group.length;
+        const busyCpus = sumBy(group, (reading) => reading.busyCpus) / group.length;
         const count = Math.ceil((group[0]?.periodMs ?? 0) / INTERVAL_MS);
         const end = Math.min(DAY_INTERVALS, newest - last + count);
         for (let age = Math.max(0, newest - last); age < end; age += 1) {

@@ -10,6 +10,7 @@ import {
 import type { Cluster, Load } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { isRecent } from '../../lib/clock.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import { taskList } from '../responses/cluster.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
@@ -74,7 +75,6 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 
   async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
-    // Compare the absolute difference, because an admin may set the cluster's clock back.
     const due = nodes.filter(
       (node) => !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS),
     );
@@ -169,8 +169,7 @@ function estimatePastLoads(
       const milliseconds = time * 1_000;
       if (cpu === undefined || memused === undefined) continue;
       if (milliseconds < firstTime || milliseconds >= now) continue;
-      const loads = past.get(milliseconds) ?? new Map<LoadKey, Load>();
-      past.set(milliseconds, loads);
+      const loads = getOrCreate(past, milliseconds, () => new Map());
       const cpuRatio = ratio(cpu * node.cpus, node.load.busyCpus);
       const memoryRatio = ratio(memused, node.load.memoryBytes);
       const overhead = { busyCpus: cpu * node.cpus, memoryBytes: memused };

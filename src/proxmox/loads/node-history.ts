@@ -1,4 +1,6 @@
 import { type Cluster, type NodeStats, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
+import { sum } from '../../lib/collections.ts';
 import { type Inventory, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
@@ -59,7 +61,7 @@ export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
   );
   const waits = minutes.slice(-IO_WAIT_MINUTES).flatMap(({ iowait }) => iowait ?? []);
   return {
-    ...(waits.length > 0 && { ioWaitFraction: waits.reduce((sum, wait) => sum + wait) / waits.length }),
+    ...(waits.length > 0 && { ioWaitFraction: sum(waits) / waits.length }),
     ...(zfsCacheBytes !== undefined && { zfsCacheBytes }),
     // Leave `pressures` unset if no row has data, because it is then unknown whether the node reports them.
     ...(minutes.some(({ cpu }) => cpu !== undefined) && { pressures: pressures.slice(-MAX_MINUTES) }),
@@ -82,10 +84,7 @@ export function withNodeHistories(cluster: Cluster, histories: NodeHistories): C
 }
 
 /** Reads an inventory for a one-off plan. It includes node history, which costs one more call per node. */
-export async function readInventoryOnce(
-  reader: ProxmoxReader,
-  signal: AbortSignal = new AbortController().signal,
-): Promise<Inventory> {
+export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_ABORTED): Promise<Inventory> {
   const inventory = await readInventory(reader, signal);
   const histories = await Promise.all(
     onlineNodes(inventory.cluster).map(async ({ name }) => {

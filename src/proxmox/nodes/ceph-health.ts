@@ -1,4 +1,5 @@
 import type { CephHealthIssue } from '../../balancing/outage/ceph-state.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { type Infer, integer, list, object, oneOf, partial, record, text } from '../responses/schema.ts';
 
 const TEXT = text({ maxLength: 10_000 });
@@ -37,7 +38,7 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
   const unsafe = (pgmap?.pgs_by_state ?? []).filter(({ state_name: state }) => !hasAllReplicas(state));
   const [first] = unsafe;
   if (first) {
-    const count = unsafe.reduce((sum, each) => sum + each.count, 0);
+    const count = sumBy(unsafe, (each) => each.count);
     const message = `Ceph has ${count} placement groups that are degraded or inactive, such as ${first.state_name}`;
     return [{ weight: 'Unsafe', message }, ...found];
   }

@@ -1,5 +1,5 @@
 import { type CephState, daemonsOn, type Osd, type StopCheck } from '../../balancing/outage/ceph-state.ts';
-import { fieldsOf, isRecord } from '../../lib/fields.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { isRunning, taskList } from '../responses/cluster.ts';
 import { isSet } from '../responses/lenient.ts';
@@ -234,11 +234,10 @@ async function isInUse(reader: BoundReader, node: string): Promise<boolean> {
 async function hasStorage(reader: BoundReader): Promise<boolean> {
   const { data } = await reader.get('/storage');
   if (!Array.isArray(data)) return true;
-  return data.some(
-    (storage) =>
-      isRecord(storage) &&
-      (storage.type === 'rbd' || storage.type === 'cephfs') &&
-      !isSet(storage.monhost) &&
-      !isSet(storage.disable),
-  );
+  return data
+    .map(fieldsOf)
+    .some(
+      ({ type, monhost, disable }) =>
+        (type === 'rbd' || type === 'cephfs') && !isSet(monhost) && !isSet(disable),
+    );
 }

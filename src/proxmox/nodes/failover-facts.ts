@@ -16,10 +16,7 @@ interface CephSource {
   readonly revision: string;
 }
 
-interface FactsWithSource {
-  readonly facts: FailoverFacts;
-  readonly cephSource: CephSource | undefined;
-}
+type FactsWithSource = Awaited<ReturnType<typeof readAll>>;
 
 /**
  * Reads the quorum votes, the Ceph state and our permissions. The failover check needs these facts to predict
@@ -29,11 +26,7 @@ export async function readFailoverFacts(reader: BoundReader, inventory: Inventor
   return (await readAll(reader, inventory, createQDeviceLookup())).facts;
 }
 
-async function readAll(
-  reader: BoundReader,
-  inventory: Inventory,
-  qdeviceLookup: QDeviceLookup,
-): Promise<FactsWithSource> {
+async function readAll(reader: BoundReader, inventory: Inventory, qdeviceLookup: QDeviceLookup) {
   const { nodes } = inventory.cluster;
   const members = nodes.map(({ name, availability }) => ({ name, isOnline: availability !== 'Offline' }));
   const [quorum, { ceph, cephSource }, privileges] = await Promise.all([

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { orAborted, whenAborted } from '../../lib/abort.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { createConcurrencyLimit } from '../client/concurrency-limit.ts';
 import { runScript, type ScriptOutcome, type ScriptResult, type ScriptTarget } from './node-script.ts';
 import { commandLine, type NodeShell } from './node-shell.ts';
@@ -29,8 +30,7 @@ const START_TIMEOUT_SECONDS = 30;
 export function createReadBatches(shell: NodeShell) {
   const queues = new Map<string, ReturnType<typeof createQueue>>();
   return async (read: PveshRead, signal: AbortSignal): Promise<ScriptOutcome> => {
-    const queue = queues.get(read.endpoint) ?? createQueue(shell);
-    queues.set(read.endpoint, queue);
+    const queue = getOrCreate(queues, read.endpoint, () => createQueue(shell));
     return await orAborted(queue(read, signal), signal);
   };
 }
@@ -38,14 +38,15 @@ export function createReadBatches(shell: NodeShell) {
 /** Creates the read queue of one endpoint. */
 function createQueue(shell: NodeShell) {
   const limited = createConcurrencyLimit(MAX_CONCURRENT_BATCHES, 0);
-  let waiting: readonly WaitingRead[] = [];
+  const waiting = new Set<WaitingRead>();
 
   async function runNext(): Promise<void> {
     // Wait one turn of the event loop, so that concurrent reads join the batch.
     await setImmediate();
-    const wanted = waiting.filter(({ signal }) => !signal.aborted);
+    for (const read of waiting) if (read.signal.aborted) waiting.delete(read);
+    const wanted = [...waiting];
     const batch = wanted.filter(({ node }) => node?.name === wanted[0]?.node?.name).slice(0, MAX_BATCH_SIZE);
-    waiting = wanted.filter((read) => !batch.includes(read));
+    for (const read of batch) waiting.delete(read);
     const [first] = batch;
     if (!first) return;
     try {
@@ -58,7 +59,7 @@ function createQueue(shell: NodeShell) {
 
   return (read: PveshRead, signal: AbortSignal): Promise<ScriptOutcome> => {
     const end = Promise.withResolvers<ScriptOutcome>();
-    waiting = [...waiting, { ...read, signal, end }];
+    waiting.add({ ...read, signal, end });
     void limited(runNext);
     return end.promise;
   };

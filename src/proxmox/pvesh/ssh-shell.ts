@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { orAborted } from '../../lib/abort.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import {
@@ -47,18 +48,15 @@ const WITH_TEMP_DIRECTORY = 'trap : TERM; dir=$1; shift; mkdir -m 700 "$dir" || 
 export function createSshShell(env: Environment, keyFile?: string): NodeShell {
   const logins = new Map<string, Login>();
 
-  function loginTo(destination: string): Login {
-    const known = logins.get(destination);
-    if (known) return known;
+  function start(destination: string): Login {
     const login = logIn(destination, env, keyFile);
-    logins.set(destination, login);
     login.process.on('close', () => logins.delete(destination));
     return login;
   }
 
   return {
     async run(endpoint, script, signal) {
-      const { socket, fault: loginError } = loginTo(endpoint);
+      const { socket, loginError } = getOrCreate(logins, endpoint, () => start(endpoint));
       const error = await orAborted(loginError, signal);
       if (error) return { kind: 'NotRun', error };
       const args = [...OPTIONS, '-o', 'ControlMaster=no', '-S', socket, endpoint];
@@ -100,10 +98,10 @@ function logIn(destination: string, env: Environment, keyFile: string | undefine
     });
     process.on('close', () => resolve(sshError(destination, output.stderr)));
   });
-  return { process, socket, fault: loginError };
+  return { process, socket, loginError };
 }
 
-async function logOut({ process, fault: loginError }: Login): Promise<void> {
+async function logOut({ process, loginError }: Login): Promise<void> {
   const ended = once(process, 'close');
   process.stdin.end();
   // A login that is still in progress may hang, so kill it.

@@ -14,10 +14,5 @@ export function isSet(flag: unknown): boolean {
   return !OFF.includes(flag);
 }
 
-/** Truncates a string for use in a message. Returns undefined for an empty string or any other type. */
-export function textOf(value: unknown): string | undefined {
-  return typeof value === 'string' && value !== '' ? value.slice(0, 63) : undefined;
-}
-
 /** Compares machine versions such as `10.1` and `9.2+pve1`, or kernel releases. */
 export const compareVersions = new Intl.Collator('en', { numeric: true }).compare;

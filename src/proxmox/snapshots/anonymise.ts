@@ -1,5 +1,6 @@
 import { compareNames } from '../../balancing/model/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import { apiPath } from '../responses/reader.ts';
 import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
@@ -19,7 +20,7 @@ export interface AnonymousSnapshot {
 export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
   const known = new Map<NameKind, Set<string>>();
   renamed(snapshot, (kind, name) => {
-    if (name !== '') known.set(kind, (known.get(kind) ?? new Set()).add(name));
+    if (name !== '') getOrCreate(known, kind, () => new Set()).add(name);
     return name;
   });
   const replacements = new Map([...known].map(([kind, names]) => [kind, numbered(kind, names)]));

@@ -182,9 +182,8 @@ export function anonymousCpuType(type: string, rename: Rename): string {
 /** Keeps the type and the flags of a value such as `x86-64-v2,hidden=1,flags=+aes`. */
 const cpu = text((value, rename) => {
   const [type = '', ...options] = value.split(',');
-  return [anonymousCpuType(type, rename), ...options.filter((option) => option.startsWith('flags='))].join(
-    ',',
-  );
+  const flags = options.filter((option) => option.startsWith('flags='));
+  return [anonymousCpuType(type, rename), ...flags].join(',');
 });
 
 const guestConfig = record(

@@ -1,4 +1,5 @@
 import { OperatorError } from '../../lib/errors.ts';
+import { fieldsOf, listOf } from '../../lib/fields.ts';
 import { REQUEST_FAILURES } from '../client/client-observer.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import type { ProxmoxReader } from '../responses/reader.ts';
@@ -114,24 +115,13 @@ function resourcesOf(responses: Snapshot['responses']): unknown {
   const resources = responses['/cluster/resources'];
   const storages = responses['/storage'];
   if (!Array.isArray(resources) || !Array.isArray(storages)) return resources;
-  const entries = resources.map((entry): Record<string, unknown> => Object(entry));
+  const entries = resources.map(fieldsOf);
   if (entries.some(({ type }) => type === 'storage')) return resources;
   const nodes = entries.flatMap(({ type, node }) => (type === 'node' ? [String(node)] : []));
-  const added = storages.flatMap((entry) => {
-    const { storage, type, content, shared, nodes: listed, disable }: Record<string, unknown> = Object(entry);
+  const added = storages.map(fieldsOf).flatMap(({ storage, shared, nodes: listed, disable }) => {
     const on = typeof listed === 'string' ? listed.split(',') : nodes;
-    return disable === 1
-      ? []
-      : on.map((node) => ({
-          id: `storage/${node}/${storage}`,
-          type: 'storage',
-          storage,
-          node,
-          plugintype: type,
-          content,
-          shared: shared === 1 ? 1 : 0,
-          status: 'available',
-        }));
+    const entry = { type: 'storage', storage, shared: shared === 1 ? 1 : 0, status: 'available' };
+    return disable === 1 ? [] : on.map((node) => ({ ...entry, node }));
   });
   return [...resources, ...added];
 }
@@ -160,9 +150,9 @@ function defaultGuestResponse(path: string): unknown {
 }
 
 function quorateStatus(resources: unknown): unknown {
-  const nodes = [resources].flat().flatMap((entry) => {
-    const { type, node, status } = Object(entry);
-    return type === 'node' ? [{ type: 'node', name: node, online: status === 'online' ? 1 : 0 }] : [];
-  });
+  const nodes = listOf(resources)
+    .map(fieldsOf)
+    .filter(({ type }) => type === 'node')
+    .map(({ node, status }) => ({ type: 'node', name: node, online: status === 'online' ? 1 : 0 }));
   return [{ type: 'cluster', name: 'snapshot', quorate: 1 }, ...nodes];
 }

@@ -1,3 +1,4 @@
+import { descending } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { isRunning, type TaskEntry, taskList, timeIfNodeRemoved } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
@@ -98,7 +99,7 @@ export async function listMigrateTasks(reader: BoundReader, guest: GuestOnNode) 
     const { node, user, startTime } = upid;
     return [{ upid: entry.upid, vmid: guest.vmid, node, user, startTime, running: isRunning(entry) }];
   });
-  return { tasks: tasks.sort((left, right) => right.startTime - left.startTime), proxmoxTime };
+  return { tasks: tasks.sort(descending(({ startTime }) => startTime)), proxmoxTime };
 }
 
 /** The newest tasks about a guest on its node, running and finished. Empty if the node left the cluster. */

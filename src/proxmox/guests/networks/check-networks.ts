@@ -1,5 +1,6 @@
 import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
 import { groupPairs } from '../../../balancing/model/order.ts';
+import { unique } from '../../../lib/collections.ts';
 import { apiPath } from '../../responses/reader.ts';
 import { DECIMAL, list, object, text } from '../../responses/schema.ts';
 import { type CachedReader, type CachedResponse, parsedOnce } from '../response-cache.ts';
@@ -32,14 +33,12 @@ export interface NetworkFindings {
   readonly hiddenNetworks: readonly string[];
 }
 
-type NetworkContext = Pick<TieContext, 'guest' | 'targets' | 'cached'>;
-
 const EFFECTS = ['FailsStart', 'CutsOff', 'FailsLiveMigration'] as const;
 
 /** Judges each of a guest's cards on each target. */
 export async function checkNetworks(
   cards: readonly NetworkCard[],
-  context: NetworkContext,
+  context: TieContext,
 ): Promise<NetworkFindings> {
   const { targets } = context;
   const results = await Promise.all(
@@ -72,7 +71,7 @@ export async function checkNetworks(
     unverifiedNodes: targets.filter((_, at) =>
       results.some(({ isHidden, verdicts }) => isHidden || verdicts[at]?.isUnverified),
     ),
-    hiddenNetworks: [...new Set(results.filter(({ isHidden }) => isHidden).map(({ card }) => card.network))],
+    hiddenNetworks: unique(results.filter(({ isHidden }) => isHidden).map(({ card }) => card.network)),
   };
 }
 
@@ -90,7 +89,7 @@ function privateNetworkOf(
 }
 
 /** Reads what `judgeCard` needs for each target, in the order of the targets. */
-async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: NetworkContext) {
+async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: TieContext) {
   const [source = 'Failed', ...bridges] = await readBridges(network, mtu, context);
   const presences = await readPresences(network, source, bridges, context);
   const seenZone = source === 'Missing' && isPluggedIn ? await readZone(network, context.cached) : OTHER_ZONE;
@@ -110,11 +109,7 @@ async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: Ne
  * Reads a bridge on the guest's node, and then on each target. The ports are read too if the card has jumbo
  * frames although its present bridge has no MTU, which shows that these bridges take theirs from the ports.
  */
-async function readBridges(
-  name: string,
-  mtu: number | undefined,
-  { guest, targets, cached }: NetworkContext,
-) {
+async function readBridges(name: string, mtu: number | undefined, { guest, targets, cached }: TieContext) {
   const nodes = [guest.node, ...targets];
   const bridges = (await cached.ofNodes(nodes, apiPath('network', name))).map(bridgeOf);
   const [source] = bridges;
@@ -152,7 +147,7 @@ async function readPresences(
   network: string,
   source: BridgeReading,
   bridges: readonly BridgeReading[],
-  { guest, targets, cached }: NetworkContext,
+  { guest, targets, cached }: TieContext,
 ): Promise<readonly Presence[]> {
   async function readLists(nodes: readonly string[]) {
     const lists = await cached.ofNodes(nodes, '/network', { type: 'any_bridge' });

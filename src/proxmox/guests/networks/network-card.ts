@@ -1,4 +1,6 @@
 import type { GuestType } from '../../../balancing/model/cluster.ts';
+import { compareNames } from '../../../balancing/model/order.ts';
+import { indexBy } from '../../../lib/collections.ts';
 import type { GuestConfig } from '../../responses/guest-responses.ts';
 import { parseVlans, type VlanSet } from './vlan-set.ts';
 
@@ -47,8 +49,8 @@ export function cardsOf(type: GuestType, config: GuestConfig, pveVersion: string
   const cards = Object.entries(config)
     .filter(([key]) => /^net\d+$/.test(key))
     .map(([, value]) => cardOptions(String(value)));
-  return [...new Map(cards.map((card) => [JSON.stringify(card), card]))]
-    .sort(([left], [right]) => (left < right ? -1 : 1))
+  return [...indexBy(cards, (card) => JSON.stringify(card))]
+    .sort(([left], [right]) => compareNames(left, right))
     .flatMap(([, { bridge, link_down, model, mtu, tag, trunks }]): readonly NetworkCard[] => {
       if (bridge === undefined) return [];
       const isPluggedIn = link_down !== '1';

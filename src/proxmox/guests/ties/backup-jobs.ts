@@ -25,12 +25,8 @@ const enabledJobsIn = parsedOnce(backupJobs, (jobs) =>
 );
 
 /** Returns the targets on which a guest would no longer be covered by any backup job. */
-export async function backupTies({
-  guest,
-  targets,
-  storages,
-  cached,
-}: TieContext): Promise<readonly NodeTie[]> {
+export async function backupTies(context: TieContext): Promise<readonly NodeTie[]> {
+  const { guest, targets, storages, cached } = context;
   const response = await cached.ofCluster('/cluster/backup');
   if (response.kind === 'Unavailable') return [];
   const enabledJobs = enabledJobsIn(response);

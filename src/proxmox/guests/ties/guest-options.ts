@@ -1,5 +1,7 @@
 import type { GuestType } from '../../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import { compareNames } from '../../../balancing/model/order.ts';
+import { unique } from '../../../lib/collections.ts';
 import { listOf } from '../../../lib/fields.ts';
 import type { GuestConfig } from '../../responses/guest-responses.ts';
 
@@ -174,12 +176,12 @@ export function optionsOf(type: GuestType, config: GuestConfig, wanted: Dependen
     ...select(type, Object.entries(config)),
     ...select('rawLxc', listOf(config.lxc).map(listOf)),
   ];
-  return found.sort((left, right) => (left.key < right.key ? -1 : 1));
+  return found.sort((left, right) => compareNames(left.key, right.key));
 }
 
 /** Returns the distinct keys of `optionsOf`. */
 export function keysOf(type: GuestType, config: GuestConfig, wanted: Dependency): readonly string[] {
-  return [...new Set(optionsOf(type, config, wanted).map(({ key }) => key))];
+  return unique(optionsOf(type, config, wanted).map(({ key }) => key));
 }
 
 /** Returns the keys of the options that give a container a device of its node. */

@@ -1,4 +1,5 @@
 import type { NodeTie } from '../../../balancing/model/guest-examination.ts';
+import { getOrCreate } from '../../../lib/collections.ts';
 import type { GuestConfig, GuestOnNode } from '../../responses/guest-responses.ts';
 import type { CachedReader } from '../response-cache.ts';
 
@@ -31,10 +32,7 @@ export function tiesByTarget(
   const ties = new Map<string, NodeTie & { readonly nodes: string[] }>();
   targets.forEach((node, position) => {
     const finding = check(node, position);
-    if (finding === undefined) return;
-    const tie = ties.get(finding.detail) ?? { kind, ...finding, nodes: [] };
-    ties.set(finding.detail, tie);
-    tie.nodes.push(node);
+    if (finding) getOrCreate(ties, finding.detail, () => ({ kind, ...finding, nodes: [] })).nodes.push(node);
   });
   return [...ties.values()];
 }

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect } from 'chai';
 import { messageOf } from '../../../../src/lib/errors.ts';
-import { readBody } from '../../../../src/proxmox/client/response-body.ts';
+import { readBody } from '../../../../src/proxmox/client/transport.ts';
 import { openWriteAccount } from '../../../../src/proxmox/responses/memory-budget.ts';
 
 describe('reading a response body', () => {
