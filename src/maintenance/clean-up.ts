@@ -3,23 +3,27 @@ import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
+import type { ClusterSource, FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
 import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
 import { howToRelease, type ReleaseFailure, releaseHold } from './drain/release-hold.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
+import { isOffline } from './state/candidates.ts';
 import { hasOpenReboot } from './state/hold.ts';
 import {
   type BaseMaintenanceContext,
+  IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
+  REBOOT_POLL_MS,
   timeoutOf,
+  WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { rebootingNode, unfinishedReboot } from './state/node-entries.ts';
+import { failedWithGuests, isRebootUnfinished, rebootingNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
-import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 import { recoverFromLock } from './state/reboot-lock.ts';
 import { howToStart } from './status/maintenance-conditions.ts';
 
@@ -52,7 +56,7 @@ export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): 
   const { record, memory, clusters, clock } = context;
   const awaitsReboot = () =>
     ending === 'Deleting' ? rebootingNode(record.status) : hasOpenReboot(record.status);
-  if (!awaitsReboot() || !unfinishedReboot(record.status, clock.now()))
+  if (!awaitsReboot() || !isRebootUnfinished(record.status, clock.now()))
     context.clusterLocks.release(peerKey(record.object));
   /** Releases the cordons, unless they still protect a reboot. Stalls after `timeouts.reboot`. */
   const withoutProxmox = async (cause: string, isLost: boolean): Promise<Cleanup> => {
@@ -73,10 +77,7 @@ export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): 
   }
   const ended = new AbortController();
   try {
-    const step = await takeStep(
-      createMaintenanceContext({ ...context, ended: ended.signal }, cluster),
-      ending,
-    );
+    const step = await takeStep(createMaintenanceContext(context, cluster, ended.signal), ending);
     memory.failingSince = undefined;
     return step;
   } catch (error) {
@@ -103,7 +104,7 @@ async function takeStep(context: MaintenanceContext, ending: Ending): Promise<Cl
   if (rebooting) return { kind: 'Following', requeueMs: await followReboot(context, rebooting) };
   const failed = ending === 'Orphaned' ? await awaitFailedNode(context) : undefined;
   // Keep the lock while the failed node may still recover, because the lock names its guests too.
-  if (failed && unfinishedReboot(record.status, clock.now())) return failed;
+  if (failed && isRebootUnfinished(record.status, clock.now())) return failed;
   const release = await releaseHold(context, proxmox);
   return failed ?? (release ? blocked(context, release) : { kind: 'Finished' });
 }
@@ -125,23 +126,22 @@ async function handOverReboot(context: MaintenanceContext): Promise<Cleanup> {
 /** Waits for the guests of a node that failed during its reboot. Returns undefined if no wait is needed. */
 async function awaitFailedNode(context: MaintenanceContext): Promise<Cleanup | undefined> {
   const { record, proxmox, signal, clock } = context;
-  const { reboot, nodes = [] } = record.status;
-  const node = nodes.find(({ name, state }) => name === reboot?.node && state === 'Failed');
-  if (!node || !reboot?.guests?.length) return undefined;
+  const { reboot } = record.status;
+  const node = failedWithGuests(record.status);
+  if (!node || !reboot?.guests) return undefined;
   const inventory = await proxmox.readInventory(signal, context.ended);
-  const mayRecover = unfinishedReboot(record.status, clock.now()) !== undefined;
+  const mayRecover = isRebootUnfinished(record.status, clock.now());
   const recovery = mayRecover && inventory.quorate ? await recoveryOf(context, node, inventory) : undefined;
   if (recovery) {
     await record.store(recovery);
     return { kind: 'Following', requeueMs: IMMEDIATE_REQUEUE_MS };
   }
-  const offline = inventory.cluster.nodes.filter(({ availability }) => availability === 'Offline');
   const running = inventory.cluster.guests.filter(
-    (guest) => guest.status === 'running' && !offline.some(({ name }) => name === guest.node),
+    (guest) => guest.status === 'running' && !isOffline(guest.node, inventory),
   );
   const guests = reboot.guests.filter((vmid) => !running.some((guest) => guest.vmid === vmid));
   if (guests.length > 0) {
-    const cause = `Guests are still down: ${abbreviateList(guests.map(String))}. ${asSentence(node.message ?? `${node.name} has failed`)}`;
+    const cause = `Guests are still down: ${abbreviateList(guests)}. ${asSentence(node.message ?? `${node.name} has failed`)}`;
     return { ...blocked(context, undefined, cause, true), requeueMs: FAILED_POLL_MS };
   }
   // A slow shutdown may still stop the guests, so keep watching the node for as long as it may recover.
@@ -170,4 +170,20 @@ export function describeLeftovers(
   const holds = status.hold ? howToRelease(nodeAccess, object) : [];
   const guests = hasOpenReboot(status) && howToStart(status.reboot);
   return present([guests, ...(release ? [release.message] : holds)]).join(' ');
+}
+
+/**
+ * Returns the Proxmox cluster in which the maintenance is draining or rebooting a node. The connection stays
+ * open until that work ends, even if the PveCluster is deleted.
+ */
+export function clusterOfReboot(
+  maintenance: StoredMaintenance,
+  { directory }: Pick<ClusterSource, 'directory'>,
+): FoundCluster | undefined {
+  const state = directory.get(clusterKeyOf(maintenance));
+  const connection = state?.kind === 'Ready' ? state : state?.reachable;
+  const reboot = maintenance.status?.reboot;
+  if (!connection || (reboot && connection.identity !== reboot.identity)) return undefined;
+  const { identity, identityProven, proxmox } = connection;
+  return { identity, identityProven, proxmox, notReady: undefined };
 }

@@ -4,10 +4,9 @@ import { isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
 import { whyUndone } from './drain/stuck-drain.ts';
 import { needsHold } from './state/hold.ts';
-import type { MaintenanceContext } from './state/maintenance-context.ts';
+import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
 import { finalStep, isDisruptive, needsLock, nextStep, type Step } from './state/next-step.ts';
 import type { WaitReason } from './state/obstacles.ts';
-import { awaitPolicies } from './state/policy-grace.ts';
 import { holdLock } from './state/reboot-lock.ts';
 
 export interface Decision {
@@ -42,16 +41,45 @@ export async function decide(
 }
 
 /** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */
-function claimCluster({
-  peers,
-  identity,
-  clusterLocks,
-  record,
-  clock,
-}: MaintenanceContext): WaitReason | undefined {
+function claimCluster(context: MaintenanceContext): WaitReason | undefined {
+  const { peers, identity, clusterLocks, record, clock } = context;
   // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
   const holder = clusterLocks.acquire(identity, record.object, peers.all, clock.now());
   return holder === undefined
     ? undefined
     : { reason: 'ClusterHeld', message: `${holder} still migrates guests.` };
+}
+
+/**
+ * How long a new or changed maintenance is delayed. The objects of one commit or `kubectl apply` arrive in any
+ * order, and a policy among them may exclude guests.
+ */
+const GRACE_MS = 10_000;
+
+/**
+ * Starts or ends the delay after a spec change. It must run before the policies are read, so that slow
+ * requests to Proxmox do not use up the delay.
+ */
+export function trackSpecChange({ record, memory, clock }: BaseMaintenanceContext): void {
+  const { observedGeneration } = record.status;
+  const now = clock.monotonic();
+  if (observedGeneration !== undefined && observedGeneration !== record.object.metadata.generation)
+    memory.specChangedAt = now;
+  else if (memory.specChangedAt !== undefined && now - memory.specChangedAt >= GRACE_MS)
+    memory.specChangedAt = undefined;
+}
+
+/** Returns a reason to delay a drain or a reboot that affects guests. */
+function awaitPolicies(
+  { record, memory, clock }: BaseMaintenanceContext,
+  { guests, shutDown }: NodeReading,
+): WaitReason | undefined {
+  const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
+  // The age can be negative, because the API server's clock may be ahead of the operator's clock.
+  const isRecent = Math.abs(ageMs) < GRACE_MS || memory.specChangedAt !== undefined;
+  if (!isRecent || guests.length + shutDown.length === 0) return undefined;
+  return {
+    reason: 'Maintaining',
+    message: 'Starting in a few seconds, in case policies are still being applied.',
+  };
 }

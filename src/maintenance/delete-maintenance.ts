@@ -5,13 +5,16 @@ import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
-import { cleanUp, requeueOf } from './clean-up.ts';
+import { cleanUp, clusterOfReboot, requeueOf } from './clean-up.ts';
 import { isReleaseOverdue, type ReleaseFailure } from './drain/release-hold.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
 import { hasOpenReboot, needsCleanup } from './state/hold.ts';
-import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
+import {
+  type BaseMaintenanceContext,
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceServices,
+  WAITING_POLL_MS,
+} from './state/maintenance-context.ts';
 import { activeNode, inState, isRebooting, withNode } from './state/node-entries.ts';
-import { IMMEDIATE_REQUEUE_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 
 /** Cleans up after a maintenance that its finalizer keeps, and then removes the finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {

@@ -1,29 +1,27 @@
-import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
-import type { StatusUpdate } from '../api/status-store.ts';
-import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
-import type { EventRecorder } from '../kubernetes/events/event-recorder.ts';
+import { API_VERSION } from '../api/resource.ts';
+import { validateManifest } from '../api/validation/validate-manifest.ts';
+import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { present } from '../lib/text/listing.ts';
-import { formatTime } from '../lib/timestamp.ts';
+import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
+import { NO_CLUSTER, parseLock } from '../proxmox/nodes/reboot-lock.ts';
 import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-import { recordOf } from '../resources/status-record.ts';
-import { cleanUp, describeLeftovers, requeueOf } from './clean-up.ts';
-import { clusterOfReboot } from './reboot/orphaned-reboot.ts';
-import { checkpointOf } from './state/checkpoint.ts';
-import { needsCleanup } from './state/hold.ts';
-import { createMaintenanceAnnouncer } from './state/maintenance-announcer.ts';
-import type { BaseMaintenanceContext, MaintenanceServices } from './state/maintenance-context.ts';
-import { MAX_FAILED_NODE_WAIT_MS, unfinishedReboot } from './state/node-entries.ts';
-import { IMMEDIATE_REQUEUE_MS } from './state/poll-intervals.ts';
+import { orphanContext } from './base-context.ts';
+import { cleanUp, clusterOfReboot, describeLeftovers, requeueOf } from './clean-up.ts';
+import { checkpointOf, parseCheckpoint } from './state/checkpoint.ts';
+import { needsCleanup, recoverHold } from './state/hold.ts';
+import {
+  type BaseMaintenanceContext,
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceServices,
+} from './state/maintenance-context.ts';
+import { isRebootUnfinished, MAX_FAILED_NODE_WAIT_MS } from './state/node-entries.ts';
 
 /**
  * Cleans up after an orphan: a NodeMaintenance that was deleted, or that the operator may no longer read.
  * Whatever is left is reported in its checkpoint (docs/development/decisions/maintenance-checkpoints.md).
  */
-
-/** Discards Events, which are useless for a deleted object. */
-const SILENT: EventRecorder = { record: () => undefined, stop: async () => undefined };
 
 /** Takes the next step for an orphan. Returns undefined if nothing is left to do. */
 export async function followOrphan(
@@ -85,34 +83,51 @@ function hasGivenUp(
   if (!clusterOfReboot(record.object, clusters)) return true;
   if (clusters.cluster(clusterKeyOf(record.object))) return false;
   const isOverdue = clock.monotonic() - stalledSince > MAX_FAILED_NODE_WAIT_MS;
-  return isOverdue || (isStalled && !unfinishedReboot(record.status, clock.now()));
+  return isOverdue || (isStalled && !isRebootUnfinished(record.status, clock.now()));
 }
 
 /**
- * Returns a context whose status record is in memory only. Its object is marked as deleted, like one that a
- * finalizer keeps.
+ * Recovers a deleted maintenance's unfinished drain or reboot after an operator restart. The state is read
+ * from the reboot lock, a Proxmox pool whose comment field describes the work. Returns the maintenance's key,
+ * under which `followOrphan` finds the recovered state.
+ *
+ * @param cluster A PveCluster that has just been probed for the first time. Its maintenances have not seen
+ *   the probe result yet.
  */
-export function orphanContext(
-  last: StoredMaintenance,
-  options: MaintenanceServices,
-  { signal, logger }: Pick<ReconcileContext, 'signal' | 'logger'>,
-  onStored?: (orphan: StoredMaintenance) => Promise<void>,
-): BaseMaintenanceContext {
-  const { clock, maintenanceMemories } = options;
-  const memory = maintenanceMemories.of(objectKey(last));
-  const metadata = { deletionTimestamp: formatTime(clock.now()), ...last.metadata };
-  const statusStore = {
-    object: { ...last, metadata },
-    store: change,
-    storeWithRetry: change,
-    setFinalizer: async () => undefined,
-  };
-  async function change(update: StatusUpdate<NodeMaintenanceStatus>): Promise<void> {
-    statusStore.object = { ...statusStore.object, status: update(statusStore.object.status ?? {}) };
-    memory.last = statusStore.object;
-    await onStored?.(statusStore.object);
-  }
-  const record = recordOf(statusStore, clock);
-  const announce = createMaintenanceAnnouncer(last, SILENT, logger);
-  return { ...options, memory, record, announce, logger, signal };
+export async function adoptOrphan(
+  cluster: ProbedCluster,
+  { clusters, maintenanceMemories, checkpoints, clock }: MaintenanceServices,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { namespace, uid, identity, proxmox } = cluster;
+  const lock = parseLock((await proxmox.readRebootLock(signal)) ?? '');
+  if (!lock) return undefined;
+  const { name } = parseKey(lock.name);
+  const key = `${namespace}/${name}`;
+  // A lock that was taken through another PveCluster is ignored, unless its operator has handed it over.
+  if (lock.cluster !== uid && (lock.cluster !== NO_CLUSTER || lock.name !== key)) return undefined;
+  const memory = maintenanceMemories.of(key);
+  const isKnown = clusters.maintenances().some(({ metadata }) => metadata.uid === lock.id);
+  if (isKnown || memory.last?.status?.nodes || checkpoints.get(key)) return undefined;
+  const manifest = validateManifest({
+    apiVersion: API_VERSION,
+    kind: 'NodeMaintenance',
+    metadata: { name },
+    spec: { clusterRef: { name: cluster.name }, nodes: [lock.node], action: 'Reboot' },
+  });
+  if (manifest.kind === 'Invalid' || manifest.object.kind !== 'NodeMaintenance') return undefined;
+  const metadata = { namespace, name, uid: lock.id, resourceVersion: '' };
+  const copy = { id: lock.id, holder: lock, identity, readAt: clock.now() };
+  const status = { hold: { node: lock.node, lockId: lock.id }, ...recoverHold({ metadata }, { lock: copy }) };
+  memory.last = { ...manifest.object, metadata, status };
+  // The lock's comment is foreign data, so store only a checkpoint that can be read back.
+  const maintenance = parseCheckpoint(JSON.stringify(checkpointOf(memory.last)));
+  await checkpoints.save(key, maintenance && { maintenance }, signal);
+  return key;
+}
+
+export interface ProbedCluster extends ReachableCluster {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
 }

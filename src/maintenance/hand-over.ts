@@ -5,8 +5,8 @@ import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
+import { orphanContext } from './base-context.ts';
 import { cleanUp } from './clean-up.ts';
-import { orphanContext } from './follow-orphan.ts';
 import { needsCleanup } from './state/hold.ts';
 import type { MaintenanceServices } from './state/maintenance-context.ts';
 

@@ -1,10 +1,10 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
-import { specInForce } from '../api/suspension.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { watchContainers } from '../migrations/outcome/watch-containers.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
+import { peerKey } from '../physical-cluster/peers.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type Decision, decide } from './decide-step.ts';
@@ -16,18 +16,23 @@ import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
-import { failNode, followReboot } from './reboot/follow-reboot.ts';
+import { followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { findCandidates } from './state/candidates.ts';
 import { needsHold } from './state/hold.ts';
-import { type MaintenanceContext, timeoutOf } from './state/maintenance-context.ts';
+import {
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceContext,
+  REBOOT_POLL_MS,
+  timeoutOf,
+  WAITING_POLL_MS,
+} from './state/maintenance-context.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './state/maintenance-step.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
-import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS, WAITING_POLL_MS } from './state/poll-intervals.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './state/reboot-lock.ts';
-import { report } from './status/report.ts';
+import { advance, failNode, report } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const MIGRATING_POLL_MS = 2_000;
@@ -76,9 +81,6 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         seen = { ...seen, release: { failure } };
         break;
       }
-      case 'CheckRecovery':
-        seen = { ...seen, recovery: { change: await recoveryOf(context, step.node, step.inventory) } };
-        break;
       default:
         return step;
     }
@@ -98,10 +100,13 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       return await report(context, { why: step.why, node: record.status.node, requeueMs: REBOOT_POLL_MS });
     case 'AwaitRecovery':
       return await report(context, { why: step.why, requeueMs: FAILED_POLL_MS });
-    case 'Recover':
+    case 'Recover': {
+      const change = await recoveryOf(context, step.node, step.inventory);
+      if (!change) return await takeStep(context, step.otherwise);
       context.memory.releasingSince = undefined;
-      await record.store(step.change);
+      await record.store(change);
       return IMMEDIATE_REQUEUE_MS;
+    }
     case 'Abort':
       throw step.error;
     case 'SkipOffline':
@@ -148,7 +153,7 @@ async function abandonNode(
   context: MaintenanceContext,
   change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
-  context.clusterLocks.release(context.ownKey);
+  context.clusterLocks.release(peerKey(context.record.object));
   await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));
   return IMMEDIATE_REQUEUE_MS;
 }
@@ -168,12 +173,11 @@ async function awaitMigrations(
   const { migrations = [] } = context.record.status;
   const now = context.clock.now();
   // Only time inside the maintenance windows counts towards the drain timeout.
-  const draining = withDrainTime(node, !whyPaused(specInForce(context.record.object), now, 0), now);
-  const drainTimeoutMs = timeoutOf(spec, 'drain');
-  const late = checkDrainTimeout(draining, { drainTimeoutMs }, now);
+  const draining = withDrainTime(node, !whyPaused(context.record.object, now), now);
+  const late = checkDrainTimeout(draining, timeoutOf(spec, 'drain'), now);
   if (late) {
     dropRun(context.migrations, late.message);
-    const vmids = migrations.map(({ vmid }) => String(vmid));
+    const vmids = migrations.map(({ vmid }) => vmid);
     const message = `${late.message} Migrations in flight: ${abbreviateList(vmids)}.`;
     return await failNode(context, node, { ...late, message });
   }
@@ -286,12 +290,7 @@ async function executeStep(
       return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;
     }
     case 'Drained':
-      return await report(context, {
-        node: name,
-        entry: inState(node, 'Drained', now),
-        event: `No more guests have to leave ${name}.`,
-        requeueMs: IMMEDIATE_REQUEUE_MS,
-      });
+      return await advance(context, inState(node, 'Drained', now), `No more guests have to leave ${name}.`);
     case 'Reboot':
       return await reboot(context, node, decision);
     case 'Fail':

@@ -3,8 +3,7 @@ import { objectKey, parseKey } from '../../kubernetes/client/kubernetes-object.t
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import type { NodeSource, OtherNodes } from '../../kubernetes-nodes/access/node-access.ts';
-import { releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
-import { hasForeignMark, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import { hasForeignMark, releaseAdvice, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
 import { describeNode, type KubernetesNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { holderOf } from '../../kubernetes-nodes/model/machine.ts';
 import { getOrCreate } from '../../lib/collections.ts';

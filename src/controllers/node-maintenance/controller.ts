@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isOperatorError } from '../../lib/errors.ts';
+import { adoptOrphan } from '../../maintenance/follow-orphan.ts';
 import { handOverMaintenances } from '../../maintenance/hand-over.ts';
-import { adoptOrphan } from '../../maintenance/reboot/orphaned-reboot.ts';
 import { maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';

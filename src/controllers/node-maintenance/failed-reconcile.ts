@@ -5,11 +5,14 @@ import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { clusterOfReboot } from '../../maintenance/clean-up.ts';
 import { releaseHold } from '../../maintenance/drain/release-hold.ts';
-import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
-import { type BaseMaintenanceContext, timeoutOf } from '../../maintenance/state/maintenance-context.ts';
+import {
+  type BaseMaintenanceContext,
+  REBOOT_POLL_MS,
+  timeoutOf,
+} from '../../maintenance/state/maintenance-context.ts';
 import { activeNode, rebootingNode } from '../../maintenance/state/node-entries.ts';
-import { REBOOT_POLL_MS } from '../../maintenance/state/poll-intervals.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';

@@ -4,19 +4,18 @@ import { REBOOT } from '../../api/resource.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
+import { objectContext } from '../../maintenance/base-context.ts';
+import { clusterOfReboot } from '../../maintenance/clean-up.ts';
+import { trackSpecChange } from '../../maintenance/decide-step.ts';
 import { finishDeletion, forget } from '../../maintenance/delete-maintenance.ts';
 import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
 import { followOrphan } from '../../maintenance/follow-orphan.ts';
-import { createMaintenanceRecord } from '../../maintenance/maintenance-record.ts';
-import { clusterOfReboot } from '../../maintenance/reboot/orphaned-reboot.ts';
+import { retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
-import { retryIfRequested } from '../../maintenance/retry-node.ts';
 import { hasOpenReboot, latestCopy, needsHold } from '../../maintenance/state/hold.ts';
-import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
 import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
 import { rebootingNode } from '../../maintenance/state/node-entries.ts';
-import { trackSpecChange } from '../../maintenance/state/policy-grace.ts';
 import {
   findCluster,
   hasUnprobedClusters,
@@ -37,10 +36,9 @@ export async function reconcileMaintenance(
   context: ReconcileContext,
   options: MaintenanceServices,
 ): Promise<ReconcileResult> {
-  const { signal, logger } = context;
   const { clock, maintenanceMemories, checkpoints } = options;
   const memory = maintenanceMemories.of(key);
-  const { object, refusal } = await readMaintenance(key, options, signal);
+  const { object, refusal } = await readMaintenance(key, options, context.signal);
   memory.forbiddenSince = refusal && (memory.forbiddenSince ?? clock.monotonic());
   if (!object) {
     memory.last = latestCopy(undefined, {
@@ -56,10 +54,9 @@ export async function reconcileMaintenance(
   memory.hasGivenUp = false;
   memory.stalledSince = undefined;
   const { uid } = object.metadata;
-  const record = createMaintenanceRecord(object, options, context);
+  const shared = objectContext(object, options, context);
+  const { record } = shared;
   const reboots = rebootingNode(record.status) !== undefined;
-  const announce = createMaintenanceAnnouncer(object, options.events, logger);
-  const shared = { ...options, record, memory, announce, logger, signal };
   if (object.metadata.deletionTimestamp !== undefined) return await finishDeletion(shared);
   const isHolding = reboots || record.status.hold !== undefined;
   await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
@@ -78,7 +75,7 @@ export async function reconcileMaintenance(
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       rejectOtherCluster(record.object, cluster.identity);
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
-      const maintenance = createMaintenanceContext({ ...shared, ended }, cluster);
+      const maintenance = createMaintenanceContext(shared, cluster, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);
       runMemory.announcedFailure = undefined;

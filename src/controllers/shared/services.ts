@@ -9,7 +9,7 @@ import {
 } from '../../kubernetes/runtime/work-queue.ts';
 import { createNodeAccess, type NodeAccessOptions } from '../../kubernetes-nodes/access/node-access.ts';
 import type { Logger } from '../../lib/logger.ts';
-import type { ProbedCluster } from '../../maintenance/reboot/orphaned-reboot.ts';
+import type { ProbedCluster } from '../../maintenance/follow-orphan.ts';
 import type { CheckpointOptions, CheckpointStore } from '../../maintenance/state/checkpoint-store.ts';
 import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
 import { createMaintenanceMemories } from '../../maintenance/state/maintenance-memory.ts';

@@ -1,4 +1,5 @@
 import { PODS } from '../../kubernetes/client/api-client.ts';
+import { ApiError } from '../../kubernetes/client/api-error.ts';
 import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import { fieldsOf, textOf } from '../../lib/fields.ts';
@@ -14,7 +15,6 @@ import { parseMachine, SKIP_REMEDIATION } from '../model/machine.ts';
 import type { LabelChange } from '../model/node-labels.ts';
 import { type Pod, parsePod, withPinning } from '../model/pod.ts';
 import { type ApiServer, listBounded, orFailure, RequestFailure, request } from './api-server.ts';
-import { rethrowVeto } from './eviction-veto.ts';
 
 /**
  * Sends all API requests for Nodes, Cluster API Machines and pods. The `ResourceKind` constants are private
@@ -190,4 +190,32 @@ async function inServedVersion<T>(
   const group = await request(server, `get ${path}`, server.client.getDocument(path, signal));
   if (group !== undefined) throw result;
   return undefined;
+}
+
+/** A 403 response to an eviction that the operator was authorized to request. */
+class EvictionVeto extends RequestFailure {
+  override get isDenied(): boolean {
+    return false;
+  }
+}
+
+/**
+ * The messages with which the API server rejects an eviction after it has authorized the request. They come
+ * from the NamespaceLifecycle admission plugin, the eviction handler and dynamic admission control.
+ */
+const VETOES = [
+  ['because it is being terminated', 'its namespace is being deleted'],
+  ['poddisruptionbudget.policy "', 'a PodDisruptionBudget keeps it'],
+  ['admission webhook "', 'an admission webhook or policy keeps it'],
+  ["ValidatingAdmissionPolicy '", 'an admission webhook or policy keeps it'],
+] as const;
+
+/**
+ * Rethrows the error of an eviction. A 403 with a known cause becomes a `RequestFailure` that does not count
+ * as denied. Any other 403 means a missing permission, whichever authorizer or proxy has sent it.
+ */
+function rethrowVeto(error: unknown): never {
+  if (!(error instanceof ApiError) || error.status !== 403) throw error;
+  const [, cause] = VETOES.find(([text]) => error.serverMessage.includes(text)) ?? [];
+  throw cause === undefined ? error : new EvictionVeto(`HTTP 403: ${cause}`, error.status);
 }

@@ -3,36 +3,20 @@ import type { KubernetesNode } from '../model/kubernetes-node.ts';
 import { orFailure, RequestFailure } from './api-server.ts';
 
 /** All nodes of one API server, or the error that prevented listing them. */
-export type NodeList = readonly KubernetesNode[] | RequestFailure;
+type NodeList = readonly KubernetesNode[] | RequestFailure;
 
-/** A read-only cache of the Nodes, or the Machines, of one API server. */
-export interface NodeStore {
-  /** Lists the nodes, bypassing the cache. Always use this before changing a node or shutting down its VM. */
-  read(signal: AbortSignal): Promise<NodeList>;
-  /** Returns a recent list, which all PveClusters share. */
-  poll(signal: AbortSignal): Promise<NodeList>;
-  /** Clears the cache, so that the next `poll` lists the nodes again. Call it after a write. */
-  invalidate(): void;
-  /** Returns the result of the last successful read, regardless of its age. */
-  latest(): readonly KubernetesNode[] | undefined;
-  /** Whether the last read failed. */
-  isUnreadable(): boolean;
-  /**
-   * The NodeMaintenances that have changed nodes, as `namespace/name`. The result of `latest()` may not
-   * include their changes yet.
-   */
-  readonly writers: Set<string>;
-}
+export type NodeStore = ReturnType<typeof createNodeStore>;
 
 const MAX_AGE_MS = 10_000;
 /** The cache lifetime for an empty list of Machines. Most clusters have none. */
 export const MAX_EMPTY_AGE_MS = 60_000;
 
+/** Creates a read-only cache of the Nodes, or the Machines, of one API server. */
 export function createNodeStore(
   list: (signal: AbortSignal) => Promise<readonly KubernetesNode[]>,
   clock: Pick<Clock, 'monotonic'>,
   maxEmptyAgeMs = MAX_AGE_MS,
-): NodeStore {
+) {
   let cached: { readonly nodes: NodeList; readonly expiresAt: number } | undefined;
   let latest: readonly KubernetesNode[] | undefined;
 
@@ -45,14 +29,20 @@ export function createNodeStore(
   }
 
   return {
+    /** Lists the nodes, bypassing the cache. Always use this before changing a node or shutting down its VM. */
     read,
-    poll: async (signal) =>
+    /** Returns a recent list, which all PveClusters share. */
+    poll: async (signal: AbortSignal) =>
       cached && clock.monotonic() < cached.expiresAt ? cached.nodes : await read(signal),
+    /** Clears the cache, so that the next `poll` lists the nodes again. Call it after a write. */
     invalidate() {
       cached = undefined;
     },
+    /** Returns the result of the last successful read, regardless of its age. */
     latest: () => latest,
+    /** Whether the last read failed. */
     isUnreadable: () => cached?.nodes instanceof RequestFailure,
-    writers: new Set(),
+    /** The NodeMaintenances that have changed nodes, as `namespace/name`. `latest()` may lack their changes. */
+    writers: new Set<string>(),
   };
 }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../lib/clock.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { describeFailure, RequestFailure } from '../access/api-server.ts';
@@ -58,8 +59,7 @@ export async function findNodes(
     }),
   );
   const nodes = lists.flatMap((each) => each.nodes);
-  const identify = identifiers.get(proxmox) ?? createVmIdentifier(proxmox, clock.monotonic);
-  identifiers.set(proxmox, identify);
+  const identify = getOrCreate(identifiers, proxmox, () => createVmIdentifier(proxmox, clock.monotonic));
   const vms = sources.length > 0 ? await proxmox.readVirtualMachines(signal) : [];
   const { identified, isComplete } = await identify(vms, nodes, signal);
   const matches = withoutDuplicates(lists.flatMap((each) => matchNodes(each.source, each.nodes, identified)));

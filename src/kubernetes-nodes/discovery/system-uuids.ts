@@ -4,19 +4,7 @@ import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { guestFromProviderId, type KubernetesNode } from '../model/kubernetes-node.ts';
 import type { IdentifiedVm } from './match-nodes.ts';
 
-/**
- * Reads the system UUIDs of the next batch of VMs that may be Kubernetes nodes. Returns all VMs whose UUID is
- * known so far.
- */
-export type IdentifyVms = (
-  vms: readonly VirtualMachine[],
-  nodes: readonly KubernetesNode[],
-  signal: AbortSignal,
-) => Promise<{
-  readonly identified: readonly IdentifiedVm[];
-  /** Whether there is nothing left to read. */
-  readonly isComplete: boolean;
-}>;
+export type IdentifyVms = ReturnType<typeof createVmIdentifier>;
 
 const MAX_READS = 50;
 /** How long a UUID is cached. Entries expire because a new VM may reuse a deleted VM's VMID. */
@@ -40,10 +28,7 @@ interface KnownUuid {
  * Creates the UUID reader for one Proxmox cluster. Each UUID takes one request, so the VMs that are most
  * likely to be Kubernetes nodes are read first.
  */
-export function createVmIdentifier(
-  proxmox: Pick<ProxmoxCluster, 'readSystemUuid'>,
-  now: () => number,
-): IdentifyVms {
+export function createVmIdentifier(proxmox: Pick<ProxmoxCluster, 'readSystemUuid'>, now: () => number) {
   const known = new Map<number, KnownUuid>();
 
   async function read(vm: VirtualMachine, signal: AbortSignal): Promise<void> {
@@ -57,7 +42,8 @@ export function createVmIdentifier(
     }
   }
 
-  return async (vms, nodes, signal) => {
+  /** Reads the next batch. Returns all VMs whose UUID is known so far, and whether nothing is left to read. */
+  return async (vms: readonly VirtualMachine[], nodes: readonly KubernetesNode[], signal: AbortSignal) => {
     const existing = new Set(vms.map(({ vmid }) => vmid));
     for (const vmid of known.keys()) if (!existing.has(vmid)) known.delete(vmid);
     const uuids = new Set([...known.values()].map(({ uuid }) => uuid));
@@ -77,7 +63,7 @@ export function createVmIdentifier(
       ...others.filter(({ vmid }) => known.get(vmid)?.hasFailed),
     ];
     await Promise.all(due.slice(0, MAX_READS).map((vm) => read(vm, signal)));
-    const identified = vms.flatMap((vm) => {
+    const identified = vms.flatMap((vm): readonly IdentifiedVm[] => {
       const systemUuid = known.get(vm.vmid)?.uuid;
       return systemUuid === undefined ? [] : [{ ...vm, systemUuid }];
     });

@@ -1,4 +1,5 @@
 import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
+import { maxBy, partition, sumBy } from '../../lib/collections.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { hasCondition, isObjectName, type RawObject, stringsOf, type Taint } from './kubernetes-node.ts';
 import {
@@ -105,11 +106,9 @@ function parseAffinity(affinity: unknown): Pod['affinityTerms'] {
  */
 function requestOf(spec: Fields, name: keyof Resources): number {
   const amount = ({ resources }: Fields) => parseResources(fieldsOf(resources).requests)[name] ?? 0;
-  const sum = (containers: readonly Fields[]) => containers.reduce((total, each) => total + amount(each), 0);
   const initial = listOf(spec.initContainers).map(fieldsOf);
-  const sidecars = sum(initial.filter(({ restartPolicy }) => restartPolicy === 'Always'));
-  const peak = initial
-    .filter(({ restartPolicy }) => restartPolicy !== 'Always')
-    .reduce((max, each) => Math.max(max, amount(each)), sum(listOf(spec.containers).map(fieldsOf)));
-  return Math.max(amount(spec), sidecars + peak) + (parseResources(spec.overhead)[name] ?? 0);
+  const [sidecars, earlier] = partition(initial, ({ restartPolicy }) => restartPolicy === 'Always');
+  const containers = sumBy(listOf(spec.containers).map(fieldsOf), amount);
+  const peak = Math.max(containers, amount(maxBy(earlier, amount) ?? {}));
+  return Math.max(amount(spec), sumBy(sidecars, amount) + peak) + (parseResources(spec.overhead)[name] ?? 0);
 }

@@ -1,5 +1,5 @@
 /** Names the first items, and how many more there are: `pve1, pve2, pve3, pve4, pve5 and 7 more`. */
-export function abbreviateList(items: readonly string[], maxItems = 5, separator = ', '): string {
+export function abbreviateList(items: readonly (string | number)[], maxItems = 5, separator = ', '): string {
   const more = items.length - maxItems;
   return items.slice(0, maxItems).join(separator) + (more > 0 ? ` and ${more} more` : '');
 }

@@ -1,7 +1,7 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Remedy, SettingRemedy } from '../../api/remedies.ts';
+import { type Remedy, SETTING_REMEDIES, type SettingRemedy } from '../../api/remedies.ts';
 import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
@@ -44,13 +44,7 @@ export const NO_PERMISSIONS = {
   ignoredTies: [],
 } as const satisfies Partial<BalanceSettings>;
 
-const PERMISSIONS = {
-  RestartContainers: { containers: 'Restart' },
-  UseReplicas: { replicatedDisks: true },
-  CopyLocalDisks: { localDisks: true },
-} as const satisfies Partial<Record<SettingRemedy, Partial<BalanceSettings>>>;
-
-type Permission = keyof typeof PERMISSIONS;
+type Permission = Extract<SettingRemedy, 'RestartContainers' | 'UseReplicas' | 'CopyLocalDisks'>;
 
 /** The combinations of permissions that may free a guest, the cheapest first. */
 const COMBINATIONS: readonly (readonly Permission[])[] = [
@@ -144,7 +138,7 @@ function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay
     const settings: BalanceSettings = Object.assign(
       {},
       allowed.index.settings,
-      ...permissions.map((each) => PERMISSIONS[each]),
+      ...permissions.map((each) => SETTING_REMEDIES[each].migration),
     );
     return mobilityOf(guest, { ...allowed, index: { ...allowed.index, settings } });
   };

@@ -13,11 +13,11 @@ import {
 } from '../../kubernetes-nodes/drain/drain-node.ts';
 import { findOwnPod } from '../../kubernetes-nodes/drain/outage-facts.ts';
 import { heldBy } from '../../kubernetes-nodes/drain/release-nodes.ts';
-import { type DrainMark, describeNode, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
+import { describeNode, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
-import { pluginCommand } from '../../resources/suspension-status.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { toWaitReason } from './kubernetes-shutdown.ts';
 import { mayHold, sourcesFor } from './release-hold.ts';
@@ -56,7 +56,7 @@ export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
 }
 
 function isHostLate(context: MaintenanceContext): boolean {
-  return isOverdue(context, context.record.status.nodes?.find(({ state }) => state === 'Drained')?.since);
+  return isOverdue(context, nodeIn(context.record.status, 'Drained')?.since);
 }
 
 function isOverdue({ clock, record }: MaintenanceContext, since: string | undefined): boolean {
@@ -64,13 +64,17 @@ function isOverdue({ clock, record }: MaintenanceContext, since: string | undefi
 }
 
 async function drainAll(context: MaintenanceContext, targets: readonly DrainTarget[]) {
-  const { signal, nodeAccess } = context;
-  await context.record.store((status) => withCordons(status, targets));
+  const { record, signal, nodeAccess, clusters, clock, announce } = context;
+  const by = objectKey(record.object);
+  await record.store((status) => withCordons(status, targets));
   const cordoned: TargetWithPods[] = [];
   // Cordon all nodes before evicting any pod, so that no pod moves to a node that is also about to shut down.
   for (const target of targets) {
-    const mark = await cordon(context, target);
-    cordoned.push({ ...target, mark, pods: await target.authority.listPods(target.node.name, signal) });
+    const { node, authority } = target;
+    const owner = clusters.cluster(clusterKeyOf(record.object))?.metadata.uid;
+    const mark = await cordonNode(target, { by, owner, since: formatTime(clock.now()) }, signal);
+    if (!node.isCordoned) announce.cordoned(describeNode(node), node.drainMark?.by === by);
+    cordoned.push({ ...target, mark, pods: await authority.listPods(node.name, signal) });
   }
   const own = findOwnPod(cordoned, nodeAccess.ownPod);
   if (!own) return await Promise.all(cordoned.map((target) => drainNode(target, { dryRun: false }, signal)));
@@ -83,25 +87,6 @@ async function drainAll(context: MaintenanceContext, targets: readonly DrainTarg
   }
   const rejected = await evictPods(target, [pod], { dryRun: false }, signal);
   return [rejected ?? { message: `The operator moves its own pod off ${name} first.`, stalled: false }];
-}
-
-async function cordon(context: MaintenanceContext, target: DrainTarget): Promise<DrainMark> {
-  const { clock, clusters, events, logger, signal } = context;
-  const { object } = context.record;
-  const { node } = target;
-  const by = objectKey(object);
-  const owner = clusters.cluster(clusterKeyOf(object))?.metadata.uid;
-  const mark = await cordonNode(target, { by, owner, since: formatTime(clock.now()) }, signal);
-  if (node.isCordoned) return mark;
-  const name = describeNode(node);
-  const isAgain = node.drainMark?.by === by;
-  const message = isAgain
-    ? `The Kubernetes node ${name} was uncordoned during its drain, and is cordoned again. To stop the drain: \`${pluginCommand('suspend', object)}\`.`
-    : `The Kubernetes node ${name} is cordoned.`;
-  const type = isAgain ? 'Warning' : 'Normal';
-  events.record(object, { type, reason: 'NodeCordoned', action: 'Maintain', message });
-  logger.info({ node: name, detail: message }, 'Cordoned Kubernetes node');
-  return mark;
 }
 
 /**

@@ -21,6 +21,7 @@ import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { descending } from '../../lib/collections.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { entryOf } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 
 /** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
@@ -110,7 +111,7 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
     }
   }
   const value = await readKubernetesClusters({ host, targets, ownPod: nodeAccess.ownPod }, view, signal);
-  const hasFailed = record.status.nodes?.some(({ name, state }) => name === host && state === 'Failed');
+  const hasFailed = entryOf(record.status, host)?.state === 'Failed';
   const waits = await Promise.all(
     targets
       .filter((target) => hasFailed || !isDrained(target))

@@ -7,8 +7,7 @@ import type { MigrationContext, RecordChange } from '../../migrations/migration-
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
-import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import { historyOf } from '../../migrations/plan/planning-input.ts';
+import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -22,7 +21,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { BaseMaintenanceContext, MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
 import {
   drainSettings,
@@ -34,25 +33,22 @@ import {
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
+type SpecContext = Pick<MaintenanceContext, 'peers' | 'record'>;
+
 /** The number of history entries that fit into the status. */
 const HISTORY_LIMIT = 50;
 
-type WithoutMigrations = Omit<MaintenanceContext, 'migrations'>;
-
 /** Creates the reconcile context for a maintenance and its cluster. */
 export function createMaintenanceContext(
-  shared: Omit<WithoutMigrations, 'peers' | 'ownKey' | keyof FoundCluster>,
+  base: BaseMaintenanceContext,
   cluster: FoundCluster,
+  ended: AbortSignal,
 ): MaintenanceContext {
-  const own = shared.record.object;
-  const peers = peersOf(own, cluster, shared.clusters);
-  const context = { ...shared, ...cluster, ownKey: peerKey(own), peers };
-  return { ...context, migrations: migrationContext(context) };
-}
-
-function migrationContext(context: WithoutMigrations): MigrationContext {
-  const { record, peers, memories, proxmox, identity, clock, kubernetesNodes } = context;
-  return {
+  const { record, clusters, memories, clock, kubernetesNodes } = base;
+  const { proxmox, identity } = cluster;
+  const peers = peersOf(record.object, cluster, clusters);
+  const context = { ...base, ...cluster, ended, peers };
+  const migrations: MigrationContext = {
     ...context,
     async readInventory(signal, until) {
       const inventory = await proxmox.readInventory(signal, until);
@@ -66,10 +62,10 @@ function migrationContext(context: WithoutMigrations): MigrationContext {
       store: (change) => record.store(withoutPolicyFields(change)),
       storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
     },
-    memory: memories.of(context.ownKey, record.object.metadata.uid),
+    memory: memories.of(peerKey(record.object), record.object.metadata.uid),
     limits: () =>
       migrationLimits({
-        migration: policySpecOf({ peers, record }).migration,
+        migration: policySpecOf(context).migration,
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
         historyLimit: HISTORY_LIMIT,
       }),
@@ -79,6 +75,7 @@ function migrationContext(context: WithoutMigrations): MigrationContext {
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
     },
   };
+  return { ...context, migrations };
 }
 
 /** Wraps a status update so that it drops the fields that only a BalancePolicy's status has. */
@@ -90,13 +87,13 @@ function withoutPolicyFields(change: RecordChange): (status: NodeMaintenanceStat
 }
 
 /** Returns the settings that the maintenance inherits, with its own overrides. */
-export function policySpecOf({ peers, record }: Pick<MaintenanceContext, 'peers' | 'record'>): PolicySpec {
+export function policySpecOf({ peers, record }: SpecContext): PolicySpec {
   return withOwnSettings(inheritedSpec(peers.policies), record.object.spec);
 }
 
 /** Returns the settings for the node's drain, or for the return of its guests. */
 export function settingsFor(
-  { peers, record }: WithoutMigrations,
+  { peers, record }: SpecContext,
   { name, state }: MaintainedNode,
   nodes: Cluster['nodes'],
 ): PlanSettings {
@@ -107,16 +104,14 @@ export function settingsFor(
 }
 
 /** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
-function settingsDigest(context: WithoutMigrations): string {
+function settingsDigest(context: SpecContext): string {
   const node = activeNode(context.record.status);
   const { drainNodes } = inheritedSpec(context.peers.policies).placement;
   return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });
 }
 
 /** The maintenance's own entries come first, so that they count before those of other maintenances. */
-export function knownDisplacements({
-  migrations,
-}: Pick<MaintenanceContext, 'migrations'>): readonly Displacement[] {
+export function knownDisplacements({ migrations }: MaintenanceContext): readonly Displacement[] {
   return [...(migrations.record.status.displaced ?? []), ...(migrations.others().displaced ?? [])];
 }
 
@@ -125,12 +120,12 @@ export function knownDisplacements({
  * just left. Cooldowns apply only after failed migrations.
  */
 export async function planFor(
-  { migrations, planner, record }: MaintenanceContext,
+  context: MaintenanceContext,
   settings: PlanSettings,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const { status } = migrations.record;
-  const history = historyOf(status, migrations.others());
+  const { migrations, planner, record } = context;
+  const history = historyOf(migrations.record.status, migrations.others());
   return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
     inventory,
     settings,
@@ -138,7 +133,7 @@ export async function planFor(
       ...history,
       cooldowns: history.cooldowns.filter(({ failures }) => failures > 0),
       departures: [],
-      displaced: knownDisplacements({ migrations }),
+      displaced: knownDisplacements(context),
     },
     isRequested: false,
   });

@@ -1,4 +1,4 @@
-import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
@@ -14,11 +14,11 @@ import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { isDue } from '../state/candidates.ts';
+import { isDue, isOffline } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
-import { whyLocked } from '../state/reboot-lock.ts';
+import { readForeignLock } from '../state/reboot-lock.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
 import { mayShutDown } from './guest-fate.ts';
 import { readKubernetesShutdown } from './kubernetes-shutdown.ts';
@@ -29,10 +29,11 @@ import { planFor, settingsFor } from './maintenance-migrations.ts';
  * maintenance window is closed or closes too soon.
  */
 export function whyPaused(
-  { suspend, windows }: Pick<NodeMaintenanceSpec, 'suspend' | 'windows'>,
+  maintenance: StoredMaintenance,
   now: number,
-  milliseconds: number,
+  milliseconds = 0,
 ): WaitReason | undefined {
+  const { suspend, windows } = specInForce(maintenance);
   const window = windowState(windows, now);
   if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
   if (window.kind === 'Closed') {
@@ -83,17 +84,15 @@ export async function readPreRebootFacts(
   node: MaintainedNode,
   inventory: Inventory,
 ): Promise<NodeReading> {
-  const { spec } = context.record.object;
-  const now = context.clock.now();
+  const { object } = context.record;
+  const { spec } = object;
+  const isKeptEmpty = node.state === ACTIONS[spec.action].finalState;
   const facts = {
     action: spec.action,
     isWanted: true,
     unreadable: undefined,
     // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
-    pause:
-      node.state === ACTIONS[spec.action].finalState
-        ? undefined
-        : whyPaused(specInForce(context.record.object), now, requiredWindowMs(context.record.object, node)),
+    pause: isKeptEmpty ? undefined : whyPaused(object, context.clock.now(), requiredWindowMs(object, node)),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],
@@ -112,11 +111,10 @@ export async function readPreRebootFacts(
     if (!isLocalError(error)) throw error;
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
     // that the node has no guests.
-    if (node.state === ACTIONS[spec.action].finalState && !hasGuests(node.name, inventory)) return facts;
-    const isOff = inventory.cluster.nodes.some(
-      ({ name, availability }) => name === node.name && availability === 'Offline',
-    );
-    const advice = isOff ? '. Bring it back, or name it in spec.nodesThatMayBeOff.' : '';
+    if (isKeptEmpty && !hasGuests(node.name, inventory)) return facts;
+    const advice = isOffline(node.name, inventory)
+      ? '. Bring it back, or name it in spec.nodesThatMayBeOff.'
+      : '';
     const message = `${node.name} could not be read: ${error.message}${advice}`;
     return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
   }
@@ -172,7 +170,7 @@ export async function surveyNode(
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),
-    lock: await whyLocked(context, inventory),
+    lock: (await readForeignLock(context, inventory))?.why,
     seesAllGuests: await proxmox.seesAllGuests(signal),
     wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
   };

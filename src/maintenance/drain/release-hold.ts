@@ -5,8 +5,13 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
 import type { NodeAccess, NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
 import { type DrainWait, waitAfter } from '../../kubernetes-nodes/drain/drain-node.ts';
-import { describeWithin, nodeCommands, releaseAdvice } from '../../kubernetes-nodes/drain/release-advice.ts';
-import { heldBy, releaseNode } from '../../kubernetes-nodes/drain/release-nodes.ts';
+import {
+  describeWithin,
+  heldBy,
+  nodeCommands,
+  releaseAdvice,
+  releaseNode,
+} from '../../kubernetes-nodes/drain/release-nodes.ts';
 import {
   DRAIN_MARK,
   isObjectName,
@@ -85,10 +90,7 @@ export async function releaseHold(
 }
 
 /** Whether the release has kept failing for too long. The first call starts the timeout. */
-export function isReleaseOverdue({
-  memory,
-  clock,
-}: Pick<BaseMaintenanceContext, 'memory' | 'clock'>): boolean {
+export function isReleaseOverdue({ memory, clock }: BaseMaintenanceContext): boolean {
   memory.releasingSince ??= clock.monotonic();
   return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
 }

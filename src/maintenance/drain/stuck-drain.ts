@@ -41,7 +41,7 @@ export function whyUndone(
   const byGuest = Map.groupBy(recentDepartures(context), ({ vmid }) => vmid);
   const back = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
   if (back.length === 0) return undefined;
-  const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => String(vmid)))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
+  const message = `Guests keep coming back to ${node}: ${abbreviateList(back.map(({ vmid }) => vmid))}. Stop whatever migrates them there: \`pvesh get /cluster/tasks\` shows its user.`;
   return { reason: 'NodeFailed', message };
 }
 

@@ -1,5 +1,4 @@
 import type { MaintainedNode, PreviewStatus } from '../../api/generated/node-maintenance.ts';
-import { specInForce } from '../../api/suspension.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { withTimeout } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
@@ -55,7 +54,7 @@ function isCurrent(
   const { nodes = waiting, blockers = [] } = record.status.preview ?? {};
   if (!waiting.every(({ name }) => nodes.some((node) => node.name === name))) return false;
   const isBlocked = blockers.length > 0 || waiting.some(({ reason }) => reason !== undefined);
-  const isPaused = whyPaused(specInForce(record.object), clock.now(), 0) !== undefined;
+  const isPaused = whyPaused(record.object, clock.now()) !== undefined;
   return (
     clock.monotonic() - memory.preview.madeAt < (isBlocked && !isPaused ? BLOCKED_MAX_AGE_MS : MAX_AGE_MS)
   );

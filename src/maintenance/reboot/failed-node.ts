@@ -1,14 +1,17 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
-import { specInForce } from '../../api/suspension.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { requestAnnotation } from '../../resources/request-annotation.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
+import { withoutCordons } from '../drain/release-hold.ts';
+import { bootedOldKernel } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
-import { inState, withNode } from '../state/node-entries.ts';
+import { activeNode, awaitsGuests, inState, nodeIn, withNode } from '../state/node-entries.ts';
 import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped } from './restart-guests.ts';
 
@@ -70,8 +73,41 @@ const DAY_MS = 86_400_000;
 function isRetryDue({ record, clock }: MaintenanceContext, { since }: MaintainedNode): boolean {
   const { spec } = record.object;
   const now = clock.now();
-  if (whyPaused(specInForce(record.object), now, timeoutOf(spec, 'reboot'))) return false;
+  if (whyPaused(record.object, now, timeoutOf(spec, 'reboot'))) return false;
   const then = Date.parse(since);
   const window = windowState(spec.windows, then);
   return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? then + DAY_MS));
+}
+
+/** Retries the failed node if a user has set the retry annotation. */
+export async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<void> {
+  const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
+  if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
+  const now = clock.now();
+  await record.store((status) => {
+    const failed = nodeIn(status, 'Failed');
+    const handled = {
+      // Forget the recorded cordons if no node is in progress. By requesting a retry, the user confirms that
+      // any Kubernetes Nodes that the operator cannot reach were uncordoned manually.
+      ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
+      lastHandledRetry,
+      failingTargets: [],
+      ...(status.nodes && { nodes: status.nodes.map(withoutKernels) }),
+    };
+    if (!failed) return handled;
+    if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));
+    if (awaitsGuests(status, failed)) return withNode(handled, { ...failed, reason: 'NodeFailed' });
+    // Resume tracking the existing reboot, because the node may have come back long ago. Another reboot
+    // request is sent only if the first request never arrived.
+    const followed = inState({ ...failed, rebootTime: formatTime(now) }, 'Rebooting', now);
+    const { startTime: _, ...reboot } = status.reboot;
+    return withNode({ ...handled, reboot: { ...reboot, requests: 1 } }, followed);
+  });
+}
+
+/** Forgets that the node did not boot its new kernel, so that the reboot is tried again. */
+function withoutKernels(node: MaintainedNode): MaintainedNode {
+  if (!bootedOldKernel(node)) return node;
+  const { kernelBefore: _, kernelAfter: __, kernelInstalled: ___, message: ____, ...rest } = node;
+  return rest;
 }

@@ -1,16 +1,13 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type MaintenanceContext, REBOOT_POLL_MS } from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
-import { AWAITS_GUESTS, inState, isRebooting } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
-import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../state/poll-intervals.ts';
+import { AWAITS_GUESTS, inState } from '../state/node-entries.ts';
 import { recoverFromLock } from '../state/reboot-lock.ts';
-import { report } from '../status/report.ts';
+import { advance, failNode, report } from '../status/report.ts';
 import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 
@@ -35,10 +32,9 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
     const lost = await readLostInterfaces(context, reboot);
     facts = { ...facts, toStart, unfinished: [...unfinished, ...lost] };
   }
-  const pendingMessages = [...facts.missing, ...facts.unfinished];
   const step = whileSettling(node, facts, clock.now());
   const isOff = isAllowedOffline(record.object.spec, node.name, inventory);
-  return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step, pendingMessages);
+  return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step);
 }
 
 /**
@@ -56,37 +52,28 @@ function keepingGuests(
   return { kind: 'Fail', why: { reason: AWAITS_GUESTS, message } };
 }
 
-/**
- * Executes one step of a reboot.
- *
- * @param pendingMessages Messages that explain why the node is not back in service yet.
- */
 async function executeStep(
   context: MaintenanceContext,
   node: MaintainedNode,
   step: RebootStep,
-  pendingMessages: readonly string[] = [],
 ): Promise<number> {
   const { proxmox, clock, signal, record } = context;
   const { name } = node;
   const now = clock.now();
-  // Keep `status.node` set, so that BalancePolicies start no migrations before the next node is chosen.
-  const reached = { node: name, requeueMs: IMMEDIATE_REQUEUE_MS };
   switch (step.kind) {
     case 'NotReceived': {
       // Clear the kernel fields. Otherwise `isDue` would assume that the node was already rebooted for the
       // new kernel.
       const { rebootTime: _, kernelBefore: __, kernelInstalled: ___, ...entry } = node;
-      const event = `${name} did not receive the request to reboot.`;
-      return await report(context, { ...reached, entry: inState(entry, 'Drained', now), event });
+      return await advance(
+        context,
+        inState(entry, 'Drained', now),
+        `${name} did not receive the request to reboot.`,
+      );
     }
     case 'Booted':
       context.memory.timedOutNode = undefined;
-      return await report(context, {
-        ...reached,
-        entry: inState(node, 'Settling', now),
-        event: `${name} has booted.`,
-      });
+      return await advance(context, inState(node, 'Settling', now), `${name} has booted.`);
     case 'StartGuests':
       await requestStart(context, node, step.vmids);
       return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
@@ -97,39 +84,22 @@ async function executeStep(
       const done = { ...entry, doneTime: formatTime(now), ...(kernelAfter && { kernelAfter }) };
       const notes = bootedOldKernel(done) ? [describeOldKernel(done)] : [];
       const state = record.status.away?.length ? 'Returning' : 'Done';
-      return await report(context, {
-        ...reached,
-        entry: inState(done, state, now, { notes }),
-        change: ({ reboot: __, ...status }) => status,
-        event: [`${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`, ...notes].join(
-          ' ',
-        ),
-      });
+      const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
+      const finished = inState(done, state, now, { notes });
+      return await advance(
+        context,
+        finished,
+        [back, ...notes].join(' '),
+        ({ reboot: __, ...status }) => status,
+      );
     }
     case 'Fail':
       return await failNode(context, node, step.why);
     case 'Follow': {
-      const entry = inState(node, node.state, now, { notes: pendingMessages });
+      const entry = inState(node, node.state, now, { notes: step.notes ?? [] });
       return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }
-}
-
-/** Marks the node as failed until it recovers or a user requests a retry. */
-export async function failNode(
-  context: MaintenanceContext,
-  node: MaintainedNode,
-  { reason, message }: WaitReason,
-): Promise<number> {
-  let event = message;
-  if (isRebooting(node)) {
-    const { guests = [] } = context.record.status.reboot ?? {};
-    // Name the guests that the reboot shut down, because they stay down until the maintenance continues.
-    if (guests.length > 0)
-      event += ` Guests that its reboot shuts down: ${abbreviateList(guests.map(String))}.`;
-  }
-  const entry = inState(node, 'Failed', context.clock.now(), { why: { reason, message: event } });
-  return await report(context, { entry, event, requeueMs: IMMEDIATE_REQUEUE_MS });
 }
 
 function describeOldKernel({ name, kernelAfter, kernelInstalled }: MaintainedNode): string {

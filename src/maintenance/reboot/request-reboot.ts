@@ -9,12 +9,12 @@ import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { drainKubernetesNodes } from '../drain/kubernetes-drain.ts';
 import { readPreRebootFacts } from '../drain/node-facts.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-import { REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/poll-intervals.ts';
 import { holdLock, WITHOUT_LOCK } from '../state/reboot-lock.ts';
+import { storeRefusal } from '../status/report.ts';
 import { nextSlot } from './reboot-slot.ts';
 
 /** The request timeout. It is long because the node's daemon queues requests. */
@@ -35,14 +35,12 @@ const SLOT_POLL_MS = 2_000;
  */
 const CLOCK_TOLERANCE_MS = 10_000;
 
-export interface RebootRequest {
+interface RebootRequest {
   readonly node: MaintainedNode;
   readonly inventory: Inventory;
   /** The guests that the reboot may shut down. */
   readonly shutDown: readonly number[];
-  /**
-   * When the reboot lock was last written, by Proxmox's clock. Undefined if the credentials cannot take it.
-   */
+  /** When the reboot lock was last written, by Proxmox's clock. Undefined without the privilege for it. */
   readonly lockTime: number | undefined;
 }
 
@@ -194,13 +192,13 @@ async function send(
       announce.reached(name, 'Rebooting', lockTime === undefined ? `${what} ${WITHOUT_LOCK}` : what);
       return undefined;
     }
-    case 'Refused': {
-      const message = `Proxmox rejected the request to reboot ${name}: ${response.message}`;
-      const failed = inState(entry, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
-      await record.storeWithRetry((status) => withNode(status, failed));
-      announce.reached(name, 'Failed', message);
+    case 'Refused':
+      await storeRefusal(
+        context,
+        entry,
+        `Proxmox rejected the request to reboot ${name}: ${response.message}`,
+      );
       return undefined;
-    }
     case 'Dropped':
       return why;
     case 'MissedSlot':
@@ -260,11 +258,10 @@ export function describeReboot(node: string, shutDown: readonly number[], { gues
     (guest) =>
       guest.node === node && guest.ha && guest.status !== 'stopped' && !shutDown.includes(guest.vmid),
   );
-  const list = (vmids: readonly number[]) => abbreviateList(vmids.map(String));
   const more = present([
-    shutDown.length > 0 && `shuts down guests that cannot leave: ${list(shutDown)}`,
+    shutDown.length > 0 && `shuts down guests that cannot leave: ${abbreviateList(shutDown)}`,
     movedByHa.length > 0 &&
-      `relies on HA to move guests away first: ${list(movedByHa.map(({ vmid }) => vmid))}`,
+      `relies on HA to move guests away first: ${abbreviateList(movedByHa.map(({ vmid }) => vmid))}`,
   ]);
   return more.length === 0 ? `${node} is empty and reboots.` : `${node} reboots, and ${more.join('; it ')}.`;
 }

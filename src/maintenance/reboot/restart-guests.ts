@@ -9,7 +9,7 @@ import type { Restart } from '../../proxmox/nodes/restart.ts';
 import { MAX_NODE_CLOCK_SKEW_MS, type ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { SettlingFacts } from '../state/next-step.ts';
-import { inState, withNode } from '../state/node-entries.ts';
+import { storeRefusal } from '../status/report.ts';
 import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 
 /** Restarts the guests that a reboot shut down, unless Proxmox starts them on boot. */
@@ -33,10 +33,8 @@ export async function readStopped(
     const isListed = cluster.unreadable.some((guest) => guest.vmid === vmid);
     if (isListed || !(await isDeleted(proxmox, { vmid, node }, signal))) unreadable.push(vmid);
   }
-  if (unreadable.length > 0) {
-    const message = `Guests could not be read: ${abbreviateList(unreadable.map(String))}.`;
-    return { unfinished: [message], toStart: [] };
-  }
+  if (unreadable.length > 0)
+    return { unfinished: describeGuests('could not be read', unreadable), toStart: [] };
   const stopped = cluster.guests.filter(
     (guest) => guests.includes(guest.vmid) && guest.node === node && guest.status === 'stopped',
   );
@@ -88,33 +86,36 @@ export function evaluateRestarts(
   const starting = all.filter(([, { kind }]) => kind === 'Starting');
   const down = all.filter(([, { kind }]) => kind === 'Down' || kind === 'Failed');
   const vmidsOf = (some: typeof all) => some.map(([vmid]) => vmid);
-  const describe = (what: string, some: readonly (string | number)[]) =>
-    some.length === 0 ? [] : [`Guests ${what}: ${abbreviateList(some.map(String))}.`];
   if (sinceRequestMs === undefined)
     return {
-      unfinished: describe('are starting', vmidsOf(starting)),
+      unfinished: describeGuests('are starting', vmidsOf(starting)),
       toStart: starting.length > 0 ? [] : vmidsOf(down),
     };
   if (sinceRequestMs <= REQUEST_LOST_AFTER_MS)
-    return { unfinished: describe('are starting', vmidsOf([...starting, ...down])), toStart: [] };
+    return { unfinished: describeGuests('are starting', vmidsOf([...starting, ...down])), toStart: [] };
   const named = down.map(([vmid, restart]) =>
     restart.kind === 'Failed' ? `${vmid} (${restart.message})` : vmid,
   );
   return {
-    unfinished: [...describe('did not start again', named), ...describe('are starting', vmidsOf(starting))],
+    unfinished: [
+      ...describeGuests('did not start again', named),
+      ...describeGuests('are starting', vmidsOf(starting)),
+    ],
     toStart: vmidsOf(down.filter(([, { kind }]) => kind === 'Down')),
   };
 }
 
-/**
- * Records the attempt in `status.reboot.startTime`, and then sends one request to start all of the guests.
- */
+function describeGuests(what: string, guests: readonly (string | number)[]): readonly string[] {
+  return guests.length === 0 ? [] : [`Guests ${what}: ${abbreviateList(guests)}.`];
+}
+
+/** Records the attempt in `status.reboot.startTime`, and then sends one request to start the guests. */
 export async function requestStart(
   context: MaintenanceContext,
   node: MaintainedNode,
   vmids: readonly number[],
 ): Promise<void> {
-  const { record, proxmox, clock, announce } = context;
+  const { record, proxmox } = context;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     async storeIntent() {
@@ -125,23 +126,17 @@ export async function requestStart(
     },
     send: (signal, maySend) => proxmox.startGuests({ node: node.name, vmids }, signal, maySend),
   });
-  switch (response.kind) {
-    case 'Refused': {
-      const message = `Proxmox rejected the request to start guests on ${node.name} again (${abbreviateList(vmids.map(String))}): ${response.message}`;
-      await record.storeWithRetry((status) => {
-        const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
-        if (!status.reboot) return withNode(status, failed);
-        // Clear `startTime`. No guest was started, so a retry must count as the first attempt.
-        const { startTime: _, ...reboot } = status.reboot;
-        return withNode({ ...status, reboot }, failed);
-      });
-      announce.reached(node.name, 'Failed', message);
-      return;
-    }
-    case 'Unknown':
-      context.logger.warn(
-        { node: node.name, detail: response.message },
-        'Got no response to a request to start guests; looking for its task before repeating it',
-      );
-  }
+  if (response.kind === 'Refused') {
+    const message = `Proxmox rejected the request to start guests on ${node.name} again (${abbreviateList(vmids)}): ${response.message}`;
+    await storeRefusal(context, node, message, (status) => {
+      if (!status.reboot) return status;
+      // Clear `startTime`. No guest was started, so a retry must count as the first attempt.
+      const { startTime: _, ...reboot } = status.reboot;
+      return { ...status, reboot };
+    });
+  } else if (response.kind === 'Unknown')
+    context.logger.warn(
+      { node: node.name, detail: response.message },
+      'Got no response to a request to start guests; looking for its task before repeating it',
+    );
 }

@@ -4,6 +4,7 @@ import { isSuspended } from '../../api/suspension.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { compareNames } from '../../balancing/model/order.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
@@ -12,7 +13,7 @@ import { lastOpening } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
-import { inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
+import { entryOf, inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /** The result of checking which nodes still need maintenance. */
@@ -37,8 +38,11 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
   const unknown: string[] = [];
   const entries = await Promise.all(
     named.map(async (name): Promise<MaintainedNode> => {
-      const known = status.nodes?.find((each) => each.name === name);
-      const stored: MaintainedNode = known ?? { name, state: 'Waiting', since: formatTime(now) };
+      const stored: MaintainedNode = entryOf(status, name) ?? {
+        name,
+        state: 'Waiting',
+        since: formatTime(now),
+      };
       // Clear the message of a node that was skipped as offline, because the node may be back online.
       const entry = isSkippedAsOffline(stored) ? inState(stored, 'Waiting', now) : stored;
       if (entry.state !== 'Waiting' && entry.state !== 'Done') return entry;
@@ -77,8 +81,7 @@ export function inTurnOrder<T extends { readonly name: string }>(
     guests.filter(({ status }) => status !== 'stopped'),
     ({ node }) => node,
   );
-  const memoryOn = ({ name }: T) =>
-    (runningOn.get(name) ?? []).reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
+  const memoryOn = ({ name }: T) => sumBy(runningOn.get(name) ?? [], requiredMemoryBytes);
   return nodes.toSorted(
     (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
   );
@@ -104,14 +107,13 @@ function whyUnknown(names: readonly string[]): WaitReason | undefined {
   return { reason: 'NodeUnavailable', message };
 }
 
+export function isOffline(node: string, { cluster }: Inventory): boolean {
+  return cluster.nodes.some(({ name, availability }) => name === node && availability === 'Offline');
+}
+
 /** Whether the node is offline and `nodesThatMayBeOff` allows that. */
-export function isAllowedOffline(
-  { nodesThatMayBeOff = [] }: Pick<NodeMaintenanceSpec, 'nodesThatMayBeOff'>,
-  node: string,
-  { cluster }: Inventory,
-): boolean {
-  const isOff = cluster.nodes.some(({ name, availability }) => name === node && availability === 'Offline');
-  return isOff && matchesAnyGlob(nodesThatMayBeOff, node);
+export function isAllowedOffline(spec: NodeMaintenanceSpec, node: string, inventory: Inventory): boolean {
+  return isOffline(node, inventory) && matchesAnyGlob(spec.nodesThatMayBeOff ?? [], node);
 }
 
 function describeOff(node: string): string {

@@ -3,7 +3,14 @@ import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { activeNode, inState, isRebooting, rebootingNode, withNode } from './node-entries.ts';
+import {
+  activeNode,
+  failedWithGuests,
+  inState,
+  isRebooting,
+  rebootingNode,
+  withNode,
+} from './node-entries.ts';
 
 /**
  * What a maintenance holds: a node, the reboot lock, cordons, and a reboot with the guests that it shuts down.
@@ -27,13 +34,12 @@ export function needsCleanup(status: NodeMaintenanceStatus = {}): boolean {
 }
 
 /** Whether a node is rebooting, or has failed during a reboot that shuts guests down. */
-export function hasOpenReboot({ nodes = [], reboot }: NodeMaintenanceStatus): boolean {
-  const hasFailed = nodes.some(({ name, state }) => name === reboot?.node && state === 'Failed');
-  return nodes.some(isRebooting) || (hasFailed && (reboot?.guests ?? []).length > 0);
+export function hasOpenReboot(status: NodeMaintenanceStatus): boolean {
+  return (rebootingNode(status) ?? failedWithGuests(status)) !== undefined;
 }
 
 /** What the reboot lock says about a maintenance. */
-export interface LockCopy {
+interface LockCopy {
   /** The ID in the maintenance's lock, or its UID if it has none. */
   readonly id: string;
   /** The work that the lock describes. Undefined if the maintenance does not own the lock. */
@@ -44,7 +50,7 @@ export interface LockCopy {
   readonly readAt: number;
 }
 
-export interface HoldCopies {
+interface HoldCopies {
   /** The maintenance as this process last stored it. Its UID differs if the object was recreated. */
   readonly remembered?: StoredMaintenance | undefined;
   readonly checkpoint?: StoredMaintenance | undefined;

@@ -43,11 +43,9 @@ export interface MaintenanceServices {
   readonly nodeAccess: NodeAccess;
 }
 
-export type MaintenanceRecord = StatusRecord<StoredMaintenance, NodeMaintenanceStatus>;
-
 /** The part of the reconcile context that is available without a connection to Proxmox. */
 export interface BaseMaintenanceContext extends MaintenanceServices {
-  readonly record: MaintenanceRecord;
+  readonly record: StatusRecord<StoredMaintenance, NodeMaintenanceStatus>;
   readonly memory: MaintenanceMemory;
   readonly announce: MaintenanceAnnouncer;
   readonly logger: Logger;
@@ -57,8 +55,6 @@ export interface BaseMaintenanceContext extends MaintenanceServices {
 
 /** The context that the steps of one reconcile share. */
 export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
-  /** The key that identifies this maintenance in in-memory maps, such as `NodeMaintenance 'lab/kernels'`. */
-  readonly ownKey: string;
   /** Aborted when this reconcile ends, to signal that the data read from Proxmox is no longer needed. */
   readonly ended: AbortSignal;
   /** Policies and other maintenances on the same physical cluster. */
@@ -71,3 +67,8 @@ export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster
 export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'reboot'): number {
   return specDuration(timeouts[phase], `spec.timeouts.${phase}`);
 }
+
+/** Requeue intervals that several steps of a maintenance share. */
+export const IMMEDIATE_REQUEUE_MS = 1_000;
+export const REBOOT_POLL_MS = 10_000;
+export const WAITING_POLL_MS = 60_000;

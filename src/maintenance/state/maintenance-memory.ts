@@ -1,9 +1,10 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { getOrCreate } from '../../lib/collections.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { LeavingGuest } from './next-step.ts';
-import { unfinishedReboot } from './node-entries.ts';
+import { isRebootUnfinished } from './node-entries.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
 export interface MaintenanceMemory {
@@ -55,48 +56,37 @@ export interface MaintenanceMemory {
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }
 
-export interface MaintenanceMemories {
-  /**
-   * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
-   * its predecessor's reboot.
-   */
-  of(key: string): MaintenanceMemory;
-  forget(key: string): void;
-  /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
-  list(): readonly StoredMaintenance[];
-  /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
-  needCluster(key: string, now: number): boolean;
-  /**
-   * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
-   * may not show that write yet.
-   */
-  known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[];
-}
+export type MaintenanceMemories = ReturnType<typeof createMaintenanceMemories>;
 
-export function createMaintenanceMemories(): MaintenanceMemories {
+export function createMaintenanceMemories() {
   const memories = new Map<string, MaintenanceMemory>();
   return {
-    of(key) {
-      const known = memories.get(key);
-      if (known) return known;
-      const memory: MaintenanceMemory = { last: undefined, departures: [], kernels: new Map() };
-      memories.set(key, memory);
-      return memory;
-    },
-    forget: (key) => {
-      memories.delete(key);
-    },
-    list: () => [...memories.values()].flatMap(({ last }) => last ?? []),
-    needCluster(key, now) {
+    /**
+     * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
+     * its predecessor's reboot.
+     */
+    of: (key: string) =>
+      getOrCreate(memories, key, () => ({ last: undefined, departures: [], kernels: new Map() })),
+    forget: (key: string) => memories.delete(key),
+    /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
+    list: (): readonly StoredMaintenance[] => [...memories.values()].flatMap(({ last }) => last ?? []),
+
+    /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
+    needCluster(key: string, now: number): boolean {
       return [...memories.values()].some(
         ({ last, hasGivenUp }) =>
           last &&
           !hasGivenUp &&
           clusterKeyOf(last) === key &&
-          (last.status?.hold || unfinishedReboot(last.status ?? {}, now)),
+          (last.status?.hold || isRebootUnfinished(last.status ?? {}, now)),
       );
     },
-    known(listed) {
+
+    /**
+     * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
+     * may not show that write yet.
+     */
+    known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[] {
       return listed.map((maintenance) => {
         const status = memories.get(objectKey(maintenance))?.last?.status;
         return status ? { ...maintenance, status } : maintenance;

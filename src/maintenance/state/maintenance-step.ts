@@ -1,12 +1,11 @@
-import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import type { StatusUpdate } from '../../api/status-store.ts';
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isAllowedOffline } from './candidates.ts';
 import { needsHold } from './hold.ts';
-import { activeNode, awaitsGuests, isRebooting } from './node-entries.ts';
+import { activeNode, awaitsGuests, isRebooting, nodeIn } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /** The state machine of a whole maintenance. It is pure, and leaves one node's states to `next-step.ts`. */
@@ -20,8 +19,6 @@ export interface Observations {
   readonly inventory?: Inventory;
   /** Undefined until the release of the lock and the cordons has been tried. */
   readonly release?: { readonly failure: WaitReason | undefined };
-  /** Undefined until the failed node has been checked. It has a `change` if the node has recovered. */
-  readonly recovery?: { readonly change: StatusUpdate<NodeMaintenanceStatus> | undefined };
 }
 
 /** A step that adds to the observations. The state machine is then asked again. */
@@ -29,8 +26,7 @@ type Observation =
   | { readonly kind: 'FollowMigrations'; readonly node: MaintainedNode | undefined }
   /** Reads the inventory, and recovers a reboot that only the lock records. */
   | { readonly kind: 'ReadCluster' }
-  | { readonly kind: 'ReleaseHold'; readonly inventory: Inventory }
-  | { readonly kind: 'CheckRecovery'; readonly node: MaintainedNode; readonly inventory: Inventory };
+  | { readonly kind: 'ReleaseHold'; readonly inventory: Inventory };
 
 /** A step that ends the reconcile. */
 export type MaintenanceStep =
@@ -38,7 +34,13 @@ export type MaintenanceStep =
   | { readonly kind: 'AwaitMigrations'; readonly node: MaintainedNode | undefined }
   | { readonly kind: 'AwaitRelease'; readonly why: WaitReason }
   | { readonly kind: 'AwaitRecovery'; readonly why: WaitReason | undefined }
-  | { readonly kind: 'Recover'; readonly change: StatusUpdate<NodeMaintenanceStatus> }
+  /** The failed node resumes if it has recovered. If not, the maintenance takes the step `otherwise`. */
+  | {
+      readonly kind: 'Recover';
+      readonly node: MaintainedNode;
+      readonly inventory: Inventory;
+      readonly otherwise: MaintenanceStep;
+    }
   | { readonly kind: 'Abort'; readonly error: Error }
   /** The node waits again. Its guests are not restarted, because they may be running elsewhere by now. */
   | { readonly kind: 'SkipOffline'; readonly node: MaintainedNode }
@@ -50,7 +52,7 @@ export type MaintenanceStep =
 
 export function nextMaintenanceStep(
   maintenance: StoredMaintenance,
-  { notReady, migrations, inventory, release, recovery }: Observations,
+  { notReady, migrations, inventory, release }: Observations,
 ): MaintenanceStep | Observation {
   const { spec, status = {} } = maintenance;
   const node = activeNode(status);
@@ -58,7 +60,7 @@ export function nextMaintenanceStep(
   if (migrations === 'Unchecked') return { kind: 'FollowMigrations', node };
   if (migrations === 'InFlight') return { kind: 'AwaitMigrations', node };
 
-  const failed = status.nodes?.find(({ state }) => state === 'Failed');
+  const failed = nodeIn(status, 'Failed');
   // The guests of a node that failed during its reboot may still be down. The node therefore stays listed,
   // and goes before a pending release: Kubernetes nodes among them stay cordoned until they run again.
   const hasFailedReboot = failed !== undefined && status.reboot?.node === failed.name;
@@ -77,10 +79,8 @@ export function nextMaintenanceStep(
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
     return { kind: 'SkipOffline', node: started };
-  if (failed && isMember(failed)) {
-    if (!recovery) return { kind: 'CheckRecovery', node: failed, inventory };
-    return recovery.change ? { kind: 'Recover', change: recovery.change } : awaitRecovery(failed);
-  }
+  if (failed && isMember(failed))
+    return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
   if (!isMember(started)) return { kind: 'Forget', node: started };
   return { kind: started.state === 'Returning' ? 'ReturnGuests' : 'ContinueNode', node: started, inventory };
 }

@@ -2,6 +2,7 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import { adviceFor } from '../../api/remedies.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { WaitReason } from './obstacles.ts';
 
@@ -29,8 +30,8 @@ export type Step =
 
 /** The next step for a node whose reboot has been requested. */
 export type RebootStep =
-  /** The reboot is still in progress. */
-  | { readonly kind: 'Follow' }
+  /** The reboot is still in progress. `notes` say why a booted node is not back in service yet. */
+  | { readonly kind: 'Follow'; readonly notes?: readonly string[] }
   /** The reboot request never arrived. The operator repeats all checks before it sends another request. */
   | { readonly kind: 'NotReceived' }
   | { readonly kind: 'Booted' }
@@ -68,14 +69,17 @@ export interface PreRebootFacts {
   readonly drainTimeoutMs: number;
 }
 
-/** The facts about a node whose reboot has been requested. */
-export interface RebootingFacts {
-  readonly power: PowerState;
+interface RebootTimes {
   /** The time since the last reboot request, by Proxmox's clock. */
   readonly sinceRequestMs: number;
+  readonly rebootTimeoutMs: number;
+}
+
+/** The facts about a node whose reboot has been requested. */
+export interface RebootingFacts extends RebootTimes {
+  readonly power: PowerState;
   /** The number of reboot requests sent. */
   readonly requests: number;
-  readonly rebootTimeoutMs: number;
 }
 
 /**
@@ -88,7 +92,7 @@ export interface RebootingFacts {
 export type PowerState = 'Down' | 'ShuttingDown' | 'Up' | 'Booted';
 
 /** The facts about a node that has booted. */
-export interface SettlingFacts {
+export interface SettlingFacts extends RebootTimes {
   /** Messages that explain why the node is not back in service. */
   readonly missing: readonly string[];
   /**
@@ -98,9 +102,6 @@ export interface SettlingFacts {
   readonly unfinished: readonly string[];
   /** The guests that the reboot shut down, that are still down, and that can start now. */
   readonly toStart: readonly number[];
-  /** The time since the last reboot request, by Proxmox's clock. */
-  readonly sinceRequestMs: number;
-  readonly rebootTimeoutMs: number;
 }
 
 /**
@@ -124,16 +125,12 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
     return why ? { kind: 'Wait', why } : { kind: 'Drain' };
   }
   if (guests.length > 0) return { kind: 'Drain' };
+  if (unreadable) return { kind: 'Wait', why: unreadable };
   switch (ACTIONS[action].afterDrain) {
     case 'KeepEmpty':
-      return {
-        kind: 'Wait',
-        why: unreadable ?? { reason: 'Drained', message: `No guest is left on ${node.name}.` },
-      };
-    case 'Reboot': {
-      const why = unreadable ?? obstacle;
-      return why ? { kind: 'Wait', why } : { kind: 'Reboot' };
-    }
+      return { kind: 'Wait', why: { reason: 'Drained', message: `No guest is left on ${node.name}.` } };
+    case 'Reboot':
+      return obstacle ? { kind: 'Wait', why: obstacle } : { kind: 'Reboot' };
   }
 }
 
@@ -154,7 +151,7 @@ export function needsLock(step: Step, { pause }: PreRebootFacts, isHolding: bool
 }
 
 /** The facts that may overrule the step that a node wants to take. */
-export interface TurnFacts {
+interface TurnFacts {
   readonly action: MaintenanceAction;
   /** Undefined if the step needs no lock. */
   readonly lock: LockResult | undefined;
@@ -183,7 +180,7 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
   const found = unreadable ?? stuckGuests(node.name, guests);
   const late = facts.isBackupRunning
     ? undefined
-    : checkDrainTimeout(node, facts, now, unreadable ? undefined : guests.length);
+    : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
   if (late)
     return { kind: 'Fail', why: { ...late, message: `${late.message} ${found?.message ?? ''}`.trimEnd() } };
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
@@ -192,7 +189,7 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
 /** Returns the failure if the drain has timed out. */
 export function checkDrainTimeout(
   { name, drainTime }: MaintainedNode,
-  { drainTimeoutMs }: Pick<PreRebootFacts, 'drainTimeoutMs'>,
+  drainTimeoutMs: number,
   now: number,
   guestsLeft?: number,
 ): WaitReason | undefined {
@@ -205,17 +202,17 @@ export function checkDrainTimeout(
 export function stuckGuests(node: string, guests: readonly LeavingGuest[]): WaitReason | undefined {
   const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
-  stuck.sort((one, other) => Number(other.why.stalled ?? false) - Number(one.why.stalled ?? false));
+  stuck.sort(descending(({ why }) => Number(why.stalled ?? false)));
   const [first] = stuck;
   if (!first) return undefined;
   const named = [...Map.groupBy(stuck, ({ why }) => why.message)].map(
     ([cause, some]) =>
       `${abbreviateList(some.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()))} (${cause})`,
   );
-  const remedies = new Set(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
+  const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
   const sentences = [
     `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`,
-    ...[...remedies].map(adviceFor),
+    ...remedies.map(adviceFor),
   ];
   return { ...first.why, message: sentences.join(' ') };
 }
@@ -223,17 +220,14 @@ export function stuckGuests(node: string, guests: readonly LeavingGuest[]): Wait
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {
   if (facts.power === 'Booted') return { kind: 'Booted' };
   const late = checkRebootTimeout(node, facts, now);
-  if (late) {
-    const message =
-      facts.power === 'Down'
-        ? `${late}: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.`
-        : `${late}: it has not gone down. Check its console.`;
-    return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
-  }
+  if (late && facts.power === 'Down')
+    return failure(
+      `${late}: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.`,
+    );
+  if (late) return failure(`${late}: it has not gone down. Check its console.`);
   if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };
   if (facts.requests < MAX_REQUESTS) return { kind: 'NotReceived' };
-  const message = `${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`;
-  return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
+  return failure(`${node.name} was asked to reboot ${facts.requests} times and did not: check its log.`);
 }
 
 export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
@@ -246,12 +240,14 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
     (unfinished.length > 0
       ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
       : undefined);
-  if (late) {
-    const message = `${late}: ${[...missing, ...unfinished].join(' ')}`;
-    return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
-  }
+  const notes = [...missing, ...unfinished];
+  if (late) return failure(`${late}: ${notes.join(' ')}`);
   if (toStart.length > 0) return { kind: 'StartGuests', vmids: toStart };
-  return { kind: missing.length + unfinished.length > 0 ? 'Follow' : 'Finish' };
+  return notes.length > 0 ? { kind: 'Follow', notes } : { kind: 'Finish' };
+}
+
+function failure(message: string): RebootStep {
+  return { kind: 'Fail', why: { reason: 'NodeFailed', message } };
 }
 
 /**
@@ -260,7 +256,7 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
  */
 function checkRebootTimeout(
   { name, rebootTime = '' }: MaintainedNode,
-  { rebootTimeoutMs, sinceRequestMs }: Pick<RebootingFacts, 'rebootTimeoutMs' | 'sinceRequestMs'>,
+  { rebootTimeoutMs, sinceRequestMs }: RebootTimes,
   now: number,
 ): string | undefined {
   const isLate = Math.min(now - Date.parse(rebootTime), sinceRequestMs) > rebootTimeoutMs;

@@ -18,6 +18,20 @@ const ACTIVE_STATES: readonly MaintainedNode['state'][] = [
   'Returning',
 ];
 
+export function entryOf(
+  { nodes = [] }: NodeMaintenanceStatus,
+  node: string | undefined,
+): MaintainedNode | undefined {
+  return nodes.find(({ name }) => name === node);
+}
+
+export function nodeIn(
+  { nodes = [] }: NodeMaintenanceStatus,
+  wanted: MaintainedNode['state'],
+): MaintainedNode | undefined {
+  return nodes.find(({ state }) => state === wanted);
+}
+
 /** Returns the node that is in progress, if any. */
 export function activeNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
   return nodes.find(({ state }) => ACTIVE_STATES.includes(state));
@@ -38,17 +52,17 @@ export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
  */
 export const MAX_FAILED_NODE_WAIT_MS = 86_400_000;
 
-/** Returns the node that is still rebooting, or whose guests still have to be started. */
-export function unfinishedReboot(
-  { nodes = [], reboot }: NodeMaintenanceStatus,
-  now: number,
-): MaintainedNode | undefined {
-  const node = nodes.find(({ name }) => name === reboot?.node);
-  if (node && isRebooting(node)) return node;
-  const hasGuests = (reboot?.guests ?? []).length > 0;
-  return node?.state === 'Failed' && hasGuests && now - Date.parse(node.since) < MAX_FAILED_NODE_WAIT_MS
-    ? node
-    : undefined;
+/** Returns the node that has failed during a reboot that shuts guests down, if any. */
+export function failedWithGuests(status: NodeMaintenanceStatus): MaintainedNode | undefined {
+  const node = entryOf(status, status.reboot?.node);
+  return node?.state === 'Failed' && status.reboot?.guests?.length ? node : undefined;
+}
+
+/** Whether a node is still rebooting, or its guests still have to be started. */
+export function isRebootUnfinished(status: NodeMaintenanceStatus, now: number): boolean {
+  const failed = failedWithGuests(status);
+  if (failed) return now - Date.parse(failed.since) < MAX_FAILED_NODE_WAIT_MS;
+  return status.reboot !== undefined && rebootingNode(status)?.name === status.reboot.node;
 }
 
 /** The reason of a node that has failed during its reboot, and must not be skipped until a user confirms it. */

@@ -214,7 +214,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
     off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
     first &&
-      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => String(vmid)))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
+      `Guests are in the HA error state: ${abbreviateList(inErrorState.map(({ vmid }) => vmid))}. For ${first.vmid}, ${haErrorCommands(first)}.`,
   ]);
 }
 

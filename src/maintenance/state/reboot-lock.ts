@@ -7,7 +7,7 @@ import { isLockOf, parseLock, REBOOT_POOL, type RebootHolder } from '../../proxm
 import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { recoverHold } from './hold.ts';
-import { type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
+import { type BaseMaintenanceContext, type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
 import type { LockResult } from './next-step.ts';
 import { rebootingNode } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -23,8 +23,6 @@ const RENEW_INTERVAL_MS = 5 * 60_000;
 export const WITHOUT_LOCK =
   'The credentials lack Pool.Allocate on /pool, so drains are not locked and each reboot waits for its time slot: see docs/guides/maintenance.md.';
 
-type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
-
 /**
  * Returns the lock's ID if the lock belongs to this maintenance. The ID is normally the maintenance's UID. A
  * restored or recreated maintenance has a new UID, so it also owns the lock in these cases:
@@ -34,11 +32,9 @@ type Owner = Pick<MaintenanceContext, 'record' | 'clusters'>;
  *
  * The name alone is not enough, because another Kubernetes cluster may use the same name.
  */
-export function ownLockId({ record, clusters }: Owner, comment: string): string | undefined {
-  const {
-    object,
-    status: { hold, reboot },
-  } = record;
+export function ownLockId({ record, clusters }: BaseMaintenanceContext, comment: string): string | undefined {
+  const { object } = record;
+  const { hold, reboot } = record.status;
   if (isLockOf(object.metadata.uid, comment)) return object.metadata.uid;
   const holder = parseLock(comment);
   if (!holder) return undefined;
@@ -132,22 +128,14 @@ export function isRenewalDue({ memory: { lockCheckedAt }, clock }: MaintenanceCo
   return lockCheckedAt === undefined || clock.monotonic() - lockCheckedAt > RENEW_INTERVAL_MS;
 }
 
-/** Returns the lock pool's comment if another maintenance or a user holds the lock. */
-async function foreignLock(context: MaintenanceContext, { pools, proxmoxTime }: Inventory) {
-  if (!pools.includes(REBOOT_POOL)) return undefined;
+/** Returns the reason to wait if another maintenance or a user holds the lock, with its holder if known. */
+export async function readForeignLock(context: MaintenanceContext, inventory: Inventory) {
+  if (!inventory.pools.includes(REBOOT_POOL)) return undefined;
   const comment = await context.proxmox.readRebootLock(context.signal);
   if (comment === undefined || ownLockId(context, comment) !== undefined) return undefined;
   const holder = parseLock(comment);
-  return holder && isExpired(holder, proxmoxTime) ? undefined : comment;
-}
-
-/** Returns the reason to wait if another maintenance or a user holds the lock. */
-export async function whyLocked(
-  context: MaintenanceContext,
-  inventory: Inventory,
-): Promise<WaitReason | undefined> {
-  const comment = await foreignLock(context, inventory);
-  return comment === undefined ? undefined : assess(context, comment, inventory);
+  if (holder && isExpired(holder, inventory.proxmoxTime)) return undefined;
+  return { holder, why: assess(context, comment, inventory) };
 }
 
 /**
@@ -161,11 +149,9 @@ export async function whyUnfinished(
   context: MaintenanceContext,
   inventory: Inventory,
 ): Promise<WaitReason | undefined> {
-  const comment = (await foreignLock(context, inventory)) ?? '';
-  const holder = parseLock(comment);
-  if (!holder || holder.isLease) return undefined;
-  const why = assess(context, comment, inventory);
-  return why.stalled || holder.name === objectKey(context.record.object) ? why : undefined;
+  const lock = await readForeignLock(context, inventory);
+  if (!lock?.holder || lock.holder.isLease) return undefined;
+  return lock.why.stalled || lock.holder.name === objectKey(context.record.object) ? lock.why : undefined;
 }
 
 function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): WaitReason {

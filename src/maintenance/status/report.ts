@@ -3,28 +3,27 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
-import { isSkippedAsOffline, withNode } from '../state/node-entries.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { peerKey } from '../../physical-cluster/peers.ts';
+import { IMMEDIATE_REQUEUE_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
+import { inState, isRebooting, isSkippedAsOffline, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { conditionsOf, EXPECTED_REASONS, progressOf } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
 
 /** The result of one reconcile step of a NodeMaintenance. */
-export interface Outcome {
-  /**
-   * The node being worked on, stored as `status.node`. BalancePolicies start no migrations while it is set.
-   */
+interface Outcome {
+  /** The node being worked on, stored as `status.node`. Policies start no migrations while it is set. */
   readonly node?: string | undefined;
   /** What the maintenance waits for. */
   readonly why?: WaitReason | undefined;
   /** The node's new entry in `status.nodes`. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
-  readonly change?: StatusUpdate<NodeMaintenanceStatus>;
+  readonly change?: StatusUpdate<NodeMaintenanceStatus> | undefined;
   /** The message of the Event for the node's new state. */
   readonly event?: string | undefined;
-  /** The requeue delay. */
   readonly requeueMs: number;
 }
 
@@ -38,7 +37,7 @@ export async function report(
   const why = escalate(context, wait);
   const warning = context.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
-  if (node === undefined) clusterLocks.release(context.ownKey);
+  if (node === undefined) clusterLocks.release(peerKey(record.object));
   const messages = () =>
     (['Ready', 'Stalled'] as const)
       .map((type) => findCondition(record.status.conditions, type)?.message)
@@ -69,4 +68,45 @@ export async function report(
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
   if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);
   return requeueMs;
+}
+
+/**
+ * Stores a node's new state, and continues at once. `status.node` stays set, so that BalancePolicies start no
+ * migrations before the next node is chosen.
+ */
+export function advance(
+  context: MaintenanceContext,
+  entry: MaintainedNode,
+  event: string,
+  change?: Outcome['change'],
+): Promise<number> {
+  return report(context, { node: entry.name, entry, event, change, requeueMs: IMMEDIATE_REQUEUE_MS });
+}
+
+/** Marks the node as failed until it recovers or a user requests a retry. */
+export function failNode(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  { reason, message }: WaitReason,
+): Promise<number> {
+  const { guests = [] } = context.record.status.reboot ?? {};
+  // Name the guests that the reboot shut down, because they stay down until the maintenance continues.
+  const event =
+    isRebooting(node) && guests.length > 0
+      ? `${message} Guests that its reboot shuts down: ${abbreviateList(guests)}.`
+      : message;
+  const entry = inState(node, 'Failed', context.clock.now(), { why: { reason, message: event } });
+  return report(context, { entry, event, requeueMs: IMMEDIATE_REQUEUE_MS });
+}
+
+/** Marks the node as failed because Proxmox has rejected a request. That outcome must not be lost. */
+export async function storeRefusal(
+  { record, clock, announce }: MaintenanceContext,
+  node: MaintainedNode,
+  message: string,
+  change: Outcome['change'] = (status) => status,
+): Promise<void> {
+  const failed = inState(node, 'Failed', clock.now(), { why: { reason: 'NodeFailed', message } });
+  await record.storeWithRetry((status) => withNode(change(status), failed));
+  announce.reached(node.name, 'Failed', message);
 }
