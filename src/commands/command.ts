@@ -1,6 +1,7 @@
 import type { Clock } from '../lib/clock.ts';
+import type { Environment } from '../lib/environment.ts';
 import type { FileLimit } from '../lib/limited-file.ts';
-import type { Environment, Option, OptionTable } from './option-table.ts';
+import type { Option, OptionTable } from './option-table.ts';
 
 /**
  * The exit code: 0 for success, 2 for wrong usage or invalid input, 3 if the result needs attention, 4 for

@@ -1,4 +1,5 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
+import type { Environment } from '../lib/environment.ts';
 import { messageOf, usageError } from '../lib/errors.ts';
 import { unquoted } from '../lib/text/unquoted.ts';
 import { wrapWithPrefix } from './terminal/table.ts';
@@ -50,9 +51,6 @@ export interface OptionFormat {
 export function patternFormat(name: string, pattern: RegExp): OptionFormat {
   return { name, matches: (text) => pattern.test(text) };
 }
-
-/** The environment variables of the process. */
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 export type OptionTable = Readonly<Record<string, Option>>;
 

@@ -1,8 +1,6 @@
 import { orAborted } from '../lib/abort.ts';
 
-/** A queue that runs one job at a time. Each job has an owner, such as a namespace, and owners take turns. */
-export type RoundRobinQueue = ReturnType<typeof createRoundRobinQueue>;
-
+/** Creates a queue that runs one job at a time. The jobs' owners, such as namespaces, take turns. */
 export function createRoundRobinQueue() {
   /** The waiting jobs of each owner. The first owner in the map's insertion order is served next. */
   const waiting = new Map<string, readonly (() => void)[]>();

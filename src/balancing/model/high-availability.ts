@@ -81,6 +81,3 @@ export interface ResourceAffinity {
 export function isResourceAffinity(rule: HaRule, affinity: ResourceAffinity['affinity']): boolean {
   return rule.kind === 'ResourceAffinity' && rule.affinity === affinity;
 }
-
-/** A cluster that does not use HA. */
-export const NO_HA: ClusterHa = { hold: undefined, nativeRebalancing: false, rules: [], services: [] };

@@ -88,7 +88,8 @@ export interface CpuSpeed {
 }
 
 /** The settings that decide where guests may run, regardless of balance. */
-export interface PlacementSettings extends Pick<BalanceSettings, 'placement' | 'ignoredTies' | 'terms'> {
+export interface PlacementSettings {
+  readonly placement: Placement;
   readonly strategy?: StrategyName;
   readonly exclusions: Pick<Exclusions, 'nodes'>;
 }

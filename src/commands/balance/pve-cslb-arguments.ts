@@ -1,4 +1,4 @@
-import type { Environment } from '../option-table.ts';
+import type { Environment } from '../../lib/environment.ts';
 
 const CONFIG_FILE = '/etc/pve-cslb.yml';
 

@@ -1,12 +1,7 @@
+import type { Environment } from '../../lib/environment.ts';
 import { usageError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
-import {
-  type Environment,
-  mergeOptions,
-  type OptionValues,
-  optionsInEnvironment,
-  variableOf,
-} from '../option-table.ts';
+import { mergeOptions, type OptionValues, optionsInEnvironment, variableOf } from '../option-table.ts';
 
 /**
  * The options for connecting to a Proxmox cluster, shared by all commands. Each option has an environment

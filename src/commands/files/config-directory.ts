@@ -1,5 +1,5 @@
 import { isAbsolute, join } from 'node:path';
-import type { Environment } from '../option-table.ts';
+import type { Environment } from '../../lib/environment.ts';
 
 /** The name of the file that `cslb init` writes by default. */
 export const CONFIG_FILE_NAME = 'config.yaml';

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
+import type { Environment } from '../../lib/environment.ts';
 import { usageError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { readLimitedFile, SMALL_FILE } from '../../lib/limited-file.ts';
-import type { Environment } from '../option-table.ts';
 
 /**
  * Returns the directory in which `cslb` keeps state between runs

@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Document } from 'yaml';
+import type { Environment } from '../../lib/environment.ts';
 import { invalidInput, orInvalidInput, usageError } from '../../lib/errors.ts';
 import { editableYaml } from '../../lib/limited-yaml.ts';
 import { userFile } from '../files/config-directory.ts';
 import { makePrivateDirectory, readIfPresent } from '../files/state-directory.ts';
-import type { Environment } from '../option-table.ts';
 import type { ClusterName } from './destination.ts';
 
 /**

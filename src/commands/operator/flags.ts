@@ -3,10 +3,10 @@ import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { DEFAULT_LEASE_TIMING } from '../../kubernetes/leader/lease-timing.ts';
 import { ZONES } from '../../kubernetes-nodes/model/node-labels.ts';
 import { parseDuration } from '../../lib/duration.ts';
+import type { Environment } from '../../lib/environment.ts';
 import { usageError } from '../../lib/errors.ts';
 import {
   checkedValue,
-  type Environment,
   type OptionFormat,
   type OptionTable,
   optionsInEnvironment,

@@ -1,5 +1,6 @@
 import { BlockList, isIP } from 'node:net';
-import type { Environment, KubeConnectionSettings } from './kubeconfig.ts';
+import type { Environment } from '../../lib/environment.ts';
+import type { KubeConnectionSettings } from './kubeconfig.ts';
 
 /** Returns the URL of the proxy for a server, or '' for a direct connection. */
 export function proxyFor(server: string, { env, actsAsKubectl }: KubeConnectionSettings): string {

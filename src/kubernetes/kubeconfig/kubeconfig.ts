@@ -1,9 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { type Cluster, KubeConfig, type User } from '@kubernetes/client-node';
+import type { Environment } from '../../lib/environment.ts';
 import { type Fields, fieldsOf, listOf } from '../../lib/fields.ts';
 import { yamlValue } from '../../lib/limited-yaml.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A kubeconfig's cluster entry. `written` holds the raw fields, because client-node drops some of them. */
 export interface KubeCluster extends Cluster {

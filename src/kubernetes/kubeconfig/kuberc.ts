@@ -1,10 +1,10 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
+import type { Environment } from '../../lib/environment.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
 import { yamlDocuments } from '../../lib/limited-yaml.ts';
-import type { Environment } from './kubeconfig.ts';
 
 const API_VERSION = 'kubectl.config.k8s.io/v1beta1';
 

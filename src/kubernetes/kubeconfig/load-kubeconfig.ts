@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { unique } from '../../lib/collections.ts';
+import type { Environment } from '../../lib/environment.ts';
 import { invalidInput, isOperatorError, messageOf } from '../../lib/errors.ts';
 import { readLimitedFileSync, SMALL_FILE } from '../../lib/limited-file.ts';
 import { YAML_FILE } from '../../lib/limited-yaml.ts';
 import { type KubeConnection, openConnection } from './kube-connection.ts';
 import {
-  type Environment,
   type KubeCluster,
   type KubeConnectionSettings,
   type KubeUser,

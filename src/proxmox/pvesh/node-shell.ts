@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import type { Environment } from '../../lib/environment.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 
@@ -24,8 +25,6 @@ interface ProcessOutput {
   readonly stdout: string;
   readonly stderr: string;
 }
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The output limit, which exceeds any response of Proxmox VE. */
 const MAX_OUTPUT_LENGTH = 32 * 1024 ** 2;

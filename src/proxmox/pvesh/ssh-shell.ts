@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { orAborted } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
+import type { Environment } from '../../lib/environment.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import {
   CHECK_NODE,
   commandLine,
-  type Environment,
   findCheckLine,
   killGroup,
   lastLine,

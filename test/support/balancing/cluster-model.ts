@@ -11,7 +11,7 @@ import type {
   GuestVolume,
   HardwareRequirements,
 } from '../../../src/balancing/model/guest-examination.ts';
-import { type HaService, NO_HA } from '../../../src/balancing/model/high-availability.ts';
+import type { ClusterHa, HaService } from '../../../src/balancing/model/high-availability.ts';
 import { NO_PLACEMENT } from '../../../src/balancing/model/placement.ts';
 import type { BalanceSettings } from '../../../src/balancing/model/plan.ts';
 
@@ -168,3 +168,6 @@ export function settings({ exclusions, ...traits }: SettingsTraits = {}): Balanc
     ...traits,
   };
 }
+
+/** A cluster that does not use HA. */
+export const NO_HA: ClusterHa = { hold: undefined, nativeRebalancing: false, rules: [], services: [] };

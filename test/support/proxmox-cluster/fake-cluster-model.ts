@@ -1,7 +1,6 @@
 import { type Cluster, type Guest, requiredMemoryBytes } from '../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../src/balancing/model/high-availability.ts';
 import type { RunningMigration } from '../../../src/proxmox/inventory/running-migration.ts';
-import { gib, guest as guestOf, haService, node as nodeOf } from '../balancing/cluster-model.ts';
+import { gib, guest as guestOf, haService, NO_HA, node as nodeOf } from '../balancing/cluster-model.ts';
 import type { FakeGuest } from './fake-guest.ts';
 
 /** A snapshot of a fake cluster's state. */

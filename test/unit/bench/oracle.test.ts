@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { evaluatePlan, type OracleMigration, type Verdict } from '../../../bench/planner/oracle/verdict.ts';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import type { HaRule } from '../../../src/balancing/model/high-availability.ts';
-import { NO_HA } from '../../../src/balancing/model/high-availability.ts';
 import { NO_PLACEMENT, type PlacementRule } from '../../../src/balancing/model/placement.ts';
 import {
   absentNode,
@@ -11,6 +10,7 @@ import {
   gib,
   guest,
   haService,
+  NO_HA,
   node,
   type SettingsTraits,
   settings,

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { createRoundRobinQueue, type RoundRobinQueue } from '../../../src/plan-worker/round-robin-queue.ts';
+import { createRoundRobinQueue } from '../../../src/plan-worker/round-robin-queue.ts';
 
 const never = new AbortController().signal;
 const letOthersRun = () => new Promise((resolve) => setImmediate(resolve));
 
 describe('turns', () => {
-  let turns: RoundRobinQueue;
+  let turns: ReturnType<typeof createRoundRobinQueue>;
   let begun: string[];
   let end: () => void;
 

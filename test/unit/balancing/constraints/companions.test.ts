@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { NO_PLACEMENT } from '../../../../src/balancing/model/placement.ts';
 import type { Plan, PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
@@ -12,6 +11,7 @@ import {
   gib,
   guest,
   haService,
+  NO_HA,
   node,
   settings,
 } from '../../../support/balancing/cluster-model.ts';

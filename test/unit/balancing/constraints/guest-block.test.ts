@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
 import type { BlockKind } from '../../../../src/balancing/model/block.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import {
   absentNode,
@@ -10,6 +9,7 @@ import {
   examined,
   guest,
   haService,
+  NO_HA,
   node,
   type SettingsTraits,
   settings,

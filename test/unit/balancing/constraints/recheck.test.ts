@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import {
   absentNode,
   cluster,
@@ -9,6 +8,7 @@ import {
   gib,
   guest,
   haService,
+  NO_HA,
   node,
   type SettingsTraits,
   settings,

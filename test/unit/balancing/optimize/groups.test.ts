@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
-import { haService } from '../../../support/balancing/cluster-model.ts';
+import { haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
 

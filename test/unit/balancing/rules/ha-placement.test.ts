@@ -1,11 +1,6 @@
 import { expect } from 'chai';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
-import {
-  type HaRule,
-  type HaService,
-  NO_HA,
-  type NodeAffinity,
-} from '../../../../src/balancing/model/high-availability.ts';
+import type { HaRule, HaService, NodeAffinity } from '../../../../src/balancing/model/high-availability.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { followerBlock, haTargetBlock } from '../../../../src/balancing/rules/ha-placement.ts';
 import {
@@ -13,6 +8,7 @@ import {
   cluster,
   guest,
   haService,
+  NO_HA,
   node,
   settings,
 } from '../../../support/balancing/cluster-model.ts';

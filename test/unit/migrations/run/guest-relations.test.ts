@@ -1,9 +1,8 @@
 import { expect } from 'chai';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { NO_PLACEMENT, type PlacementRule } from '../../../../src/balancing/model/placement.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import { guestRelations } from '../../../../src/migrations/run/step-order.ts';
-import { cluster, guest, node, settings } from '../../../support/balancing/cluster-model.ts';
+import { cluster, guest, NO_HA, node, settings } from '../../../support/balancing/cluster-model.ts';
 
 const NOBODY = { vmids: [], tags: [], pools: [] };
 

@@ -2,10 +2,9 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
 import type { GuestExamination } from '../../../../src/balancing/model/guest-examination.ts';
-import { NO_HA } from '../../../../src/balancing/model/high-availability.ts';
 import { createExaminationCache } from '../../../../src/proxmox/guests/examination-cache.ts';
 import { createMemoryBudget, type OpenAccount } from '../../../../src/proxmox/responses/memory-budget.ts';
-import { cluster, examined, guest, node } from '../../../support/balancing/cluster-model.ts';
+import { cluster, examined, guest, NO_HA, node } from '../../../support/balancing/cluster-model.ts';
 import { countAccounts } from '../../../support/proxmox-api/counted-accounts.ts';
 
 const MINUTE = 60_000;

@@ -4,7 +4,6 @@ import { singleNodes, wholeDomains } from '../../../../../src/balancing/capacity
 import type { LossPlacement } from '../../../../../src/balancing/capacity/model/verdict.ts';
 import { placeAfterLoss } from '../../../../../src/balancing/capacity/recovery/place-after-loss.ts';
 import type { Cluster, Guest } from '../../../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../../../src/balancing/model/high-availability.ts';
 import type { BalanceSettings } from '../../../../../src/balancing/model/plan.ts';
 import {
   absentNode,
@@ -13,6 +12,7 @@ import {
   gib,
   guest,
   haService,
+  NO_HA,
   node,
   volume,
 } from '../../../../support/balancing/cluster-model.ts';

@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import type { Cluster } from '../../../../../src/balancing/model/cluster.ts';
-import { NO_HA } from '../../../../../src/balancing/model/high-availability.ts';
 import type { Plan } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
-import { examined, gib, haService, node } from '../../../../support/balancing/cluster-model.ts';
+import { examined, gib, haService, NO_HA, node } from '../../../../support/balancing/cluster-model.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../../support/balancing/placement-settings.ts';
 
