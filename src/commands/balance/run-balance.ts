@@ -137,9 +137,8 @@ export function standaloneContext(
       );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
-    planning: commandPlanning(run, planner),
+    planning: { ...commandPlanning(run, planner), terms: BALANCE_TERMS },
     sharesUserWithAdmins: proxmox.user === 'root@pam',
-    terms: BALANCE_TERMS,
     random: Math.random,
     ended: never,
     graceSignal: never,

@@ -50,9 +50,10 @@ export async function previewPlan(
   const { spec } = cluster.policy;
   const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
+  const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));
   const { plan, settings, clusterWithCooldowns } = await planPolicy(
-    planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination)),
-    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false, terms: PLAN_TERMS },
+    { ...planning, terms: PLAN_TERMS },
+    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false },
     {},
   );
   const isUndecided = plan.result.kind === 'Undecided';

@@ -32,7 +32,7 @@ export interface Assessment {
 
 /** Makes the plan for an evaluation or for a refresh of the status. */
 export async function assessPolicy(context: EvaluationContext, inventory: Inventory): Promise<Assessment> {
-  const { record, memory, proxmox, planning, terms } = context;
+  const { record, memory, proxmox, planning } = context;
   const { cluster, proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
@@ -56,7 +56,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   );
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const live = await planPolicy(planning, { inventory, spec, status, others, terms, isRequested }, memory);
+  const live = await planPolicy(planning, { inventory, spec, status, others, isRequested }, memory);
   return { inventory, before, live, failingTargets, seesAllGuests, untrackedMigrations: untracked };
 }
 

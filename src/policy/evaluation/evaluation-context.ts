@@ -1,5 +1,5 @@
 import type { GuestDecisions } from '../../balancing/diagnostics/explained-guests.ts';
-import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { MigrationContext } from '../../migrations/migration-context.ts';
 import type { MigrationMemory } from '../../migrations/migration-memory.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
@@ -12,11 +12,9 @@ export interface EvaluationContext extends MigrationContext {
   readonly record: PolicyStore;
   readonly memory: PolicyMemory;
   readonly announce: PolicyAnnouncer;
-  readonly planning: Planning;
+  readonly planning: Planning & HasTerms;
   /** Whether admins migrate guests as our Proxmox user, too, as when `cslb balance` runs as root@pam. */
   readonly sharesUserWithAdmins: boolean;
-  /** The setting names to use in messages. Defaults to the BalancePolicy's field names. */
-  readonly terms?: SettingTerms;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   /** The operator that runs the policy. It is absent in `cslb balance`. */

@@ -1,5 +1,5 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
@@ -18,25 +18,24 @@ export interface PolicyRequest {
   readonly status: BalancePolicyStatus;
   readonly others: OtherMigrations;
   readonly isRequested: boolean;
-  readonly terms: SettingTerms | undefined;
 }
 
 /** Makes the plan for a policy, for the operator, `cslb balance`, `cslb plan` and `cslb ui` alike. */
 export async function planPolicy(
-  planning: Planning,
+  planning: Planning & HasTerms,
   request: PolicyRequest,
   cache: AdviceCache,
 ): Promise<LivePlan> {
   const { inventory, status, others, isRequested } = request;
   const history = historyOf(status, others);
   const planFor = (spec: BalancePolicySpec, using: Planning) =>
-    planMigrations(using, { inventory, history, isRequested, settings: settingsOf({ ...request, spec }) });
+    planMigrations(using, { inventory, history, isRequested, settings: settingsOf(spec, status, planning) });
   const live = await planFor(request.spec, planning);
   const advice = inventory.quorate && (await adviseStrategy(live, { planning, request, cache, planFor }));
   return advice ? { ...live, plan: { ...live.plan, advice } } : live;
 }
 
-function settingsOf({ spec, status, terms }: PolicyRequest): PlanSettings {
+function settingsOf(spec: BalancePolicySpec, status: BalancePolicyStatus, { terms }: HasTerms): PlanSettings {
   const settings = {
     ...balanceSettings(spec),
     continues: isBalancing({ spec, status }),
