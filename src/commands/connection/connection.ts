@@ -11,7 +11,7 @@ import type { ConnectionSettings } from './connection-options.ts';
 import { knownFingerprints } from './known-certificates.ts';
 
 /** The settings that a client needs to connect over HTTPS. */
-export type Connection = Awaited<ReturnType<typeof readConnection>>;
+export type HttpsConnection = Awaited<ReturnType<typeof readConnection>>;
 
 /** The port of pveproxy on every node. */
 const API_PORT = '8006';

@@ -18,7 +18,7 @@ import { createSshShell } from '../../proxmox/pvesh/ssh-shell.ts';
 import type { CommandIo } from '../command.ts';
 import { startReadProgress } from '../terminal/progress.ts';
 import { loggerFor } from '../terminal/terminal-logger.ts';
-import { type Connection, hostOf, readConnection, sshDestinations } from './connection.ts';
+import { type HttpsConnection, hostOf, readConnection, sshDestinations } from './connection.ts';
 import { backendOf, type ConnectionSettings } from './connection-options.ts';
 
 /** A reachable cluster on which the credentials have all privileges that the command needs. */
@@ -95,7 +95,7 @@ export function openPveshClient(settings: ConnectionSettings, io: CommandIo): Pr
 }
 
 export function openHttpsClient(
-  connection: Connection & Pick<ProxmoxClientOptions, 'secondFactor'>,
+  connection: HttpsConnection & Pick<ProxmoxClientOptions, 'secondFactor'>,
   io: CommandIo,
 ): ProxmoxClient {
   const logger = loggerFor(io);
@@ -108,7 +108,10 @@ export function openHttpsClient(
 }
 
 /** Adds command-line advice to a connection error. */
-async function withAdvice(error: unknown, { endpoints, fingerprints = [] }: Connection): Promise<unknown> {
+async function withAdvice(
+  error: unknown,
+  { endpoints, fingerprints = [] }: HttpsConnection,
+): Promise<unknown> {
   if (isOperatorError(error, 'CertificateUntrusted') && fingerprints.length === 0) {
     const shown = await Promise.all(endpoints.map(fetchFingerprint));
     const pins = [...new Set(shown)].flatMap((fingerprint) =>

@@ -10,7 +10,7 @@ import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { movabilityLines, planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
-import { outputPerPolicy, type PolicyRequest, policyCommand } from './shared/policy-command.ts';
+import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
 import { readPoliciesAndMaintenances } from './shared/selection.ts';
 
 const MAX_MIGRATIONS = 12;
@@ -45,7 +45,7 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
 function withMovability(
   lines: readonly string[],
   { status }: StoredPolicy,
-  { io, style }: PolicyRequest,
+  { io, style }: PolicyCommandInput,
 ): readonly string[] {
   const summary = summarizeMovability(status?.movability);
   if (summary === undefined) return lines;
@@ -55,7 +55,7 @@ function withMovability(
 
 function policyLines(
   policy: StoredPolicy,
-  { io, style, wrap, commandFor }: PolicyRequest,
+  { io, style, wrap, commandFor }: PolicyCommandInput,
 ): readonly string[] {
   const { plan, activity, conditions } = policy.status ?? {};
   if (!plan) {

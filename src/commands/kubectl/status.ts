@@ -22,7 +22,7 @@ import { plainStyle } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
 import {
   type CommandOutput,
-  type PolicyRequest,
+  type PolicyCommandInput,
   policyCommand,
   reportOf,
   titleOf,
@@ -39,7 +39,7 @@ export const status = policyCommand({
   execute: (request) => (request.values.watch ? watch(request) : read(request)),
 });
 
-async function read(request: PolicyRequest): Promise<CommandOutput> {
+async function read(request: PolicyCommandInput): Promise<CommandOutput> {
   const objects = await readObjects(request);
   const size = request.io.screenSize();
   const lines = render(objects, undefined, request, size);
@@ -50,7 +50,7 @@ async function read(request: PolicyRequest): Promise<CommandOutput> {
   };
 }
 
-function readObjects(request: PolicyRequest): Promise<VisibleObjects> {
+function readObjects(request: PolicyCommandInput): Promise<VisibleObjects> {
   return readVisibleObjects(request, { orMaintenances: true });
 }
 
@@ -58,7 +58,7 @@ function readObjects(request: PolicyRequest): Promise<VisibleObjects> {
  * Returns the JSON report for each policy. If there is no policy, prints an error and returns exit code 2,
  * which scripts rely on.
  */
-function finish(objects: VisibleObjects, { io }: PolicyRequest): Omit<CommandOutput, 'lines'> {
+function finish(objects: VisibleObjects, { io }: PolicyCommandInput): Omit<CommandOutput, 'lines'> {
   const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
   if (reports.length > 0) return { reports };
   io.stderr.write('kubectl cslb: there is no BalancePolicy, only NodeMaintenances.\n');
@@ -69,13 +69,13 @@ function finish(objects: VisibleObjects, { io }: PolicyRequest): Omit<CommandOut
  * Returns the problem lines to print again at the end of long output, where they stay visible. Returns no
  * lines unless exactly one policy is shown.
  */
-function repeatedProblems(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
+function repeatedProblems(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
   const [policy, ...others] = objects.policies;
   if (!policy || others.length > 0) return [];
   return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
 }
 
-async function watch(request: PolicyRequest): Promise<CommandOutput> {
+async function watch(request: PolicyCommandInput): Promise<CommandOutput> {
   const { io } = request;
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');
@@ -113,7 +113,7 @@ async function watch(request: PolicyRequest): Promise<CommandOutput> {
 function render(
   objects: VisibleObjects,
   observation: Observation | undefined,
-  request: PolicyRequest,
+  request: PolicyCommandInput,
   size: ScreenSize,
 ): readonly string[] {
   const [policy] = objects.policies;
@@ -143,7 +143,7 @@ function statusWithAllMigrations(policy: StoredPolicy, objects: VisibleObjects) 
  * Lists the problems and maintenances of clusters that have no policy. Returns no lines if the command line
  * names a policy.
  */
-function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
+function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
   if (request.policyName !== undefined) return [];
   return groupByCluster(objects).flatMap((facts) => {
     if (facts.policy) return [];
@@ -159,7 +159,7 @@ function onePolicy(
   policy: StoredPolicy,
   facts: ClusterFacts,
   observation: Observation,
-  request: PolicyRequest,
+  request: PolicyCommandInput,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
   const { io, style, wrap, commandFor } = request;
@@ -197,7 +197,7 @@ function onePolicy(
 
 function problemLines(
   problems: readonly ProblemView[],
-  { io, style, wrap }: PolicyRequest,
+  { io, style, wrap }: PolicyCommandInput,
 ): readonly string[] {
   return problems.flatMap(({ severity, title, message, since }) => {
     const age = since === undefined ? '' : ` (${relativeTime(since, io.clock.now(), 'starts', 'since')})`;
@@ -207,7 +207,7 @@ function problemLines(
   });
 }
 
-function policyTable(objects: VisibleObjects, request: PolicyRequest): readonly string[] {
+function policyTable(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {
   const { io, style } = request;
   const { policies } = objects;
   const problems = new Map(

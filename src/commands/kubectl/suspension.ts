@@ -6,7 +6,7 @@ import { listObjects } from './shared/objects.ts';
 import {
   type CommandOutput,
   type OutputLine,
-  type PolicyRequest,
+  type PolicyCommandInput,
   policyCommand,
   titleOf,
 } from './shared/policy-command.ts';
@@ -31,7 +31,7 @@ const OPTIONS = {
   maintenance: { value: 'NAME', help: 'act on this NodeMaintenance instead of a policy' },
 } as const;
 
-type Request = PolicyRequest<typeof OPTIONS>;
+type Request = PolicyCommandInput<typeof OPTIONS>;
 
 export const suspend = policyCommand({
   name: 'suspend',

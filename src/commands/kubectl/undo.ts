@@ -7,7 +7,7 @@ import { movesGuest, undoCommand } from '../../presentation/guest-migrations.ts'
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
-import { type PolicyRequest, policyCommand, reportOf } from './shared/policy-command.ts';
+import { type PolicyCommandInput, policyCommand, reportOf } from './shared/policy-command.ts';
 import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
 export const undo = policyCommand({
@@ -50,7 +50,7 @@ GUEST is a VMID or a name.`,
  * Resolves the GUEST argument to a VMID and the clusters whose history to search. VMIDs are only unique
  * within a cluster, so a guest name limits the search to the clusters that have a guest of that name.
  */
-async function resolveGuest(request: PolicyRequest) {
+async function resolveGuest(request: PolicyCommandInput) {
   const { guest = '' } = request;
   const all = await Promise.all(
     (await selectedClusters(request)).map(async (facts) => {

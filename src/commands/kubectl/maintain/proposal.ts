@@ -60,7 +60,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
 
 export const ALL_SETTINGS = Object.keys(SETTINGS).filter(isSettingRemedy);
 
-export interface Proposal {
+export interface MaintenanceProposal {
   readonly preview: PreviewStatus;
   /** What the maintenance has to set itself. */
   readonly settings: RemedySettings;
@@ -88,7 +88,7 @@ interface Trial {
  * Finds the fewest settings with which a preview has no blocker that a setting removes. A setting that affects
  * no guest may still be needed, so it is dropped only if another preview does without it.
  */
-export async function propose(wish: Wish, previewOf: Previewer): Promise<Proposal> {
+export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
   const copies = wish.accepted.filter((setting) => setting === 'CopyLocalDisks');
   const first = await addMissing(copies, wish, previewOf);
   const needed = first.chosen.filter((setting) => usedBy(first.preview).includes(setting));
@@ -129,7 +129,7 @@ function optionsFor(
     : [];
 }
 
-function proposalOf({ preview, chosen }: Trial, { accepted, mayInheritRestarts }: Wish): Proposal {
+function proposalOf({ preview, chosen }: Trial, { accepted, mayInheritRestarts }: Wish): MaintenanceProposal {
   const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(preview).includes(each));
   // It is not known yet what a busy guest will need, so it gets what the flags accept.
   const settings = settingsOf(hasBlockedGuests(preview) ? [...chosen, ...accepted] : chosen);

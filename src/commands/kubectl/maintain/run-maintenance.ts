@@ -25,7 +25,7 @@ import { inContext } from '../shared/kubernetes-options.ts';
 import { listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { followMaintenance } from './follow-maintenance.ts';
-import { describeCost, hasBlockedGuests, type Proposal, propose, SETTINGS } from './proposal.ts';
+import { describeCost, hasBlockedGuests, type MaintenanceProposal, propose, SETTINGS } from './proposal.ts';
 import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
 
 export interface MaintenanceOrder {
@@ -127,7 +127,7 @@ function nameOf({ action, nodes, clusterRef }: NewSpec, time: string): string {
   return `${action}-${clusterRef.name.slice(0, 100)}-${suffix}`.toLowerCase();
 }
 
-function settingLines({ used, preview }: Proposal, style: Style): readonly string[] {
+function settingLines({ used, preview }: MaintenanceProposal, style: Style): readonly string[] {
   if (used.length === 0)
     return preview.blockers.length > 0 ? [] : ['No guest goes down, and no setting is needed.'];
   return [
@@ -140,7 +140,7 @@ function settingLines({ used, preview }: Proposal, style: Style): readonly strin
 }
 
 /** A preview cannot see past a passing obstacle, such as a backup's lock. */
-function busyGuestNotes({ preview, used, settings }: Proposal): readonly string[] {
+function busyGuestNotes({ preview, used, settings }: MaintenanceProposal): readonly string[] {
   if (!hasBlockedGuests(preview)) return [];
   const fates = present([
     (used.includes('RestartContainers') || settings.migration?.containers === 'Restart') && 'restart them',
@@ -152,7 +152,10 @@ function busyGuestNotes({ preview, used, settings }: Proposal): readonly string[
 }
 
 /** Names the flags that choose another way than the proposed one. */
-function alternatives({ used, preview }: Proposal, { accepted }: MaintenanceOrder): readonly string[] {
+function alternatives(
+  { used, preview }: MaintenanceProposal,
+  { accepted }: MaintenanceOrder,
+): readonly string[] {
   return present([
     used.includes('ShutDownGuests') &&
       !accepted.includes('CopyLocalDisks') &&
@@ -166,7 +169,7 @@ function alternatives({ used, preview }: Proposal, { accepted }: MaintenanceOrde
 /** @throws OperatorError `Usage` unless the user agrees. `--yes` agrees to no downtime. */
 async function obtainConsent(
   { io, stop }: MaintenanceSession,
-  { used }: Proposal,
+  { used }: MaintenanceProposal,
   { accepted, asks }: MaintenanceOrder,
 ): Promise<void> {
   const flags = used

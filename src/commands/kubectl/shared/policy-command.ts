@@ -29,7 +29,7 @@ export const SHARED_OPTIONS = {
 } as const;
 
 /** The input of a subcommand of `kubectl cslb`. */
-export interface PolicyRequest<T extends OptionTable = OptionTable> extends Selection {
+export interface PolicyCommandInput<T extends OptionTable = OptionTable> extends Selection {
   /** The GUEST argument, if the subcommand takes one. */
   readonly guest: string | undefined;
   readonly values: OptionValues<T> & KubernetesValues;
@@ -74,7 +74,7 @@ interface Definition<T extends OptionTable> {
   readonly examples: readonly string[];
   /** Whether these options make the command act on every namespace, so that it needs none of its own. */
   spansNamespaces?(values: OptionValues<T>): boolean;
-  execute(request: PolicyRequest<T>): Promise<CommandOutput>;
+  execute(request: PolicyCommandInput<T>): Promise<CommandOutput>;
 }
 
 /** Defines a subcommand of `kubectl cslb`. */

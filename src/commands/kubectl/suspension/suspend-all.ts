@@ -12,7 +12,7 @@ import { printable } from '../../terminal/table.ts';
 import { explainAuthError } from '../shared/auth-errors.ts';
 import { inContext } from '../shared/kubernetes-options.ts';
 import { listObjects } from '../shared/objects.ts';
-import { type CommandOutput, type PolicyRequest, titleOf } from '../shared/policy-command.ts';
+import { type CommandOutput, type PolicyCommandInput, titleOf } from '../shared/policy-command.ts';
 import {
   awaitConfirmation,
   type Pausable,
@@ -46,7 +46,7 @@ type Retry = <T>(request: () => Promise<T>) => Promise<T>;
  * Suspends or resumes every policy and maintenance that the user may change, continuing after failures.
  * @throws OperatorError if there are no such objects, or none can be listed
  */
-export async function setSuspendOnAll(request: PolicyRequest, suspend: boolean): Promise<CommandOutput> {
+export async function setSuspendOnAll(request: PolicyCommandInput, suspend: boolean): Promise<CommandOutput> {
   const { io, wrap } = request;
   const retry = createRetry(io);
   const [policies, maintenances] = await Promise.all([
@@ -93,7 +93,7 @@ export async function setSuspendOnAll(request: PolicyRequest, suspend: boolean):
   };
 }
 
-function resumeAdvice(suspended: readonly Pausable[], request: PolicyRequest): readonly string[] {
+function resumeAdvice(suspended: readonly Pausable[], request: PolicyCommandInput): readonly string[] {
   if (suspended.length === 0) return [];
   const [namespace, ...others] = new Set(suspended.map(({ metadata }) => metadata.namespace));
   const scope = others.length === 0 ? ` --namespace ${namespace}` : '';
@@ -118,7 +118,12 @@ interface Result {
   readonly error?: string | undefined;
 }
 
-async function setSuspendOnKind(request: PolicyRequest, kind: ResourceKind, suspend: boolean, retry: Retry) {
+async function setSuspendOnKind(
+  request: PolicyCommandInput,
+  kind: ResourceKind,
+  suspend: boolean,
+  retry: Retry,
+) {
   const { client, namespace, values, io } = request;
   const list = (isPartial: boolean) =>
     listObjects<Pausable>(client, kind, isPartial ? namespace : values.namespace);

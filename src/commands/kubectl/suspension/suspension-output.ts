@@ -7,12 +7,12 @@ import { isSuspendedByTool, manifestEdit } from '../../../resources/deployment-t
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import { GUEST, MIGRATION, NAME } from '../../terminal/guest-columns.ts';
 import { type ItemColumn, printable, tableOf } from '../../terminal/table.ts';
-import { type OutputLine, type PolicyRequest, reportOf } from '../shared/policy-command.ts';
+import { type OutputLine, type PolicyCommandInput, reportOf } from '../shared/policy-command.ts';
 import { type Confirmation, confirmationOf, type Pausable } from './set-suspend.ts';
 
 /** Tells the user whether a suspension or resumption will last, and what continues in spite of it. */
 
-type Wrap = PolicyRequest['wrap'];
+type Wrap = PolicyCommandInput['wrap'];
 
 export function withLevel(level: ActionLine['level'], texts: readonly string[]): readonly ActionLine[] {
   return texts.map((text) => ({ level, text }));
