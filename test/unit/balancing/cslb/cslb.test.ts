@@ -309,8 +309,7 @@ describe('planCslb', () => {
     it('does not count offline nodes, nodes in maintenance, and excluded ones', () => {
       const away = [absentNode('pve3', 'Offline'), absentNode('pve4', 'Maintenance'), ...unknown('pve5')];
       const plan = decide([...online('pve1', 'pve2'), ...away], { exclusions: { nodes: ['pve5'] } });
-      expect(whyUndecided(plan)).to.equal(undefined);
-      expect(plan.result.kind).to.equal('Balanced');
+      expect(plan.result).to.deep.equal({ kind: 'Balanced' });
       expect(rolesOf(plan)).to.deep.equal({
         pve1: 'Neutral',
         pve2: 'Neutral',
