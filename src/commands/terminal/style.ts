@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import type { NodeRole } from '../../balancing/model/plan.ts';
-import type { CommandIo } from '../command.ts';
+import type { Environment } from '../../lib/environment.ts';
 
 export type Format = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan';
 
@@ -21,7 +21,10 @@ export const ROLE_FORMATS: Readonly<Partial<Record<NodeRole, Format>>> = {
  * Returns a style that uses colours only on a terminal, and never if NO_COLOR is set (https://no-color.org).
  * @param noColor Whether a flag disables colours.
  */
-export function styleFor({ env, isTerminal }: Pick<CommandIo, 'env' | 'isTerminal'>, noColor = false): Style {
+export function styleFor(
+  { env, isTerminal }: { readonly env: Environment; readonly isTerminal: boolean },
+  noColor = false,
+): Style {
   if (noColor || !isTerminal || env.NO_COLOR || env.TERM === 'dumb') return plainStyle;
   return (format, text) => styleText(format, text, { validateStream: false });
 }
