@@ -3,19 +3,11 @@ import { describeMissingStats } from '../diagnostics/missing-stats.ts';
 import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts';
 import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
-import { memoryDemandBytes } from '../load/load.ts';
 import { findUnreportedPressure } from '../load/pressure.ts';
 import type { Cluster, OnlineNode } from '../model/cluster.ts';
 import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
-import type {
-  BalanceSettings,
-  FullNode,
-  Imbalance,
-  Plan,
-  PlannedMigration,
-  Resource,
-} from '../model/plan.ts';
+import type { BalanceSettings, FullNode, Plan } from '../model/plan.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
@@ -30,15 +22,15 @@ import { formUnits } from './problem/unit.ts';
 import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
-import { fullNodes } from './state/full-nodes.ts';
-import { type Score, scoreOf } from './state/objective.ts';
+import { fullResources, overfullOf } from './state/full-nodes.ts';
 import type { TimeCheck } from './state/search-context.ts';
 import {
+  balancingThreshold,
   ignoresSpreads,
   isWithinTolerance,
   searchedImbalance,
   spreadImbalance,
-  utilizationOf,
+  usedSharesOf,
   wasWellWithinTolerance,
 } from './state/spread.ts';
 
@@ -118,14 +110,17 @@ function planOnce(
   // `end` also includes the migrations that `maxMigrations` cut from the plan, because the next balancing run
   // may execute them.
   const end = found === undefined ? now : assessed(found.whole);
-  const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven(now, settings);
+  // The load alone may justify a plan, regardless of rules, drains and full nodes.
+  const isTooUneven =
+    !now.ignoresSpreads && !isWithinTolerance({ ...now.lasting, tolerance: balancingThreshold(settings) });
+  const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven;
   const isCpuIgnored =
     !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
   const contended = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings)
     .filter(({ resource }) => resource === 'cpu')
     .map(({ name }) => name);
   const staying =
-    undecided !== undefined || isAcceptable(end)
+    undecided !== undefined || end.isAcceptable
       ? []
       : explainStayingGuests(cluster, end.assignment, settings);
   const skipped = [...partitioned.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
@@ -133,7 +128,7 @@ function planOnce(
     strategy: 'Optimize',
     imbalance: now.imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(after.assignment, migrations)),
-    migrations: plannedMigrations(problem, migrations),
+    migrations: describeMigrations(problem, migrations),
     predicted: after.imbalance,
     skipped,
     cutShort: wasUp(),
@@ -147,19 +142,19 @@ function planOnce(
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
     ...(isCpuIgnored && cpu && { cpuSpread: whyCpuIsAccepted(cpu.timeline, settings) }),
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
-    fullNodes: withContended(fullNodes(now.assignment), relieved),
+    fullNodes: fullOrRelieved(now.assignment, relieved),
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
-    unmet: { before: now.score.unmet, after: after.score.unmet },
+    unmet: { before: now.unmet, after: after.unmet },
     ...(settings.placement.drainNodes.length > 0 && {
       undrained: countUndrainedGuests(cluster, index, settings),
     }),
   } as const;
   if (undecided !== undefined) return { ...plan, result: { kind: 'Undecided', reason: undecided } };
   if (migrations.length > 0) {
-    const kind = isAcceptable(now) && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
+    const kind = now.isAcceptable && relieved.length === 0 ? 'Balanced' : 'Imbalanced';
     return { ...plan, result: { kind } };
   }
-  if (isAcceptable(now)) {
+  if (now.isAcceptable) {
     if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
       return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad } };
     }
@@ -175,68 +170,27 @@ function planOnce(
   return { ...plan, result: { kind: 'Exhausted', reason } };
 }
 
-function withContended(full: readonly FullNode[], contended: readonly FullNode[]): readonly FullNode[] {
-  const others = contended.filter(({ name }) => !full.some((node) => node.name === name));
+function fullOrRelieved(now: Assignment, relieved: readonly FullNode[]): readonly FullNode[] {
+  const full = now.problem.nodes.flatMap((_, node) => fullResources(now, node));
+  const others = relieved.filter(({ name }) => !full.some((node) => node.name === name));
   return [...full, ...others].sort((left, right) => compareNames(left.name, right.name));
 }
 
-/** An assignment of guests to nodes, together with its imbalance and its score. */
-interface AssessedAssignment {
-  readonly assignment: Assignment;
-  readonly imbalance: Imbalance;
-  /** The imbalance, leaving out CPU if the difference in CPU load between nodes is only transient. */
-  readonly lasting: Imbalance;
-  /** The score, including the guests that should leave their node but cannot move. */
-  readonly score: Score;
-  readonly ignoresSpreads: boolean;
-}
-
 /** Evaluates an assignment. `stuck` is the number of guests that should leave their node but cannot move. */
-function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | undefined): AssessedAssignment {
-  const score = scoreOf(assignment);
+function assess(assignment: Assignment, stuck: number, cpu: CpuAssessment | undefined) {
+  const imbalance = spreadImbalance(assignment);
+  const lasting = cpu?.isLasting ? imbalance : searchedImbalance(assignment);
+  const unmet = assignment.unmet + stuck;
+  const isEven = ignoresSpreads(assignment) || isWithinTolerance(lasting);
   return {
     assignment,
-    imbalance: spreadImbalance(assignment),
-    lasting: cpu?.isLasting ? spreadImbalance(assignment) : searchedImbalance(assignment),
-    score: { ...score, unmet: score.unmet + stuck },
+    imbalance,
+    /** The imbalance, leaving out CPU if the difference in CPU load between nodes is only transient. */
+    lasting,
+    unmet,
     ignoresSpreads: ignoresSpreads(assignment),
+    isAcceptable: isEven && unmet === 0 && overfullOf(assignment) === 0,
   };
-}
-
-function isAcceptable({ lasting, score, ignoresSpreads }: AssessedAssignment): boolean {
-  return (ignoresSpreads || isWithinTolerance(lasting)) && score.unmet === 0 && score.overfull === 0;
-}
-
-/** Whether the load imbalance alone justifies a plan, regardless of rules, drains and full nodes. */
-function isTooUneven({ lasting, ignoresSpreads }: AssessedAssignment, settings: BalanceSettings): boolean {
-  const tolerance = settings.continues ? settings.targetSpread : settings.tolerance;
-  return !ignoresSpreads && !isWithinTolerance({ ...lasting, tolerance });
-}
-
-function plannedMigrations(problem: Problem, migrations: readonly Migration[]): readonly PlannedMigration[] {
-  const reasons = describeMigrations(problem, migrations);
-  return migrations.flatMap(({ unit, source, target }, position) => {
-    const [moved, from, to] = [problem.units[unit], problem.nodes[source], problem.nodes[target]];
-    if (moved === undefined || from === undefined || to === undefined) return [];
-    const { guest, companions } = moved;
-    return [
-      {
-        vmid: guest.vmid,
-        type: guest.type,
-        name: guest.name,
-        source: from.name,
-        target: to.name,
-        memoryBytes: memoryDemandBytes(guest),
-        companions: companions.map((each) => ({
-          vmid: each.vmid,
-          type: each.type,
-          name: each.name,
-          memoryBytes: memoryDemandBytes(each),
-        })),
-        ...(reasons[position] ?? { reason: '' }),
-      },
-    ];
-  });
 }
 
 /** Returns each node's role and predicted load. `reached` is the assignment after the migrations. */
@@ -244,7 +198,6 @@ function nodeOutcomes(
   reached: Assignment,
   migrations: readonly Migration[],
 ): ReadonlyMap<string, NodeOutcome> {
-  const { nodes, resources } = reached.problem;
   const sources = new Set(migrations.map(({ source }) => source));
   const targets = new Set(migrations.map(({ target }) => target));
   const outcomeOf = ({ stats }: OnlineNode, node: number): NodeOutcome => {
@@ -252,13 +205,7 @@ function nodeOutcomes(
     const role = sources.has(node) ? 'Source' : targets.has(node) ? 'Target' : 'Neutral';
     const part = { role: isOverloaded ? 'Overloaded' : role, weight: undefined } as const;
     if (role === 'Neutral') return part;
-    const fractions = utilizationOf(reached, node);
-    const fractionOf = (resource: Resource) =>
-      fractions[resources.findIndex(({ name }) => name === resource)];
-    return {
-      ...part,
-      planned: { cpuUsedShare: fractionOf('cpu'), memoryUsedShare: fractionOf('memory'), weight: undefined },
-    };
+    return { ...part, planned: { ...usedSharesOf(reached, node), weight: undefined } };
   };
-  return new Map(nodes.map((node, position) => [node.name, outcomeOf(node, position)]));
+  return new Map(reached.problem.nodes.map((node, position) => [node.name, outcomeOf(node, position)]));
 }

@@ -14,11 +14,10 @@ import {
   withoutSmallGuests,
   withRelaxedTargets,
 } from './search/relaxed-problem.ts';
-import { type Assignment, currentAssignment } from './state/assignment.ts';
-import { overfullOf } from './state/full-nodes.ts';
-import { leavesHeadroom } from './state/memory-headroom.ts';
+import { currentAssignment } from './state/assignment.ts';
+import { leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { createSearch, type TimeCheck } from './state/search-context.ts';
+import { createSearch, type Search, type TimeCheck } from './state/search-context.ts';
 import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
@@ -73,13 +72,7 @@ export function solve(options: SolveOptions): Solution {
     return found && { problem, found };
   };
   // If `contentionThreshold` is set, only `relieve` handles CPU overload, even above `relieveAbove`.
-  const others =
-    settings.contentionThreshold === undefined
-      ? options
-      : {
-          ...options,
-          createProblem: (isStrictMode: boolean) => withoutCpuRelief(createProblem(isStrictMode)),
-        };
+  const others = settings.contentionThreshold === undefined ? options : adjusted(options, withoutCpuRelief);
   const remaining = currentAssignment(others.createProblem(true));
   const isUrgent = remaining.unmet > 0 || overfullOf(remaining) > 0;
   const searchOthers = (): Solution => {
@@ -96,22 +89,31 @@ export function solve(options: SolveOptions): Solution {
   return (relievesFirst ? undefined : relieve()) ?? narrow() ?? searched;
 }
 
+/** Returns the options with a change to the problem, in both modes. */
+function adjusted(options: SolveOptions, change: (problem: Problem) => Problem): SolveOptions {
+  return { ...options, createProblem: (isStrictMode) => change(options.createProblem(isStrictMode)) };
+}
+
 /** Whether all that a plan achieves is to take a few points off a CPU spread that stays above the tolerance. */
-function hardlyNarrowsCpu({ problem, found }: Solution): boolean {
-  if (found === undefined || found.isPartial) return false;
-  const present = currentAssignment(problem);
-  const { value: before = 0, resources, tolerance } = searchedImbalance(present);
-  const { value: after = 0 } = searchedImbalance(found.whole);
+function hardlyNarrowsCpu(solution: Solution): boolean {
+  const gain = gainInBalance(solution);
+  if (gain === undefined) return false;
+  const { value: before = 0, resources, tolerance } = gain.before;
+  const { value: after = 0 } = gain.after;
   return (
-    onlyBalances(present, found.whole) &&
     resources.every(({ name, spread }) => name === 'cpu' || spread <= tolerance) &&
     after > tolerance &&
     before - after < MIN_NARROWING_FRACTION * tolerance
   );
 }
 
-function onlyBalances(present: Assignment, end: Assignment): boolean {
-  return !isBetterIgnoringCost(withoutBalance(scoreOf(end)), withoutBalance(scoreOf(present)));
+/** Returns the imbalance before and after a complete plan, if balance is the plan's only benefit. */
+function gainInBalance({ problem, found }: Solution) {
+  if (found === undefined || found.isPartial) return undefined;
+  const present = currentAssignment(problem);
+  if (isBetterIgnoringCost(withoutBalance(scoreOf(found.whole)), withoutBalance(scoreOf(present))))
+    return undefined;
+  return { before: searchedImbalance(present), after: searchedImbalance(found.whole) };
 }
 
 /**
@@ -120,14 +122,11 @@ function onlyBalances(present: Assignment, end: Assignment): boolean {
  * contention would undo it.
  */
 function searchWithBurstyLoad(options: SolveOptions, timeline: Timeline): Solution {
-  const createProblem = (isStrictMode: boolean) => withPeaks(options.createProblem(isStrictMode), timeline);
-  const coarse = search({
-    ...options,
-    createProblem: (isStrictMode) => withoutSmallGuests(createProblem(isStrictMode)),
-  });
+  const bursty = adjusted(options, (problem) => withPeaks(problem, timeline));
+  const coarse = search(adjusted(bursty, withoutSmallGuests));
   if (coarse.found) return coarse;
   const { intolerable, unpreferred } = scoreOf(currentAssignment(coarse.problem));
-  return intolerable + unpreferred === 0 ? coarse : search({ ...options, createProblem });
+  return intolerable + unpreferred === 0 ? coarse : search(bursty);
 }
 
 /**
@@ -139,7 +138,11 @@ const STRICT_TIME_FRACTION = 0.6;
 function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const attempt = (problem: Problem, timeFraction = 1): Solution => ({
     problem,
-    found: findPlan(problem, settings, (fraction = 1) => isTimeUp(fraction * timeFraction)),
+    found: findPlan(
+      problem,
+      settings,
+      createSearch((fraction = 1) => isTimeUp(fraction * timeFraction)),
+    ),
   });
   const { isStopped } = createSearch(isTimeUp);
   const initial = createProblem(true);
@@ -154,10 +157,8 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const first = isEnough || !strict.problem.isStrict ? strict : retry(strict, () => createProblem(false));
   const relaxedProblem = first.found ? withoutSlightRelief(first.problem, first.found.whole) : first.problem;
   const best = relaxedProblem === first.problem ? first : retry(first, () => relaxedProblem);
-  return withoutSlightGain(
-    fillsMemory(best) ? attempt({ ...best.problem, keepsHeadroom: true }) : best,
-    settings,
-  );
+  const roomy = fillsMemory(best) ? attempt({ ...best.problem, keepsHeadroom: true }) : best;
+  return withoutSlightGain(roomy, settings);
 }
 
 /**
@@ -179,25 +180,25 @@ function fillsMemory({ problem, found }: Solution): boolean {
 function findPlan(
   problem: Problem,
   { maxMigrations }: BalanceSettings,
-  isTimeUp: TimeCheck,
+  deadlines: Search,
 ): FoundAssignment | undefined {
-  const find = (wanted: Problem) => findBestAssignment(wanted, isTimeUp, maxMigrations);
+  const find = (wanted: Problem) => findBestAssignment(wanted, deadlines, maxMigrations);
   const closest = find(problem);
   if (closest === undefined || closest.isPartial) return closest;
   const worthwhile = withRelaxedTargets(problem, closest.whole);
   if (worthwhile === undefined) return closest;
   if (isSatisfied(scoreOf(currentAssignment(worthwhile)))) return undefined;
-  const cheaper = createSearch(isTimeUp).isStopped() ? undefined : find(worthwhile);
+  const cheaper = deadlines.isStopped() ? undefined : find(worthwhile);
   return cheaper === undefined || cheaper.isPartial ? closest : cheaper;
 }
 
 /** Drops the migrations if their only benefit is to lower the imbalance by less than `minimumGain`. */
 function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings): Solution {
-  const { problem, found } = solution;
-  if (found === undefined || found.isPartial) return solution;
-  const present = currentAssignment(problem);
-  const [before, after] = [searchedImbalance(present), searchedImbalance(found.whole)];
-  const isSlight = onlyBalances(present, found.whole) && isBelowMinimumGain(before, after, minimumGain);
-  if (!isSlight) return solution;
-  return { problem, found: undefined, slightGain: describeSlightGain(before, after, minimumGain) };
+  const gain = gainInBalance(solution);
+  if (gain === undefined || !isBelowMinimumGain(gain.before, gain.after, minimumGain)) return solution;
+  return {
+    ...solution,
+    found: undefined,
+    slightGain: describeSlightGain(gain.before, gain.after, minimumGain),
+  };
 }

@@ -1,10 +1,10 @@
 import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
 import type { Problem } from '../problem/problem.ts';
+import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
-import { isRestarted } from '../search/needless-restarts.ts';
 import type { Assignment } from '../state/assignment.ts';
-import { memoryShare } from '../state/memory-headroom.ts';
+import { memoryShare } from '../state/full-nodes.ts';
 import { type CpuUse, latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -21,11 +21,7 @@ export const HARMLESS_LOAD = 0.8;
 const SEVERE_LOAD = 0.95;
 
 /** The weight of an interval by age. Recent load is more likely to continue or return. */
-const WEIGHTS = {
-  latest: 8,
-  hour: 2.5,
-  day: 0.5,
-};
+const WEIGHTS = { latest: 8, hour: 2.5, day: 0.5 };
 
 /**
  * The price of migrating a small VM. The migration pays off only if it prevents more contention than this.
@@ -93,7 +89,6 @@ export function shortageChange(
   return shortageWith(sign * at(problem.memoryBudget.taken, unit)) - shortageWith(0);
 }
 
-/** Returns the price of migrating a unit (a group of guests that migrate together). */
 export function migrationPrice(problem: Problem, unit: number): number {
   const bytes = at(problem.migrationCost, unit) - MIGRATION_COST_BYTES;
   return BASE_PRICE * (1 + bytes / BYTES_PER_BASE_PRICE) + (isRestarted(problem, unit) ? RESTART_PRICE : 0);

@@ -1,13 +1,15 @@
+import { indexBy } from '../../../lib/collections.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { AcceptedCpuSpread, BalanceSettings } from '../../model/plan.ts';
 import { countedNodes, type Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
+import { balancingThreshold } from '../state/spread.ts';
 import { absorbsPeaks, BYTES_PER_BASE_PRICE, HARMLESS_LOAD } from './contention.ts';
 import { findLastingGaps, hasOldGap, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
 
-/** Classifies the current CPU spread (highest minus lowest node utilisation), based on the CPU history. */
+/** Classifies the current CPU spread, based on the CPU history. */
 export interface CpuAssessment {
   readonly timeline: Timeline;
   /** Whether the spread is wide enough, and has lasted long enough, to justify migrations. */
@@ -18,14 +20,14 @@ export interface CpuAssessment {
 
 /** Classifies the CPU spread. Returns undefined if there is no CPU history or the CPU weight is 0. */
 export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAssessment | undefined {
-  const { weights, tolerance, targetSpread, continues } = settings;
+  const { weights, tolerance, targetSpread } = settings;
   if (cluster.cpuHistory === undefined || weights.cpu === 0) return undefined;
   const timeline = buildTimeline(cluster, cluster.cpuHistory, settings);
   const loads = countedNodes(cluster, settings)
     .filter((_, position) => timeline.nodes.some(({ node }) => node === position))
     .map((node) => comparedNodeLoad(node).busyCpus / node.stats.cpuThreads);
   const spread = Math.max(...loads) - Math.min(...loads);
-  const threshold = continues ? targetSpread : tolerance;
+  const threshold = balancingThreshold(settings);
   const { nodes } = timeline;
   const hasBursts = nodes.some(({ burst, capacity }) => burst > targetSpread * capacity);
   const isLasting =
@@ -58,7 +60,7 @@ const BURST_COST_BYTES = 8 * BYTES_PER_BASE_PRICE;
  * can absorb a guest's peaks.
  */
 export function withPeaks(problem: Problem, { nodes, useOf }: Timeline): Problem {
-  const timelines = new Map(nodes.map((each) => [each.node, each]));
+  const timelines = indexBy(nodes, ({ node }) => node);
   const sourceOf = (unit: number) => timelines.get(at(problem.origin, unit));
   // The results are cached, because the search makes millions of calls. 0 means not computed yet.
   const verdicts = new Int8Array(problem.units.length * problem.nodes.length);

@@ -1,11 +1,11 @@
 import type { BalanceSettings } from '../../model/plan.ts';
 import type { Migration, Step } from '../order/migration-order.ts';
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import { type Assignment, currentAssignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
+import { leavesHeadroom } from '../state/full-nodes.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import { leavesHeadroom } from '../state/memory-headroom.ts';
 import type { TimeCheck } from '../state/search-context.ts';
 import { EPSILON, spreadOf } from '../state/spread.ts';
 import { FOLLOW_UP_PRICE } from './contention.ts';
@@ -27,7 +27,7 @@ export interface CpuSearch {
 export interface CpuState {
   readonly assignment: Assignment;
   readonly nodes: readonly NodeTimeline[];
-  /** Returns the node's units (groups of guests that migrate together) that the plan has not moved yet. */
+  /** Returns the node's units that the plan has not moved yet. */
   candidatesOn(node: number): readonly Candidate[];
 }
 
@@ -39,7 +39,7 @@ export interface Candidate {
 export interface Move extends Candidate, Step {}
 
 /** Moves that only make sense together, in an order that is possible. */
-export type Remedy = readonly (Move & { readonly purpose: string })[];
+export type CpuRemedy = readonly (Move & { readonly purpose: string })[];
 
 /**
  * Chooses remedies one at a time. `needsOf` lists what should be fixed: strained nodes, or load gaps between
@@ -48,7 +48,7 @@ export type Remedy = readonly (Move & { readonly purpose: string })[];
 export function chooseRemedies<Need>(
   { problem, timeline, settings: { maxMigrations }, isTimeUp }: CpuSearch,
   needsOf: (state: CpuState) => readonly Need[],
-  remedyFor: (state: CpuState, need: Need, maxMoves: number) => Remedy | undefined,
+  remedyFor: (state: CpuState, need: Need, maxMoves: number) => CpuRemedy | undefined,
 ): FoundAssignment | undefined {
   const assignment = currentAssignment(problem);
   const byOrigin = Map.groupBy(problem.units.entries(), ([unit]) => at(problem.origin, unit));
@@ -76,13 +76,8 @@ export function chooseRemedies<Need>(
     remedy = nextRemedy();
   }
   if (migrations.length === 0) return undefined;
-  return {
-    migrations,
-    reached: assignment,
-    whole: assignment,
-    isWhole: remedy === undefined,
-    isPartial: false,
-  };
+  const isWhole = remedy === undefined;
+  return { migrations, reached: assignment, whole: assignment, isWhole, isPartial: false };
 }
 
 export function withMove(
@@ -106,7 +101,7 @@ export interface Sequence {
  */
 export function sequenceOf(assignment: Assignment, moves: readonly Move[]): Sequence | undefined {
   const { problem, free } = assignment;
-  const memory = problem.resources.findIndex(({ name }) => name === 'memory');
+  const memory = resourceIndex(problem, 'memory');
   const memorySpread = () => (memory === -1 ? 0 : spreadOf(assignment, memory));
   const before = memorySpread();
   for (const { unit, target } of moves) moveUnit(assignment, unit, target);
@@ -122,7 +117,7 @@ export function sequenceOf(assignment: Assignment, moves: readonly Move[]): Sequ
 /** Whether the plan takes the node above a threshold, or further above it. */
 function isTooFull({ problem, used }: Assignment, node: number): boolean {
   return problem.resources.some((_, resource) => {
-    const slot = node * problem.resources.length + resource;
+    const slot = slotOf(problem, node, resource);
     return at(used, slot) > Math.max(at(problem.threshold, slot), at(problem.used, slot)) + EPSILON;
   });
 }

@@ -1,10 +1,12 @@
+import { ascending, descending, sum, sumBy, unique } from '../../../lib/collections.ts';
+import type { FullNode, Resource } from '../../model/plan.ts';
+import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { isRestarted } from '../search/needless-restarts.ts';
-import { isFromFullNode } from '../state/full-nodes.ts';
+import { MIN_RELIEF } from '../search/relaxed-problem.ts';
+import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
 import { BASE_PRICE, contentionChange, HARMLESS_LOAD, migrationPrice, shortageChange } from './contention.ts';
 import { type Candidate, type CpuState, type Move, sequenceOf, withMove } from './cpu-moves.ts';
-import { isSlightMove } from './slight-relief.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -21,6 +23,11 @@ const CONTINUATIONS = 2;
 const SPARE_NODES = 6;
 /** A node above `relieveAbove` needs relief, so migrations count with only this fraction of their price. */
 const URGENT_PRICE_FRACTION = 0.1;
+
+/** A node that is short of a resource, but that is relieved only if this pays off. */
+export interface StrainedNode extends FullNode {
+  readonly timeline: NodeTimeline;
+}
 
 /** Moves that may or may not be possible, and the cluster after them. */
 interface Draft {
@@ -40,19 +47,16 @@ interface Option {
   readonly shortage: number;
 }
 
-/**
- * Returns the moves that relieve the node best, in order, or undefined if none pay off.
- *
- * @param relievesEnough Whether the moves take enough load off the node to be considered.
- */
+/** Returns the moves that relieve the node best, in order, or undefined if none pay off. */
 export function bestExchange(
   state: CpuState,
-  source: NodeTimeline,
+  strained: StrainedNode,
   maxMoves: number,
-  relievesEnough: (moves: readonly Move[]) => boolean,
 ): readonly Move[] | undefined {
   const { assignment } = state;
   const { problem, free } = assignment;
+  const source = strained.timeline;
+  const relievesEnough = createReliefCheck(state, strained);
   const candidates = state.candidatesOn(source.node);
   const priceFraction = candidates.some(({ unit }) => isFromFullNode(assignment, unit))
     ? URGENT_PRICE_FRACTION
@@ -60,7 +64,7 @@ export function bestExchange(
   // The lowest peak wins if several targets are equally good.
   const nodes = state.nodes
     .map((node) => ({ node, peak: Math.max(...node.day) / node.capacity }))
-    .sort((left, right) => left.peak - right.peak)
+    .sort(ascending(({ peak }) => peak))
     .map(({ node }) => node);
   let best: readonly Move[] | undefined;
   let bestCost = 0;
@@ -84,16 +88,14 @@ export function bestExchange(
     }
     return options;
   };
-  const rater = { state, priceFraction };
+  const rater = { ...state, priceFraction };
   const start = { moves: [], cost: 0, nodes, free };
-  const roomBytes = nodes.reduce((sum, { node }) => sum + Math.max(0, at(free, node)), 0);
+  const roomBytes = sumBy(nodes, ({ node }) => Math.max(0, at(free, node)));
   const movable = candidates.filter(({ unit }) => at(problem.memoryBudget.demand, unit) <= roomBytes);
   const firstMoves = consider(movable.flatMap((each) => optionsFor(rater, start, each, () => true)))
-    .toSorted((left, right) => left.cost - left.shortage - (right.cost - right.shortage))
+    .toSorted(ascending(({ cost, shortage }) => cost - shortage))
     .slice(0, FIRST_MOVES);
-  const spare = nodes
-    .toSorted((left, right) => at(free, right.node) - at(free, left.node))
-    .slice(0, SPARE_NODES);
+  const spare = nodes.toSorted(descending(({ node }) => at(free, node))).slice(0, SPARE_NODES);
   const receivers = new Set([source, ...spare].map(({ node }) => node));
   for (const first of firstMoves) {
     if (first.cost - first.shortage + priceFraction * BASE_PRICE >= bestCost) break;
@@ -101,29 +103,28 @@ export function bestExchange(
     for (let length = 2; length <= Math.min(MAX_MOVES, maxMoves); length += 1) {
       const longer = options.flatMap((option) => continuations(rater, extend(rater, option), receivers));
       options = consider(longer)
-        .toSorted((left, right) => left.cost - right.cost)
+        .toSorted(ascending(({ cost }) => cost))
         .slice(0, CONTINUATIONS);
     }
   }
   return best;
 }
 
-interface Rater {
-  readonly state: CpuState;
+interface Rater extends CpuState {
   readonly priceFraction: number;
 }
 
 /** Returns the moves off the nodes that the draft gives more guests. */
 function continuations(rater: Rater, draft: Draft, receivers: ReadonlySet<number>): readonly Option[] {
-  return [...new Set(draft.moves.map(({ target }) => target))]
-    .flatMap((node) => rater.state.candidatesOn(node))
+  return unique(draft.moves.map(({ target }) => target))
+    .flatMap((node) => rater.candidatesOn(node))
     .filter(({ unit }) => !draft.moves.some((move) => move.unit === unit))
     .flatMap((candidate) => optionsFor(rater, draft, candidate, (node) => receivers.has(node)));
 }
 
 /** Rates the candidate's moves to all targets. There are none if its node does not gain by its departure. */
 function optionsFor(
-  { state: { assignment }, priceFraction }: Rater,
+  { assignment, priceFraction }: Rater,
   draft: Draft,
   { unit, use }: Candidate,
   isReceiver: (node: number) => boolean,
@@ -148,8 +149,8 @@ function optionsFor(
     });
 }
 
-function extend({ state }: Rater, { draft, move, cost }: Option): Draft {
-  const bytes = at(state.assignment.problem.memoryBudget.taken, move.unit);
+function extend({ assignment }: CpuState, { draft, move, cost }: Option): Draft {
+  const bytes = at(assignment.problem.memoryBudget.taken, move.unit);
   const free = draft.free
     .with(move.source, at(draft.free, move.source) + bytes)
     .with(move.target, at(draft.free, move.target) - bytes);
@@ -163,13 +164,58 @@ function shiftsNoOverload(
   moves: readonly Move[],
 ): boolean {
   return nodes.every((each) => {
-    const added = moves.reduce(
-      (sum, { use, source, target }) =>
-        sum + at(use.day, 0) * (Number(target === each.node) - Number(source === each.node)),
-      0,
-    );
+    const added = netArrival(moves, each, ({ use }) => at(use.day, 0));
     return (
       added <= 0 || latestLoad(each) + added / each.capacity < Math.max(HARMLESS_LOAD, latestLoad(strained))
     );
   });
+}
+
+/** Returns the amount that the moves bring to the node, less what they take off it. */
+function netArrival(
+  moves: readonly Move[],
+  { node }: NodeTimeline,
+  amountOf: (move: Move) => number,
+): number {
+  return sumBy(
+    moves,
+    (move) => amountOf(move) * (Number(move.target === node) - Number(move.source === node)),
+  );
+}
+
+/**
+ * Returns a check of whether moves take at least `MIN_RELIEF` of the scarce resource off a strained node, less
+ * what they bring back. A small guest may leave for less if the small guests together can end the strain.
+ */
+function createReliefCheck(state: CpuState, { timeline, resource, usedShare, relieveAbove }: StrainedNode) {
+  const shareOf = (candidate: Candidate) => loadShare(state, timeline, candidate, resource);
+  const full = fullResources(state.assignment, timeline.node).find((each) => each.resource === resource);
+  const excess = full ? full.usedShare - full.relieveAbove : Math.max(MIN_RELIEF, usedShare - relieveAbove);
+  const shares = state.candidatesOn(timeline.node).map(shareOf);
+  const smallGuestsSuffice = sum(shares.filter((share) => share < MIN_RELIEF)) >= excess;
+  return (moves: readonly Move[]) => {
+    const relief = -netArrival(moves, timeline, shareOf);
+    return relief >= MIN_RELIEF || (smallGuestsSuffice && moves.length === 1 && relief > 0);
+  };
+}
+
+/** Whether the move takes less than `MIN_RELIEF` of both CPU and memory off its source. */
+function isSlightMove(state: CpuState, move: Move): boolean {
+  const source = state.nodes.find(({ node }) => node === move.source);
+  return (['cpu', 'memory'] as const).every(
+    (resource) => source !== undefined && loadShare(state, source, move, resource) < MIN_RELIEF,
+  );
+}
+
+/** Returns the fraction of the node that the guests use. Their CPU load is the latest, or their mean if higher. */
+function loadShare(
+  { assignment: { problem } }: CpuState,
+  { node, capacity }: NodeTimeline,
+  { unit, use: { day } }: Candidate,
+  resource: Resource,
+): number {
+  if (resource === 'memory') {
+    return at(problem.memoryBudget.taken, unit) / (problem.nodes[node]?.stats.memoryTotalBytes ?? 1);
+  }
+  return Math.max(at(day, 0), sum(day) / day.length) / capacity;
 }

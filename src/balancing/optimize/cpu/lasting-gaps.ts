@@ -1,3 +1,4 @@
+import { ascending, descending, sumBy } from '../../../lib/collections.ts';
 import { mean } from '../../load/statistics.ts';
 import { HOUR_INTERVALS } from '../../model/cpu-history.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -46,8 +47,8 @@ export function hasPersistentGap(nodes: readonly NodeTimeline[], threshold: numb
 export function findLastingGaps(nodes: readonly NodeTimeline[], threshold: number): readonly LastingGap[] {
   const idlestFirst = nodes
     .map((node) => ({ node, load: mean([...node.recent]) / node.capacity }))
-    .sort((left, right) => left.load - right.load);
-  const total = idlestFirst.reduce((sum, { load }) => sum + load, 0);
+    .sort(ascending(({ load }) => load));
+  const total = sumBy(idlestFirst, ({ load }) => load);
   const gaps = idlestFirst.flatMap(({ node: busy, load }) => {
     const sustained = Math.min(...busy.recent) / busy.capacity;
     const aboveOthers = sustained - busy.passingSurge / busy.capacity - (total - load) / (nodes.length - 1);
@@ -58,7 +59,7 @@ export function findLastingGaps(nodes: readonly NodeTimeline[], threshold: numbe
         { busy, idle, period: 'day', size: dayLongGap(busy, idle) },
       ]);
   });
-  return gaps.filter(({ size }) => size > threshold).sort((left, right) => right.size - left.size);
+  return gaps.filter(({ size }) => size > threshold).sort(descending(({ size }) => size));
 }
 
 /** A gap that every one of this many hours has had is no burst, even if it does not justify a migration. */

@@ -1,14 +1,15 @@
+import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
-import { isRestarted } from '../search/needless-restarts.ts';
 import type { Assignment } from '../state/assignment.ts';
+import { balancingThreshold } from '../state/spread.ts';
 import { absorbsPeaks, contentionChange, migrationPrice, shortageChange } from './contention.ts';
 import {
+  type CpuRemedy,
   type CpuSearch,
   type CpuState,
   chooseRemedies,
   type Move,
-  type Remedy,
   sequenceOf,
 } from './cpu-moves.ts';
 import { findLastingGaps, isHot, type LastingGap, MIN_NARROWING_FRACTION } from './lasting-gaps.ts';
@@ -16,8 +17,7 @@ import type { CpuUse } from './timeline.ts';
 
 /** Finds migrations that narrow lasting gaps in CPU utilisation between nodes. */
 export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefined {
-  const { targetSpread, tolerance, continues } = search.settings;
-  const threshold = continues ? targetSpread : tolerance;
+  const threshold = balancingThreshold(search.settings);
   const lasting = findLastingGaps(search.timeline.nodes, threshold);
   const busyNodes = new Set(lasting.map(({ busy }) => busy.node));
   const gapsOf = ({ nodes }: CpuState) =>
@@ -27,13 +27,13 @@ export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefine
 
 const PURPOSES = { recent: 'resolves a CPU hot spot', day: 'evens out lasting CPU load' } as const;
 
-function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap): Remedy | undefined {
+function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap): CpuRemedy | undefined {
   const { problem } = assignment;
   const { busy, idle } = gap;
   const minGain = Math.max(problem.minimumGain, minGainFor(gap, problem.tolerance));
   const isTolerable = gap.size <= problem.tolerance;
   const before = gapAfter(gap, undefined);
-  let best: Remedy | undefined;
+  let best: CpuRemedy | undefined;
   let bestScore = 0;
   for (const { unit, use } of candidatesOn(busy.node)) {
     if (isTolerable && isRestarted(problem, unit)) continue;
@@ -54,13 +54,13 @@ function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap):
  * Whether the target can absorb the guests' peaks, the move prevents at least as much contention and memory
  * shortage as it causes, and the two nodes would not have been further apart over the whole day.
  */
-function doesNoHarm({ problem, free }: Assignment, { unit, use }: Move, gap: LastingGap): boolean {
+function doesNoHarm(assignment: Assignment, { unit, use }: Move, gap: LastingGap): boolean {
   const { busy, idle } = gap;
   const harm =
     contentionChange(busy, use, -1) +
     contentionChange(idle, use, 1) +
-    shortageChange({ problem, free }, busy.node, unit, -1) +
-    shortageChange({ problem, free }, idle.node, unit, 1);
+    shortageChange(assignment, busy.node, unit, -1) +
+    shortageChange(assignment, idle.node, unit, 1);
   const day = { ...gap, period: 'day' } as const;
   return harm <= 0 && absorbsPeaks(use, busy, idle) && gapAfter(day, use) <= gapAfter(day, undefined);
 }

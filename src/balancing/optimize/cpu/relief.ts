@@ -1,20 +1,15 @@
+import { descending } from '../../../lib/collections.ts';
 import { formatPercent } from '../../../lib/percent.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
 import { pursues } from '../../model/goals.ts';
-import type { BalanceSettings, FullNode } from '../../model/plan.ts';
+import type { BalanceSettings } from '../../model/plan.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import type { Assignment } from '../state/assignment.ts';
-import { memoryShare } from '../state/memory-headroom.ts';
-import { type CpuSearch, type CpuState, chooseRemedies, type Remedy } from './cpu-moves.ts';
-import { bestExchange } from './exchange.ts';
-import { createReliefCheck } from './slight-relief.ts';
+import { memoryShare } from '../state/full-nodes.ts';
+import { type CpuRemedy, type CpuSearch, type CpuState, chooseRemedies, type Move } from './cpu-moves.ts';
+import { bestExchange, type StrainedNode } from './exchange.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
-
-/** A node that is short of a resource, but that is relieved only if this pays off. */
-export interface StrainedNode extends FullNode {
-  readonly timeline: NodeTimeline;
-}
 
 /**
  * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
@@ -35,16 +30,19 @@ export function strainedNodes(
     const usedShare = memoryShare(problem, timeline.node, at(free, timeline.node));
     const average = comparedNodeLoad(online).memoryBytes / online.stats.memoryTotalBytes;
     const isTight = relievesTightMemory && Math.min(usedShare, average) > problem.tightMemory;
-    const contended: StrainedNode = {
-      ...node,
-      resource: 'cpu',
-      usedShare: Math.min(1, cpu),
-      relieveAbove: contentionThreshold,
-    };
-    const tight: StrainedNode = { ...node, resource: 'memory', usedShare, relieveAbove: problem.tightMemory };
-    return [...(cpu > contentionThreshold ? [contended] : []), ...(isTight ? [tight] : [])];
+    const found: StrainedNode[] = [];
+    if (cpu > contentionThreshold) {
+      found.push({
+        ...node,
+        resource: 'cpu',
+        usedShare: Math.min(1, cpu),
+        relieveAbove: contentionThreshold,
+      });
+    }
+    if (isTight) found.push({ ...node, resource: 'memory', usedShare, relieveAbove: problem.tightMemory });
+    return found;
   });
-  return strained.sort((left, right) => latestLoad(right.timeline) - latestLoad(left.timeline));
+  return strained.sort(descending(({ timeline }) => latestLoad(timeline)));
 }
 
 /** Finds migrations that relieve strained nodes. What they prevent must outweigh their `migrationPrice`. */
@@ -54,19 +52,15 @@ export function relieveStrain(search: CpuSearch): FoundAssignment | undefined {
   return chooseRemedies({ ...search, problem }, needsOf, bestRelief);
 }
 
-function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): Remedy | undefined {
+function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): CpuRemedy | undefined {
   const { name, resource, usedShare, timeline } = strained;
   const relief =
     resource === 'cpu'
       ? `relieves CPU contention on ${name} (${formatPercent(usedShare)} in the last 5m)`
       : `frees memory on ${name} (${formatPercent(usedShare)} used)`;
-  return bestExchange(state, timeline, maxMoves, createReliefCheck(state, timeline, strained))?.map(
-    (move) => ({
-      ...move,
-      purpose:
-        move.source === timeline.node
-          ? relief
-          : `makes room on ${state.assignment.problem.nodes[move.source]?.name} for another guest`,
-    }),
-  );
+  const purposeOf = ({ source }: Move) =>
+    source === timeline.node
+      ? relief
+      : `makes room on ${state.assignment.problem.nodes[source]?.name} for another guest`;
+  return bestExchange(state, strained, maxMoves)?.map((move) => ({ ...move, purpose: purposeOf(move) }));
 }

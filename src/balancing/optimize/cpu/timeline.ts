@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../../lib/collections.ts';
 import { comparedLoad, comparedNodeLoad, sumOfLoads } from '../../load/load.ts';
 import type { Cluster, Guest } from '../../model/cluster.ts';
 import {
@@ -114,12 +115,10 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
     nodes,
     isComplete: length >= LASTING_INTERVALS && isRead && !hasRecentGap,
     hasRecentGap,
-    useOf(unit) {
-      const use =
-        uses.get(unit) ?? sumOf(consumersOf(unitGuests(unit)), cpuSpeedOf(unit.guest.node, settings));
-      uses.set(unit, use);
-      return use;
-    },
+    useOf: (unit) =>
+      getOrCreate(uses, unit, () =>
+        sumOf(consumersOf(unitGuests(unit)), cpuSpeedOf(unit.guest.node, settings)),
+      ),
   };
 }
 

@@ -1,9 +1,11 @@
 import { formatPercent } from '../../../lib/percent.ts';
 import { capitalize } from '../../../lib/text/sentence.ts';
+import { memoryDemandBytes } from '../../load/load.ts';
 import { describePressure, RESOURCE_NAMES } from '../../load/load-messages.ts';
+import type { Guest } from '../../model/cluster.ts';
 import type { PlannedMigration } from '../../model/plan.ts';
 import { type Migration, reachedBy } from '../order/migration-order.ts';
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, resourceIndex } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
   type Assignment,
@@ -13,19 +15,21 @@ import {
   moveUnit,
 } from '../state/assignment.ts';
 import { countBroken, rulesOf } from '../state/counted-rules.ts';
-import { fullNodes } from '../state/full-nodes.ts';
+import { fullResources } from '../state/full-nodes.ts';
 import { spreadOf, utilizationOf } from '../state/spread.ts';
 
-/** Returns each migration's purpose, and a reason that adds its effect at that step of the plan. */
+/** Returns the plan's migrations, each with its purpose and a reason that adds its effect at that step. */
 export function describeMigrations(
   problem: Problem,
   migrations: readonly Migration[],
-): readonly Pick<PlannedMigration, 'purpose' | 'evidence' | 'reason'>[] {
+): readonly PlannedMigration[] {
   const before = currentAssignment(problem);
   const after = currentAssignment(problem);
   const end = reachedBy(problem, migrations);
-  return migrations.map((migration, position) => {
-    const { unit, target } = migration;
+  return migrations.flatMap((migration, position) => {
+    const { unit, source, target } = migration;
+    const [moved, from, to] = [problem.units[unit], problem.nodes[source], problem.nodes[target]];
+    if (moved === undefined || from === undefined || to === undefined) return [];
     moveUnit(after, unit, target);
     const isDrain = !migration.detour && isMisplaced(before, unit) && problem.forbiddenBy[unit] === undefined;
     const purpose =
@@ -38,9 +42,24 @@ export function describeMigrations(
     const reason = `${purpose}: ${describeEffect(before, after, migration)}`;
     const evidence = describeMainEffect(before, after, migration);
     moveUnit(before, unit, target);
-    // A phrase about a drain starts with the node's name, whose case must not change.
-    return { purpose: `${isDrain ? purpose : capitalize(purpose)}.`, evidence, reason };
+    const { memoryBytes, ...guest } = describeGuest(moved.guest);
+    return {
+      ...guest,
+      source: from.name,
+      target: to.name,
+      memoryBytes,
+      companions: moved.companions.map(describeGuest),
+      // A phrase about a drain starts with the node's name, whose case must not change.
+      purpose: `${isDrain ? purpose : capitalize(purpose)}.`,
+      evidence,
+      reason,
+    };
   });
+}
+
+function describeGuest(guest: Guest) {
+  const { vmid, type, name } = guest;
+  return { vmid, type, name, memoryBytes: memoryDemandBytes(guest) };
 }
 
 /**
@@ -76,10 +95,9 @@ function describeRepair(
 
 /** Describes the purpose of a migration off a full node. */
 function describeRelief(before: Assignment, { source }: Migration): string | undefined {
-  const { name } = before.problem.nodes[source] ?? {};
-  const full = fullNodes(before).find((node) => node.name === name);
+  const [full] = fullResources(before, source);
   if (full === undefined) return undefined;
-  const { resource, pressure } = full;
+  const { name, resource, pressure } = full;
   return `relieves ${name}, which ${pressure === undefined ? 'is too full' : describePressure(resource, pressure.share)}`;
 }
 
@@ -122,10 +140,9 @@ function describeMainEffect(
   const { resources, nodes } = before.problem;
   const [here, there] = [utilizationOf(before, source), utilizationOf(before, target)];
   const gaps = here.map((fraction, resource) => fraction - (there[resource] ?? 0));
-  const full = fullNodes(before).find(({ name }) => name === nodes[source]?.name);
+  const [full] = fullResources(before, source);
   // Only the migrations for CPU load bring their own purpose.
-  const relieved = full?.resource ?? (purpose && 'cpu');
-  const position = resources.findIndex(({ name }) => name === relieved);
+  const position = resourceIndex(before.problem, full?.resource ?? (purpose ? 'cpu' : undefined));
   const main = position < 0 ? gaps.indexOf(Math.max(...gaps)) : position;
   const change = changeText(here[main] ?? 0, utilizationOf(after, source)[main] ?? 0);
   return `${capitalize(RESOURCE_NAMES[resources[main]?.name ?? 'memory'])} of ${nodes[source]?.name}: ${change}.`;

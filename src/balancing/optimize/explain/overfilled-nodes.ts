@@ -1,10 +1,12 @@
+import { descending } from '../../../lib/collections.ts';
 import { formatPercent } from '../../../lib/percent.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { RESOURCE_NAMES } from '../../load/load-messages.ts';
-import type { FullNode, PlacementProblem } from '../../model/plan.ts';
+import type { PlacementProblem } from '../../model/plan.ts';
+import { resourceIndex, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, isMisplaced } from '../state/assignment.ts';
-import { fullNodes } from '../state/full-nodes.ts';
+import { fullResources } from '../state/full-nodes.ts';
 import { utilizationOf } from '../state/spread.ts';
 
 /**
@@ -14,24 +16,25 @@ import { utilizationOf } from '../state/spread.ts';
 export function overfillProblems(now: Assignment, end: Assignment): readonly PlacementProblem[] {
   const { problem, place } = end;
   if (problem.isCounted.every((counts) => counts)) return [];
-  const nodeOf = new Map(problem.nodes.map(({ name }, node) => [name, node]));
-  const position = ({ name }: FullNode) => nodeOf.get(name) ?? -1;
-  const resourceOf = ({ resource }: FullNode) => problem.resources.findIndex(({ name }) => name === resource);
-  const filled = fullNodes(end).filter(
-    (full) => full.usedShare > (utilizationOf(now, position(full))[resourceOf(full)] ?? 0) + 1e-6,
-  );
+  const filled = problem.nodes
+    .flatMap((_, node) =>
+      fullResources(end, node).map((full) => ({
+        ...full,
+        node,
+        position: resourceIndex(problem, full.resource),
+      })),
+    )
+    .filter(({ node, position, usedShare }) => usedShare > (utilizationOf(now, node)[position] ?? 0) + 1e-6);
   if (filled.length === 0) return [];
-  const count = problem.resources.length;
   const chosen = new Set(
     [...problem.units.keys()].filter((unit) => isMisplaced(end, unit) && !problem.memoryBudget.stopped[unit]),
   );
-  for (const full of filled) {
-    const [node, resource] = [position(full), resourceOf(full)];
-    const demandOf = (unit: number) => at(problem.demand, unit * count + resource);
-    let excess = (full.usedShare - full.relieveAbove) * at(problem.capacity, node * count + resource);
+  for (const { node, position, usedShare, relieveAbove } of filled) {
+    const demandOf = (unit: number) => at(problem.demand, slotOf(problem, unit, position));
+    let excess = (usedShare - relieveAbove) * at(problem.capacity, slotOf(problem, node, position));
     const there = [...place.keys()].filter((unit) => at(place, unit) === node && !chosen.has(unit));
     // Pick the largest guests first, and finish with the smallest guest that covers the remaining excess.
-    for (const unit of there.sort((one, other) => demandOf(other) - demandOf(one) || one - other)) {
+    for (const unit of there.sort(descending(demandOf))) {
       if (excess <= 0) break;
       const smallest = there.findLast((each) => !chosen.has(each) && demandOf(each) >= excess) ?? unit;
       chosen.add(smallest);

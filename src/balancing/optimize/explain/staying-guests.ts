@@ -1,3 +1,4 @@
+import { ascending, indexBy, sumBy } from '../../../lib/collections.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
 import {
   measureOvercommitment,
@@ -5,23 +6,22 @@ import {
   overcommitmentBlock,
 } from '../../constraints/overcommitment.ts';
 import { targetBlock } from '../../constraints/target-block.ts';
-import type { TargetBlock } from '../../model/block.ts';
-import { describeTargetBlock } from '../../model/block.ts';
+import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
 import { compareNames } from '../../model/order.ts';
 import type { BalanceSettings, SkippedGuest } from '../../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { unitGuests } from '../problem/unit.ts';
 import { type Assignment, brokenSeparation, isMisplaced } from '../state/assignment.ts';
 import { rulesOf } from '../state/counted-rules.ts';
-import { fullNodes } from '../state/full-nodes.ts';
+import { fullResources } from '../state/full-nodes.ts';
 import { utilizationOf } from '../state/spread.ts';
 
 /**
- * The maximum number of units (groups of guests that migrate together) that get an explanation. The number is
- * limited because each explanation checks every node.
+ * The maximum number of units that get an explanation. The number is limited because each explanation checks
+ * every node.
  */
 const MAX_EXPLAINED = 1_000;
 
@@ -46,7 +46,7 @@ export function explainStayingGuests(
     .slice(0, MAX_EXPLAINED);
   if (staying.length === 0) return [];
   const after = clusterAfter(cluster, reached);
-  const guests = new Map(after.guests.map((guest) => [guest.vmid, guest]));
+  const guests = indexBy(after.guests, ({ vmid }) => vmid);
   const index = indexCluster(after, settings);
   const situation: Situation = {
     reached,
@@ -110,38 +110,40 @@ function skipReasonOf(
   situation: Situation,
 ): Reason | undefined {
   const { reached, index, overcommitment, targets } = situation;
-  const isFull = () => fullNodes(reached).some(({ name }) => name === guest.node);
-  if (reached.problem.held[unit] === 1 && isFull()) return SLIGHT_RELIEF;
+  const isFull = fullResources(reached, at(reached.place, unit)).length > 0;
+  if (reached.problem.held[unit] === 1 && isFull) return SLIGHT_RELIEF;
   const moved = [guest, ...companions];
   const unmet = isUnmet(reached, unit);
   const others = targets.filter(({ node }) => node.name !== guest.node);
   const receiving = others.filter(({ position }) => reached.problem.mayReceive[position] === true);
   // If no other node accepts guests, check those nodes anyway, to report why they accept none.
   const blocks = (receiving.length === 0 ? others : receiving).map(({ node, position }) => ({
-    ...{ node, position },
+    node,
+    position,
     block:
       targetBlock(guest, node, index, companions) ??
       (unmet || node.availability !== 'Online'
         ? undefined
         : (overcommitmentBlock(moved, node, overcommitment) ?? returnBlock(moved, node))),
   }));
-  const isFree = blocks.some(({ block }) => block === undefined);
-  const first = (unmet ? mostWantedFirst(blocks, unit, situation) : blocks).find(
+  const free = blocks.filter(({ block }) => block === undefined);
+  const first = (unmet ? mostWantedFirst(blocks, unit, reached) : blocks).find(
     ({ block }) => block !== undefined,
   );
   const isEmptiest = first === blocks[0] && first?.block?.kind === 'CpuIncompatible';
-  if (first?.block !== undefined && (unmet || !isFree || isEmptiest)) {
+  if (first?.block !== undefined && (unmet || free.length === 0 || isEmptiest)) {
     return { kind: first.block.kind, text: describeTargetBlock(first.block, first.node.name) };
   }
-  if (!isFree) return undefined;
-  const free = blocks.filter(({ block }) => block === undefined);
+  if (free.length === 0) return undefined;
   if (free.every(({ position }) => isUnderPressure(reached.problem, position))) return UNDER_PRESSURE;
-  if (isFull()) return NO_CAPACITY_BELOW_THRESHOLD;
+  if (isFull) return NO_CAPACITY_BELOW_THRESHOLD;
   return reached.problem.resources.some(({ isIgnored }) => isIgnored) ? NO_PAYOFF : NO_GAIN;
 }
 
-function isUnderPressure({ pressure, resources }: Problem, node: number): boolean {
-  return resources.some((_, resource) => pressure[node * resources.length + resource] !== undefined);
+function isUnderPressure(problem: Problem, node: number): boolean {
+  return problem.resources.some(
+    (_, resource) => problem.pressure[slotOf(problem, node, resource)] !== undefined,
+  );
 }
 
 function returnBlock(moved: readonly Guest[], { name }: ClusterNode): TargetBlock | undefined {
@@ -159,20 +161,19 @@ interface BlockedTarget extends Target {
 function mostWantedFirst(
   blocks: readonly BlockedTarget[],
   unit: number,
-  { reached }: Situation,
+  reached: Assignment,
 ): readonly BlockedTarget[] {
   const affinities = rulesOf(reached.rules.affinities, unit);
   const rankOf = ({ position, block }: BlockedTarget) => {
     if (block?.kind === 'PinnedElsewhere' || block?.kind === 'HaNodeAffinity') return 1;
-    return -affinities.reduce((sum, { counts }) => sum + at(counts, position), 0);
+    return -sumBy(affinities, ({ counts }) => at(counts, position));
   };
-  return blocks.toSorted((left, right) => rankOf(left) - rankOf(right));
+  return blocks.toSorted(ascending(rankOf));
 }
 
 /** Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. */
 function hotNodes(reached: Assignment): ReadonlySet<number> {
   const { resources, nodes, isCounted, tolerance } = reached.problem;
-  const full = new Set(fullNodes(reached).map(({ name }) => name));
   const fractions = nodes.map((_, node) => utilizationOf(reached, node));
   const counted = fractions.filter((_, node) => isCounted[node] === true);
   const limits = resources.map(
@@ -180,7 +181,9 @@ function hotNodes(reached: Assignment): ReadonlySet<number> {
   );
   const isUneven = (node: number) =>
     isCounted[node] === true && limits.some((limit, resource) => (fractions[node]?.[resource] ?? 0) > limit);
-  return new Set(nodes.flatMap(({ name }, node) => (full.has(name) || isUneven(node) ? [node] : [])));
+  return new Set(
+    [...nodes.keys()].filter((node) => fullResources(reached, node).length > 0 || isUneven(node)),
+  );
 }
 
 /** Whether the unit should leave its node because of a required rule or `drainNodes`. */

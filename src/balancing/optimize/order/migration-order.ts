@@ -1,3 +1,4 @@
+import { ascending, sumBy } from '../../../lib/collections.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
@@ -6,10 +7,7 @@ import { mayMigrate } from '../state/may-move.ts';
 import type { Search } from '../state/search-context.ts';
 import { createPendingUnits } from './pending-units.ts';
 
-/**
- * The move of a unit (a group of guests that migrate together) between two nodes. The fields are indexes into
- * `Problem.units` and `Problem.nodes`.
- */
+/** The move of a unit between two nodes. The fields are indexes into `Problem.units` and `Problem.nodes`. */
 export interface Step {
   readonly unit: number;
   readonly source: number;
@@ -84,6 +82,11 @@ export function orderOf(migrations: readonly Step[], reached: Assignment): Migra
   };
 }
 
+/** Returns the cost of the migrations. Unlike `Assignment.cost`, it includes detours. */
+export function costOfSteps({ migrationCost }: Problem, migrations: readonly Step[]): number {
+  return sumBy(migrations, ({ unit }) => at(migrationCost, unit));
+}
+
 /** Returns the assignment after the migrations. */
 export function reachedBy(problem: Problem, migrations: readonly Step[]): Assignment {
   const reached = currentAssignment(problem);
@@ -109,9 +112,7 @@ function findDetour(
   search: Search,
 ): Migration | undefined {
   const { problem, place } = reached;
-  const byCost = waiting.toSorted(
-    (left, right) => at(problem.migrationCost, left) - at(problem.migrationCost, right) || left - right,
-  );
+  const byCost = waiting.toSorted(ascending((unit) => at(problem.migrationCost, unit)));
   for (const unit of byCost) {
     if (search.isOver()) return undefined;
     const source = at(place, unit);

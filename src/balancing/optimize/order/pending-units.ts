@@ -5,22 +5,6 @@ import { relievedBy, staysWithinThresholds } from '../state/full-nodes.ts';
 import { type BalancingState, reliefOf } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
 
-/**
- * The units (groups of guests that migrate together) that have not reached their desired node yet. Each unit
- * is stored with the effect that migrating it now would have.
- */
-export interface PendingUnits {
-  readonly units: ReadonlyMap<number, MoveEffect>;
-  /**
-   * Returns the most useful unit that can migrate now. Relieving a full node ranks highest, then rules and
-   * drains, then load balance. If the best unit would push its target node above a threshold, a unit that is
-   * waiting to leave that node is returned instead.
-   */
-  next(): number | undefined;
-  /** Records that a unit has migrated, either to its desired node or to a temporary one. */
-  migrated(unit: number, source: number, target: number): void;
-}
-
 interface MoveEffect {
   readonly possible: boolean;
   /** How much the unit's departure relieves a full node. */
@@ -31,12 +15,12 @@ interface MoveEffect {
 }
 
 /**
- * Creates the queue of pending units. After a migration it re-evaluates only the affected units, because a
- * large plan has thousands of units.
+ * Tracks the units that have not reached their desired node yet, each with the effect that migrating it now
+ * would have. After a migration it re-evaluates only the affected units, because a large plan has thousands.
  *
  * @param wanted The desired node of each unit.
  */
-export function createPendingUnits(balancing: BalancingState, wanted: Int16Array): PendingUnits {
+export function createPendingUnits(balancing: BalancingState, wanted: Int16Array) {
   const { assignment: reached } = balancing;
   const { problem, place } = reached;
   const units = new Map<number, MoveEffect>();
@@ -58,18 +42,19 @@ export function createPendingUnits(balancing: BalancingState, wanted: Int16Array
     let best: number | undefined;
     let bestEffect: MoveEffect | undefined;
     for (const [unit, effect] of units) {
-      if (
-        !effect.possible ||
-        (bestEffect !== undefined && !isMoreUseful(effect, bestEffect)) ||
-        !isCandidate(unit)
-      )
-        continue;
+      const isBetter = effect.possible && (bestEffect === undefined || isMoreUseful(effect, bestEffect));
+      if (!isBetter || !isCandidate(unit)) continue;
       best = unit;
       bestEffect = effect;
     }
     return best;
   }
 
+  /**
+   * Returns the most useful unit that can migrate now. Relieving a full node ranks highest, then rules and
+   * drains, then load balance. If the best unit would push its target node above a threshold, a unit that is
+   * waiting to leave that node is returned instead.
+   */
   function next(): number | undefined {
     const best = bestOf(() => true);
     if (best === undefined) return undefined;
@@ -78,6 +63,7 @@ export function createPendingUnits(balancing: BalancingState, wanted: Int16Array
     return bestOf((unit) => at(place, unit) === target) ?? best;
   }
 
+  /** Records that a unit has migrated, either to its desired node or to a temporary one. */
   function migrated(unit: number, source: number, target: number): void {
     if (target === at(wanted, unit)) units.delete(unit);
     // Also re-evaluate the units that share a rule with the moved unit, whichever node they are on.

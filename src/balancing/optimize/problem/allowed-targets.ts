@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../../lib/collections.ts';
 import { possibleMemberBlock } from '../../constraints/placement-block.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { targetProfile } from '../../constraints/target-profile.ts';
@@ -9,9 +10,9 @@ import { dependsOnOtherGuests, forbidsNode } from '../../rules/rule-types.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
 /**
- * The nodes to which each unit (a group of guests that migrate together) may move, regardless of where other
- * units are. The allowed nodes depend on HA node affinities, required Pin rules, storages and hardware. A
- * large cluster has a million unit-node pairs, so results are computed lazily and cached.
+ * The nodes to which each unit may move, regardless of where other units are. The allowed nodes depend on HA
+ * node affinities, required Pin rules, storages and hardware. A large cluster has a million unit-node pairs,
+ * so results are computed lazily and cached.
  */
 export interface AllowedTargets {
   /** Whether the unit may move from its current node to `node`. */
@@ -80,9 +81,7 @@ function rowsOf(
     const fitsEverywhere = cpuCount <= cpus && memoryMaxBytes <= memoryBytes;
     if (!fitsEverywhere || !isOrdinary(unit, index)) return new Uint8Array(nodes.length);
     const key = `${unit.guest.node} ${targetProfile(unit.guest)}`;
-    const row = shared.get(key) ?? new Uint8Array(nodes.length);
-    shared.set(key, row);
-    return row;
+    return getOrCreate(shared, key, () => new Uint8Array(nodes.length));
   });
 }
 

@@ -6,10 +6,7 @@ import { type Unit, unitGuests } from './unit.ts';
 
 /** Disks on local storage, which migrations copy. */
 export interface CopiedDisks {
-  /**
-   * The bytes to copy, keyed by unit (a group of guests that migrate together) and then by storage name.
-   * Units without local disks have no entry.
-   */
+  /** The bytes to copy, keyed by unit and then by storage name. Units without local disks have no entry. */
   readonly bytes: ReadonlyMap<number, ReadonlyMap<string, number>>;
   /**
    * The node that currently stores each unit's disks. Unlike `Problem.origin`, this never changes between

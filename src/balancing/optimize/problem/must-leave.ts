@@ -8,10 +8,7 @@ import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { haNodeBlock } from '../../rules/ha-placement.ts';
 import { type Unit, unitGuests } from './unit.ts';
 
-/**
- * Counts the guests of a unit (a group of guests that migrate together) that must leave their node because of
- * a drain or a rule.
- */
+/** Counts the guests of a unit that must leave their node because of a drain or a rule. */
 export function countMisplaced(unit: Unit, index: ClusterIndex, settings: BalanceSettings): number {
   const guests = unitGuests(unit);
   if (leavesForDrain(unit.guest, index)) return guests.length;

@@ -6,23 +6,20 @@ import type { Cluster, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
-import type { BalanceSettings } from '../../model/plan.ts';
+import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
+import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
 import { findRules, type Rules, withoutRepairs } from './rules.ts';
-import { smallestSpread } from './smallest-spread.ts';
 import { at, interleaved } from './typed-arrays.ts';
-import { migrationCostBytes, sumsOf, type Unit, unitGuests } from './unit.ts';
+import { migrationCostBytes, mustRestart, sumsOf, type Unit, unitGuests } from './unit.ts';
 
 /**
  * The input of the search. Nodes and units are identified by their indexes in `nodes` and `units`, and most
- * other data is in typed arrays.
- *
- * A unit is a group of guests that migrate together. The spread of a resource is the difference between the
- * highest and the lowest node utilisation.
+ * other data is in typed arrays. ../README.md defines the terms.
  */
 export interface Problem {
   /** Whether the tighter overcommit limits of strict mode apply (see `measureOvercommitment`). */
@@ -49,7 +46,7 @@ export interface Problem {
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
   readonly resources: readonly CountedResource[];
-  /** The capacity, indexed by `node * resources.length + resource`. Every value is positive. */
+  /** The capacity by node and resource (see `slotOf`). Every value is positive. */
   readonly capacity: Float64Array;
   /** The total usage by node and resource. */
   readonly used: Float64Array;
@@ -158,9 +155,12 @@ export function buildProblem(
   const isCounted = names.map((name) => !isDrained(name, settings.placement));
   const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
   const loads = resourceLoads(nodes, units, settings);
-  const fractions = loads.map((load) => countedUtilizations(load, isCounted));
+  const fractions = loads.map(({ used, capacity }) =>
+    used.map((amount, node) => amount / at(capacity, node)).filter((_, node) => isCounted[node]),
+  );
   const ignored = loads.map(({ name }) => name === 'cpu' && settings.ignoresCpuSpread === true);
   const wanted = wantedSpreads(fractions, ignored, settings);
+  const isIdle = fractions.every((ofNodes) => ofNodes.every((share) => share < settings.ignoreBelow));
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
   const rules = findRules(units, names, index);
   const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
@@ -202,7 +202,7 @@ export function buildProblem(
         share,
         isIgnored: ignored[resource] === true,
         wanted: spread,
-        targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), spread),
+        targetSpread: Math.max(spread, reachableSpread(load, isCounted, mayReceive, origin)),
       };
     }),
     capacity: interleaved(loads.map(({ capacity }) => capacity)),
@@ -213,7 +213,7 @@ export function buildProblem(
     ),
     pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
     evensOutLoad: pursues(settings, 'Balance'),
-    ignoreBelow: fractions.flat().every((share) => share < settings.ignoreBelow) ? settings.ignoreBelow : 0,
+    ignoreBelow: isIdle ? settings.ignoreBelow : 0,
     ceiling: Number.POSITIVE_INFINITY,
     tolerance: settings.tolerance,
     minimumGain: settings.minimumGain,
@@ -233,6 +233,22 @@ export function buildProblem(
   };
 }
 
+/** Returns the resource's position in `Problem.resources`, or -1 if its weight is 0. */
+export function resourceIndex({ resources }: Problem, resource: Resource | undefined): number {
+  return resources.findIndex(({ name }) => name === resource);
+}
+
+/** Returns the index of a node's or a unit's value in the arrays that have one for each resource. */
+export function slotOf({ resources }: Problem, row: number, resource: number): number {
+  return row * resources.length + resource;
+}
+
+/** Whether a guest of the unit is down while it migrates. */
+export function isRestarted({ units }: Problem, unit: number): boolean {
+  const moved = units[unit];
+  return moved !== undefined && unitGuests(moved).some(mustRestart);
+}
+
 /** Returns the nodes that take part in the search, which become `Problem.nodes`. */
 export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings): readonly OnlineNode[] {
   return nodes
@@ -244,17 +260,6 @@ export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings
 /** Whether the node reports both memory and CPUs. Otherwise its stats cannot be trusted. */
 export function hasCapacity({ stats }: OnlineNode): boolean {
   return stats.memoryTotalBytes > 0 && stats.cpuThreads > 0;
-}
-
-/**
- * The margin that is added to the lowest reachable spread to get a target. Perfect balance takes many
- * migrations, and any load change undoes it.
- */
-const TARGET_SPREAD_SLACK = 0.005;
-
-/** Returns the target spread, given the `smallest` spread that any plan could reach. */
-export function reachableTarget(smallest: number, tolerance: number): number {
-  return Math.max(tolerance, smallest + TARGET_SPREAD_SLACK);
 }
 
 /**
@@ -271,7 +276,7 @@ const IGNORED_SPREAD_SLACK = 0.03;
  * balancing run. A plan for a rule or a drain then only avoids widening them.
  */
 function wantedSpreads(
-  fractions: readonly (readonly number[])[],
+  fractions: readonly Float64Array[],
   ignored: readonly boolean[],
   { tolerance, targetSpread, continues, minimumGain }: BalanceSettings,
 ): readonly number[] {
@@ -282,14 +287,4 @@ function wantedSpreads(
     if (widest > tolerance) return Math.min(targetSpread, widest - minimumGain);
     return continues ? targetSpread : Math.max(targetSpread, spread);
   });
-}
-
-/** Returns the utilisation of each node that counts towards the spread. */
-function countedUtilizations(
-  { used, capacity }: ResourceLoad,
-  counts: readonly boolean[],
-): readonly number[] {
-  return Array.from(used, (amount, node) => amount / at(capacity, node)).filter(
-    (_, node) => counts[node] === true,
-  );
 }

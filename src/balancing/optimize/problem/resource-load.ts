@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/collections.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { comparedLoad, comparedNodeLoad } from '../../load/load.ts';
 import type { ExcessPressure } from '../../load/pressure.ts';
@@ -19,7 +20,7 @@ export interface ResourceLoad {
   readonly capacity: Float64Array;
   /** The total usage of each node. */
   readonly used: Float64Array;
-  /** The usage of each unit (a group of guests that migrate together). */
+  /** The usage of each unit. */
   readonly demand: Float64Array;
 }
 
@@ -68,7 +69,7 @@ const PRESSURE_RELIEF = 0.05;
  */
 export function reliefThresholds(
   { name, capacity, used }: ResourceLoad,
-  counts: readonly boolean[],
+  isCounted: readonly boolean[],
   settings: BalanceSettings,
   pressures: readonly (ExcessPressure | undefined)[],
 ): Float64Array {
@@ -76,7 +77,7 @@ export function reliefThresholds(
   const isTargetOnly = !pursues(settings, 'Relief') || settings.targetOnlyThresholds?.includes(name);
   // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
   return capacity.map((amount, node) => {
-    if (counts[node] !== true) return Number.POSITIVE_INFINITY;
+    if (isCounted[node] !== true) return Number.POSITIVE_INFINITY;
     const now = at(used, node);
     const full =
       threshold >= 1 ? Number.POSITIVE_INFINITY : Math.max(threshold * amount, isTargetOnly ? now : 0);
@@ -99,9 +100,7 @@ export function loadsWithStopped(
     const sizeOf = ({ status, cpuCount, memoryMaxBytes }: Guest) =>
       status !== 'stopped' ? 0 : name === 'cpu' ? cpuCount : memoryMaxBytes;
     const ofUnits = sumsOf(units, sizeOf);
-    const ofNodes = nodes.map((node) =>
-      (byNode.get(node.name) ?? []).reduce((sum, guest) => sum + sizeOf(guest), 0),
-    );
+    const ofNodes = nodes.map((node) => sumBy(byNode.get(node.name) ?? [], sizeOf));
     return {
       used: used.map((amount, node) => amount + (ofNodes[node] ?? 0)),
       demand: demand.map((amount, unit) => amount + at(ofUnits, unit)),

@@ -1,3 +1,4 @@
+import { getOrCreate, partition, unique } from '../../../lib/collections.ts';
 import type { BoundRule, DomainOfNode } from '../../model/placement.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import type { RuleBehavior } from '../../rules/rule-behavior.ts';
@@ -25,7 +26,7 @@ export interface Rules {
 
 export interface RuleGroup {
   readonly rules: readonly Rule[];
-  /** For each unit (a group of guests that migrate together), the indexes of the rules that apply to it. */
+  /** For each unit, the indexes of the rules that apply to it. */
   readonly ofUnit: readonly (readonly number[])[];
 }
 
@@ -75,12 +76,11 @@ export function findRules(units: readonly Unit[], nodeNames: readonly string[], 
       const allMayMove = rule.fixed.every((count) => count === 0);
       return { ...rule, restore: allMayMove && vmids.every((vmid) => mayBeManaged(vmid, index)) };
     });
-  const required = policyRules.filter(({ enforcement }) => enforcement === 'Required');
+  const [required, preferred] = partition(policyRules, ({ enforcement }) => enforcement === 'Required');
   const separations = [...required.filter(({ behavior }) => behavior.relation === 'Apart'), ...haRules];
   const affinities = required.filter(
     (rule) => rule.behavior.relation === 'Together' && rule.units.length > 0,
   );
-  const preferred = policyRules.filter(({ enforcement }) => enforcement === 'Preferred');
   return {
     separations: byUnit(separations, units.length),
     affinities: byUnit(affinities, units.length),
@@ -122,9 +122,8 @@ function ruleFinder(
     // Include nodes outside the search, such as offline ones, only if the rule compares guest counts between
     // domains.
     const counted = comparesDomains({ type }) ? [...domainOf.keys()] : nodeNames;
-    const numbered = known.get(domainOf) ?? numberDomains(domainOf, nodeNames, counted);
-    known.set(domainOf, numbered);
-    const { positions, ...domains } = numbered;
+    const number = () => numberDomains(domainOf, nodeNames, counted);
+    const { positions, ...domains } = getOrCreate(known, domainOf, number);
     const fixed = new Int16Array(domains.domains.length);
     const members = new Map<number, number>();
     for (const vmid of new Set(vmids)) {
@@ -147,7 +146,7 @@ function ruleFinder(
 
 /** Assigns an index to each domain that contains one of the `counted` nodes. */
 function numberDomains(domainOf: DomainOfNode, nodeNames: readonly string[], counted: readonly string[]) {
-  const names = [...new Set(counted.flatMap((node) => domainOf.get(node) ?? []))];
+  const names = unique(counted.flatMap((node) => domainOf.get(node) ?? []));
   const numbers = new Map(names.map((name, number) => [name, number]));
   const positions = new Map(
     [...domainOf].flatMap(([node, domain]) => {
@@ -166,12 +165,8 @@ const NO_RULES: readonly number[] = [];
 
 function byUnit(rules: readonly Rule[], unitCount: number): RuleGroup {
   const found = new Map<number, number[]>();
-  rules.forEach(({ units }, rule) => {
-    for (const unit of units) {
-      const others = found.get(unit);
-      if (others) others.push(rule);
-      else found.set(unit, [rule]);
-    }
-  });
+  for (const [rule, { units }] of rules.entries()) {
+    for (const unit of units) getOrCreate(found, unit, () => []).push(rule);
+  }
   return { rules, ofUnit: Array.from({ length: unitCount }, (_, unit) => found.get(unit) ?? NO_RULES) };
 }

@@ -1,3 +1,4 @@
+import { indexBy, sum, sumBy } from '../../../lib/collections.ts';
 import { copiedBytes } from '../../constraints/volumes.ts';
 import { MAX_BYTES, memoryDemandBytes } from '../../load/load.ts';
 import type { Guest } from '../../model/cluster.ts';
@@ -19,11 +20,11 @@ export interface Unit {
  * `guestBlock` blocks either all guests of a group or none.
  */
 export function formUnits(movable: readonly Guest[], index: ClusterIndex): readonly Unit[] {
-  const byVmid = new Map(movable.map((guest) => [guest.vmid, guest]));
+  const byVmid = indexBy(movable, ({ vmid }) => vmid);
   const units: Unit[] = [];
   const joined = new Set<number>();
   // Sorting ensures that the input order does not decide which guest represents a unit.
-  for (const guest of [...movable].sort(compareGuests)) {
+  for (const guest of movable.toSorted(compareGuests)) {
     if (joined.has(guest.vmid)) continue;
     const others = guest.ha === undefined ? [] : index.movesWith(guest.vmid);
     for (const vmid of others) joined.add(vmid);
@@ -52,14 +53,12 @@ export function mustRestart({ type, status }: Guest): boolean {
 
 /** Returns the cost of the guest's migration: the bytes to copy, its downtime, and a fixed amount. */
 export function migrationCostBytes(guest: Guest, index: ClusterIndex): number {
-  const diskBytes = [...copiedBytes([guest], index).values()].reduce((sum, bytes) => sum + bytes, 0);
+  const diskBytes = sum(copiedBytes([guest], index).values());
   const downtime = mustRestart(guest) ? RESTART_COST_BYTES : 0;
   return memoryDemandBytes(guest) + Math.min(MAX_BYTES, diskBytes) + downtime + MIGRATION_COST_BYTES;
 }
 
 /** Sums a value over the guests of each unit. */
 export function sumsOf(units: readonly Unit[], amountOf: (guest: Guest) => number): Float64Array {
-  return Float64Array.from(units, (unit) =>
-    unitGuests(unit).reduce((sum, guest) => sum + amountOf(guest), 0),
-  );
+  return Float64Array.from(units, (unit) => sumBy(unitGuests(unit), amountOf));
 }

@@ -1,9 +1,15 @@
+import { sumBy } from '../../../lib/collections.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { type Assignment, cloneAssignment, copyAssignment, currentAssignment } from '../state/assignment.ts';
-import type { LoadGoal } from '../state/load-goal.ts';
+import {
+  type Assignment,
+  cloneAssignment,
+  copyAssignment,
+  currentAssignment,
+  mustLeave,
+} from '../state/assignment.ts';
 import { totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from '../state/objective.ts';
-import type { Search } from '../state/search-context.ts';
+import type { GreedyState } from './greedy-move.ts';
 import { changeAtRandom, movedUnits, type Walk } from './random-change.ts';
 
 /**
@@ -16,8 +22,8 @@ const COOL_RUN = [0.25];
 /** The final temperature of each run. */
 const FINAL_TEMPERATURE = 0.05;
 /**
- * The number of random changes to try for each pair of a node and a unit (a group of guests that migrate
- * together). This budget is divided among the runs.
+ * The number of random changes to try for each pair of a node and a unit. This budget is divided among the
+ * runs.
  */
 const CHANGES_PER_PAIR = 2_000;
 const MAX_CHANGES = 500_000;
@@ -30,25 +36,21 @@ const STRIDE = 100;
  * Improves an assignment of units to nodes in place, by simulated annealing. To escape local optima, it
  * sometimes accepts a change that makes the assignment worse. The probability of doing so decreases during
  * each run.
- *
- * @param held A flag for each unit. 1 means that the unit must keep its assigned node.
  */
-export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, search: Search): void {
+export function anneal({ assignment: best, held, goal, search }: GreedyState, random: () => number): void {
   const { problem } = best;
   const units = [...problem.units.keys()].filter((unit) => held[unit] !== 1);
   if (units.length === 0 || problem.nodes.length < 2) return;
   const pairs = units.length * problem.nodes.length;
   const runs = MAX_CHANGES / pairs < MIN_CHANGES_FOR_HOT_RUNS ? COOL_RUN : RUNS;
   const changes = Math.min(MAX_CHANGES, CHANGES_PER_PAIR * pairs) / runs.length;
-  const meanCost = units.reduce((sum, unit) => sum + at(problem.migrationCost, unit), 0) / units.length;
+  const costOf = (unit: number) => at(problem.migrationCost, unit);
+  const meanCost = sumBy(units, costOf) / units.length;
   const penaltyPrice = 3 / Math.min(...goal.weight);
   const present = scoreOf(currentAssignment(problem));
   let score = scoreOf(best);
   // No plan can cost less than migrating just the units that must leave their nodes.
-  const minCost = problem.misplaced.reduce(
-    (sum, count, unit) => (count > 0 ? sum + at(problem.migrationCost, unit) : sum),
-    0,
-  );
+  const minCost = sumBy(problem.units.keys(), (unit) => (mustLeave(problem, unit) ? costOf(unit) : 0));
   if (isSatisfied(score) && score.cost <= minCost + 1) return;
   for (const initialTemperature of runs) {
     const assignment = cloneAssignment(best);
@@ -58,7 +60,7 @@ export function anneal(best: Assignment, held: Uint8Array, goal: LoadGoal, searc
       held,
       units,
       moved: movedUnits(assignment, units),
-      random: search.random,
+      random,
       unmetPrice: 3 * meanCost,
       penaltyPrice,
       temperature: 0,

@@ -1,3 +1,4 @@
+import { sumBy } from '../../../lib/collections.ts';
 import { type MigrationOrder, orderOf, type Step } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -6,8 +7,8 @@ import { mayMigrate } from '../state/may-move.ts';
 import type { Search } from '../state/search-context.ts';
 
 /**
- * The maximum problem size, as the number of nodes times the number of units (groups of guests that migrate
- * together). For larger problems, the beam search takes too long.
+ * The maximum problem size, as the number of nodes times the number of units. For larger problems, the beam
+ * search takes too long.
  */
 const MAX_PAIRS = 1_000;
 const MAX_STEPS = 10;
@@ -34,11 +35,11 @@ interface Continuation {
  */
 export function beamSearch(problem: Problem, search: Search): MigrationOrder | undefined {
   if (problem.units.length * problem.nodes.length > MAX_PAIRS) return undefined;
-  let paths: readonly Path[] = [{ migrations: [], reached: currentAssignment(problem) }];
-  let best = paths[0];
+  let best: Path = { migrations: [], reached: currentAssignment(problem) };
+  let paths = [best];
   const seen = new Set<string>();
-  for (let length = 0; length < MAX_STEPS && best?.reached.unmet !== 0 && !search.isStopped(); length += 1) {
-    const steps = paths.flatMap((path) => stepsFrom(path));
+  for (let length = 0; length < MAX_STEPS && best.reached.unmet !== 0 && !search.isStopped(); length += 1) {
+    const steps = paths.flatMap(stepsFrom);
     steps.sort((one, other) => one.unmet - other.unmet || other.concentration - one.concentration);
     const next: Path[] = [];
     for (const { path, step } of steps) {
@@ -52,9 +53,9 @@ export function beamSearch(problem: Problem, search: Search): MigrationOrder | u
     }
     paths = next;
     const [first] = paths;
-    if (first !== undefined && first.reached.unmet < (best?.reached.unmet ?? 0)) best = first;
+    if (first !== undefined && first.reached.unmet < best.reached.unmet) best = first;
   }
-  return best && orderOf(best.migrations, best.reached);
+  return orderOf(best.migrations, best.reached);
 }
 
 function stepsFrom(path: Path): readonly Continuation[] {
@@ -77,8 +78,5 @@ function stepsFrom(path: Path): readonly Continuation[] {
 
 /** Returns a score that is higher if the free memory is concentrated on fewer nodes. */
 function memoryConcentration({ problem, free }: Assignment): number {
-  return problem.mayReceive.reduce(
-    (sum, receives, node) => (receives ? sum + Math.max(0, at(free, node)) ** 2 : sum),
-    0,
-  );
+  return sumBy(free.keys(), (node) => (problem.mayReceive[node] ? Math.max(0, at(free, node)) ** 2 : 0));
 }

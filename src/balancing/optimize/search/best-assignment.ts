@@ -1,11 +1,10 @@
 import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from '../order/migration-order.ts';
-import { type Problem, reachableTarget } from '../problem/problem.ts';
-import { smallestSpread } from '../problem/smallest-spread.ts';
-import { at, columnOf } from '../problem/typed-arrays.ts';
-import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import type { Problem } from '../problem/problem.ts';
+import { reachableSpread } from '../problem/reachable-spread.ts';
+import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '../state/assignment.ts';
 import { findLoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective.ts';
-import { createSearch, type Search, type TimeCheck } from '../state/search-context.ts';
+import type { Search } from '../state/search-context.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { searchRound } from './search-round.ts';
 import { spreadDrain } from './spread-drain.ts';
@@ -34,13 +33,12 @@ export interface FoundAssignment {
  */
 export function findBestAssignment(
   problem: Problem,
-  isTimeUp: TimeCheck,
+  search: Search,
   maxMigrations: number,
 ): FoundAssignment | undefined {
-  const search = createSearch(isTimeUp);
-  const first = searchInRounds(problem, isTimeUp);
+  const first = searchInRounds(problem, search);
   if (first === undefined) return undefined;
-  const { isPartial, ...searched } = withLiveMigrations(problem, first, isTimeUp);
+  const { isPartial, ...searched } = withLiveMigrations(problem, first, search);
   const needed = spreadDrain(problem, searched.migrations, search);
   const reached = reachedBy(searched.reached.problem, needed);
   const found = redistributeStoppedGuests(problem, needed);
@@ -60,15 +58,15 @@ type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'
  * that case, the search is repeated up to twice. In the first retry, a running container may move only if it
  * is still in the plan. In the second retry, it may move only if it must leave its node.
  */
-function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: TimeCheck): SearchResult {
+function withLiveMigrations(problem: Problem, first: SearchResult, search: Search): SearchResult {
   let best = first;
   let { held } = problem;
   for (const allowed of [first.migrations, []]) {
-    if (scoreOf(best.reached).excess === 0 || createSearch(isTimeUp).isStopped()) break;
+    if (scoreOf(best.reached).excess === 0 || search.isStopped()) break;
     const stricter = holdContainers(problem, allowed);
     if (stricter.every((value, unit) => value === held[unit])) continue;
     held = stricter;
-    const other = searchInRounds({ ...problem, held }, isTimeUp);
+    const other = searchInRounds({ ...problem, held }, search);
     if (other === undefined) continue;
     const reached = reachedBy(best.reached.problem, other.migrations);
     if (isBetter(scoreOf(reached), scoreOf(best.reached))) best = { ...other, reached };
@@ -76,14 +74,13 @@ function withLiveMigrations(problem: Problem, first: SearchResult, isTimeUp: Tim
   return best;
 }
 
-function searchInRounds(problem: Problem, isTimeUp: TimeCheck): SearchResult | undefined {
-  const search = createSearch(isTimeUp);
+function searchInRounds(problem: Problem, search: Search): SearchResult | undefined {
   let isPartial = false;
   let found: readonly Migration[] = [];
   let reached: Assignment | undefined;
   let from = problem;
   for (let round = 0; round < MAX_ROUNDS && !(round > 0 && search.isStopped()); round += 1) {
-    const next = searchRound(from, createSearch(isTimeUp));
+    const next = searchRound(from, search);
     if (next !== undefined) {
       isPartial = next.isPartial === true;
       found = joinRounds(problem, found, next, search);
@@ -138,21 +135,17 @@ function startingFrom(
  */
 function withoutUndrained(problem: Problem): Problem {
   const { capacity, used, demand, resources, isCounted, mayReceive, origin } = problem;
-  const isUndrained = (unit: number) =>
-    at(problem.misplaced, unit) > 0 && isCounted[at(origin, unit)] !== true;
+  const isUndrained = (unit: number) => isOnDrainedNode(problem, unit);
   if (!problem.units.some((_, unit) => isUndrained(unit))) return problem;
   const stricter = resources.map((resource, position) => {
+    const column = (values: Float64Array) => values.filter((_, slot) => slot % resources.length === position);
     const load = {
-      capacity: columnOf(capacity, position, resources.length),
-      used: columnOf(used, position, resources.length),
-      demand: columnOf(demand, position, resources.length).map((amount, unit) =>
-        isUndrained(unit) ? 0 : amount,
-      ),
+      capacity: column(capacity),
+      used: column(used),
+      demand: column(demand).map((amount, unit) => (isUndrained(unit) ? 0 : amount)),
     };
-    return {
-      ...resource,
-      targetSpread: reachableTarget(smallestSpread(load, isCounted, mayReceive, origin), resource.wanted),
-    };
+    const targetSpread = Math.max(resource.wanted, reachableSpread(load, isCounted, mayReceive, origin));
+    return { ...resource, targetSpread };
   });
   return stricter.every(({ targetSpread }, position) => targetSpread === resources[position]?.targetSpread)
     ? problem
@@ -171,7 +164,7 @@ function truncateMigrations(
 ): readonly Migration[] {
   const goal = findLoadGoal(problem);
   const assignment = currentAssignment(problem);
-  // The units (groups of guests) that are on a temporary node and have to migrate again.
+  // The units that are on a temporary node and have to migrate again.
   const unitsOnDetour = new Set<number>();
   const measure = () => [
     assignment.unmet,

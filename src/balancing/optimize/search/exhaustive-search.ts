@@ -1,4 +1,5 @@
 import {
+  costOfSteps,
   type MigrationOrder,
   orderMigrations,
   orderOf,
@@ -75,13 +76,13 @@ export function searchExhaustively(
   const end = reachedBy(problem, best.migrations);
   // Try to reorder the migrations so that the most useful ones come first.
   const order = orderMigrations(problem, end.place, goal, search);
-  const orderCost = order.migrations.reduce((sum, { unit }) => sum + at(problem.migrationCost, unit), 0);
-  return order.complete && orderCost <= best.cost + 1 ? order : orderOf(best.migrations, end);
+  const isAsCheap = order.complete && costOfSteps(problem, order.migrations) <= best.cost + 1;
+  return isAsCheap ? order : orderOf(best.migrations, end);
 }
 
 /**
- * A unit (a group of guests that migrate together) that has several possible nodes. `keys` maps each node to
- * the number that is added to the assignment's key if the unit is on that node.
+ * A unit that has several possible nodes. `keys` maps each node to the number that is added to the
+ * assignment's key if the unit is on that node.
  */
 interface Choice {
   readonly unit: number;

@@ -1,3 +1,4 @@
+import { maxBy } from '../../../lib/collections.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, copyAssignment, moveUnit } from '../state/assignment.ts';
 import { isAllowedIgnoringMemory } from '../state/may-move.ts';
@@ -6,10 +7,7 @@ import type { GreedyState } from './greedy-move.ts';
 /** Amounts of memory below this value are treated as rounding errors. */
 const MIN_BYTES = 2 ** 20;
 
-/**
- * Moves other guests out of the way to place a unit (a group of guests that migrate together) that has to
- * move but fits on no node.
- */
+/** Moves other guests out of the way to place a unit that has to move but fits on no node. */
 export function placeByFreeingCapacity(state: GreedyState, unit: number): boolean {
   const target = targetWithMostMemory(state.assignment, unit);
   return target !== undefined && gatherByFreeingCapacity(state, [unit], target);
@@ -61,12 +59,9 @@ function memoryDeficitBytes({ problem, free }: Assignment, node: number): number
 }
 
 function mostCrowdedNode(assignment: Assignment): number | undefined {
-  let [crowded, most]: [number | undefined, number] = [undefined, MIN_BYTES];
-  for (let node = 0; node < assignment.free.length; node += 1) {
-    const deficitBytes = memoryDeficitBytes(assignment, node);
-    if (deficitBytes > most) [crowded, most] = [node, deficitBytes];
-  }
-  return crowded;
+  const deficitOf = (node: number) => memoryDeficitBytes(assignment, node);
+  const crowded = maxBy(assignment.free.keys(), deficitOf);
+  return crowded !== undefined && deficitOf(crowded) > MIN_BYTES ? crowded : undefined;
 }
 
 /** A unit's move off a node that is short of memory. A smaller `partner` unit may move the opposite way. */

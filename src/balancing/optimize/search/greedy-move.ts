@@ -1,3 +1,4 @@
+import { descending } from '../../../lib/collections.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import { type Assignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
@@ -8,10 +9,7 @@ import type { Search } from '../state/search-context.ts';
 /** The state of a greedy search. */
 export interface GreedyState extends BalancingState {
   readonly search: Search;
-  /**
-   * A flag for each unit (a group of guests that migrate together). 1 means that the unit must keep its
-   * assigned node.
-   */
+  /** A flag for each unit. 1 means that the unit must keep its assigned node. */
   readonly held: Uint8Array;
   /** Whether moves may violate preferred rules in order to bring the imbalance within the tolerance. */
   readonly mayBreakPreferred?: boolean;
@@ -40,7 +38,7 @@ export function makeBestMove(state: GreedyState): boolean {
   const penalties = Float64Array.from(assignment.problem.nodes, (_, node) => penaltyOf(state, node));
   const worstFirst = [...penalties.keys()]
     .filter((node) => at(penalties, node) > RELIEF_EPSILON)
-    .sort((left, right) => at(penalties, right) - at(penalties, left) || left - right);
+    .sort(descending((node) => at(penalties, node)));
   for (const node of worstFirst) {
     const best = bestMoveAt(state, penalties, node);
     if (best === undefined) continue;

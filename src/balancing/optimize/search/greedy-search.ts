@@ -1,3 +1,5 @@
+import { descending } from '../../../lib/collections.ts';
+import { resourceIndex } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
   brokenSeparation,
@@ -55,16 +57,16 @@ function followPreferences(state: GreedyState): void {
 }
 
 /**
- * Moves the units (groups of guests that migrate together) that must leave their nodes. The largest units go
- * first, because they fit on the fewest nodes. Once `placeByFreeingCapacity` has failed for a unit, it is
- * only called for units of at most half that size.
+ * Moves the units that must leave their nodes. The largest units go first, because they fit on the fewest
+ * nodes. Once `placeByFreeingCapacity` has failed for a unit, it is only called for units of at most half
+ * that size.
  */
 function moveMisplaced(state: GreedyState): void {
   const { assignment, held } = state;
   const { demand } = assignment.problem.memoryBudget;
   const misplaced = [...held.keys()]
     .filter((unit) => held[unit] !== 1 && isMisplaced(assignment, unit))
-    .sort((left, right) => at(demand, right) - at(demand, left) || left - right);
+    .sort(descending((unit) => at(demand, unit)));
   let failedDemandBytes = Number.POSITIVE_INFINITY;
   for (const unit of misplaced) {
     const target = bestTarget(state, unit);
@@ -128,6 +130,6 @@ function bestTarget(
  * is the gain of moving that many bytes of memory from an overloaded node to an underloaded one.
  */
 function costAsRelief({ assignment, goal }: GreedyState, cost: number): number {
-  const memory = assignment.problem.resources.findIndex(({ name }) => name === 'memory');
+  const memory = resourceIndex(assignment.problem, 'memory');
   return memory === -1 ? 0 : 2 * cost * at(goal.weight, memory);
 }

@@ -1,7 +1,6 @@
 import { isBelowMinimumGain } from '../../load/minimum-gain.ts';
 import { type Migration, reachedBy, reachedIfPossible } from '../order/migration-order.ts';
-import type { Problem } from '../problem/problem.ts';
-import { mustRestart, unitGuests } from '../problem/unit.ts';
+import { isRestarted, type Problem } from '../problem/problem.ts';
 import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
 import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
 import { isWithinTolerance, searchedImbalance } from '../state/spread.ts';
@@ -42,9 +41,4 @@ export function holdContainers(problem: Problem, allowed: readonly Migration[]):
   return problem.held.map((value, unit) =>
     isRestarted(problem, unit) && !free.has(unit) && !mustLeave(problem, unit) ? 1 : value,
   );
-}
-
-export function isRestarted({ units }: Problem, unit: number): boolean {
-  const moved = units[unit];
-  return moved !== undefined && unitGuests(moved).some(mustRestart);
 }

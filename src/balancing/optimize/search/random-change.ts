@@ -1,13 +1,12 @@
 import type { Step } from '../order/migration-order.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
-import { type LoadGoal, reliefOf, setLevel, totalPenalty } from '../state/load-goal.ts';
+import { type LoadGoal, reliefOf, setLevel, targetSpreadOf, totalPenalty } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
-import { type Random, randomBelow } from '../state/search-context.ts';
 
 /**
  * The probabilities that a random change is a `changeLevel` or an `exchange`. The remaining changes move a
- * single unit (a group of guests that migrate together).
+ * single unit.
  */
 const LEVEL_CHANGE_PROBABILITY = 0.02;
 const EXCHANGE_PROBABILITY = 0.3;
@@ -29,8 +28,9 @@ export interface Walk {
   readonly held: Uint8Array;
   /** The units that may move. `moved` lists those that have left their initial node. */
   readonly units: readonly number[];
-  readonly moved: UnitList;
-  readonly random: Random;
+  readonly moved: ReturnType<typeof movedUnits>;
+  /** Returns a pseudo-random number in [0, 1). */
+  readonly random: () => number;
   /** The price of a guest that breaks a rule or must leave its node. */
   readonly unmetPrice: number;
   /** The factor that converts load outside the desired ranges into a price. */
@@ -56,7 +56,12 @@ export function changeAtRandom(walk: Walk): boolean {
   return kind < LEVEL_CHANGE_PROBABILITY + EXCHANGE_PROBABILITY ? exchange(walk, unit) : migrate(walk, unit);
 }
 
-function drawFrom(units: readonly number[], random: Random): number {
+/** Returns a random integer in [0, count). */
+function randomBelow(count: number, random: () => number): number {
+  return Math.min(count - 1, Math.floor(random() * count));
+}
+
+function drawFrom(units: readonly number[], random: () => number): number {
   return units[randomBelow(units.length, random)] ?? 0;
 }
 
@@ -71,12 +76,7 @@ function changeLevel(walk: Walk): void {
   const resource = randomBelow(problem.resources.length, random);
   const level = at(goal.level, resource);
   const before = totalPenalty(walk);
-  setLevel(
-    problem,
-    goal,
-    resource,
-    level + (random() - 0.5) * 0.5 * (problem.resources[resource]?.targetSpread ?? 0),
-  );
+  setLevel(problem, goal, resource, level + (random() - 0.5) * 0.5 * targetSpreadOf(problem, resource));
   if (!accepts(walk, (totalPenalty(walk) - before) * walk.penaltyPrice))
     setLevel(problem, goal, resource, level);
 }
@@ -115,10 +115,8 @@ function priceOf(walk: Walk, unit: number, target: number): number {
 function gather(walk: Walk, units: readonly number[]): boolean {
   const { problem, place } = walk.assignment;
   const target = randomBelow(problem.nodes.length, walk.random);
-  return moveTogether(
-    walk,
-    units.map((unit) => ({ unit, source: at(place, unit), target })),
-  );
+  const moves = units.map((unit) => ({ unit, source: at(place, unit), target }));
+  return moveTogether(walk, moves);
 }
 
 /** The maximum number of random draws when collecting small units to swap for one large unit. */
@@ -179,17 +177,11 @@ function isAllowed(assignment: Assignment, unit: number, source: number): boolea
   return may;
 }
 
-/** A set of units that supports random draws. */
-export interface UnitList {
-  readonly units: readonly number[];
-  /** Updates the set after the unit has moved. The unit is removed if it is back on its initial node. */
-  update(unit: number): void;
-}
-
-/** Tracks the units that have left their initial node. */
-export function movedUnits({ problem, place }: Assignment, among: readonly number[]): UnitList {
+/** Tracks the units that have left their initial node, in a list that supports random draws. */
+export function movedUnits({ problem, place }: Assignment, among: readonly number[]) {
   const units: number[] = [];
   const positions = new Int32Array(problem.units.length).fill(-1);
+  /** Updates the list after the unit has moved. The unit is removed if it is back on its initial node. */
   function update(unit: number): void {
     const position = positions[unit] ?? -1;
     const isMoved = at(place, unit) !== at(problem.origin, unit);

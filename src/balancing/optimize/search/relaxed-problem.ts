@@ -1,4 +1,4 @@
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
 import { countBroken } from '../state/counted-rules.ts';
@@ -9,8 +9,8 @@ import { EPSILON, spreadOf } from '../state/spread.ts';
 /** Functions that relax a problem's goals, to avoid migrations that gain little. */
 
 /**
- * How much worse than the best result a spread (highest minus lowest node utilisation) may be if that saves
- * migrations. The value is a fraction of the tolerance.
+ * How much worse than the best result a spread may be if that saves migrations. The value is a fraction of
+ * the tolerance.
  */
 const RELAXATION_FRACTION = 0.1;
 
@@ -70,17 +70,12 @@ export const MIN_RELIEF = 0.01;
  */
 export function withoutSlightRelief(problem: Problem, whole: Assignment): Problem {
   if (overfullOf(whole) === 0 || scoreOf(currentAssignment(problem)).intolerable > 0) return problem;
-  const { origin, resources, threshold, demand, capacity } = problem;
-  const count = resources.length;
   const isSlight = (unit: number) => {
-    const node = at(origin, unit) * count;
-    const full = [...resources.keys()].filter(
-      (each) => at(whole.used, node + each) > at(threshold, node + each) + EPSILON,
-    );
-    return (
-      full.length > 0 &&
-      full.every((each) => at(demand, unit * count + each) < MIN_RELIEF * at(capacity, node + each))
-    );
+    const full = [...problem.resources.keys()].filter((resource) => {
+      const slot = slotOf(problem, at(problem.origin, unit), resource);
+      return at(whole.used, slot) > at(problem.threshold, slot) + EPSILON;
+    });
+    return full.length > 0 && full.every((resource) => usesLess(problem, unit, resource, MIN_RELIEF));
   };
   const held = problem.held.map((value, unit) => (isSlight(unit) && !mustLeave(problem, unit) ? 1 : value));
   return held.some((value, unit) => value !== problem.held[unit]) ? { ...problem, held } : problem;
@@ -94,13 +89,9 @@ const SMALL_GUEST = { cpu: MIN_RELIEF, memory: 0.02 };
  * tolerance.
  */
 export function withoutSmallGuests(problem: Problem): Problem {
-  const { origin, resources, demand, capacity, tolerance } = problem;
-  const count = resources.length;
+  const { resources, tolerance } = problem;
   const isSmall = (unit: number) =>
-    resources.every(
-      ({ name }, each) =>
-        at(demand, unit * count + each) < SMALL_GUEST[name] * at(capacity, at(origin, unit) * count + each),
-    );
+    resources.every(({ name }, resource) => usesLess(problem, unit, resource, SMALL_GUEST[name]));
   const isEven = scoreOf(currentAssignment(problem)).excess === 0;
   return {
     ...problem,
@@ -109,4 +100,10 @@ export function withoutSmallGuests(problem: Problem): Problem {
       ? resources.map((each) => ({ ...each, targetSpread: Math.max(each.targetSpread, tolerance) }))
       : resources,
   };
+}
+
+/** Whether the unit uses less than this fraction of its initial node's capacity. */
+function usesLess(problem: Problem, unit: number, resource: number, fraction: number): boolean {
+  const capacity = at(problem.capacity, slotOf(problem, at(problem.origin, unit), resource));
+  return at(problem.demand, slotOf(problem, unit, resource)) < fraction * capacity;
 }

@@ -1,3 +1,4 @@
+import { partition } from '../../../lib/collections.ts';
 import type { Rule } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { isMisplaced, moveUnit } from '../state/assignment.ts';
@@ -55,7 +56,7 @@ function isAnchored({ rule: { units, fixed } }: CountedRule, held: Uint8Array): 
 /** A candidate node for co-locating the guests of an Affinity rule. */
 interface CommonNode {
   readonly node: number;
-  /** The units (groups of guests that migrate together) that move to the node. */
+  /** The units that move to the node. */
   readonly units: readonly number[];
   /** The number of the rule's guests on the node after the moves. */
   readonly together: number;
@@ -85,8 +86,7 @@ function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode |
  * the fewest migrations.
  */
 function hostsFirst({ counts }: CountedRule): readonly number[] {
-  const nodes = [...counts.keys()];
-  return [...nodes.filter((node) => at(counts, node) > 0), ...nodes.filter((node) => at(counts, node) === 0)];
+  return partition(counts.keys(), (node) => at(counts, node) > 0).flat();
 }
 
 /**

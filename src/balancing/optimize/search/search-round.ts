@@ -1,4 +1,11 @@
-import { type MigrationOrder, orderMigrations, reachedIfPossible } from '../order/migration-order.ts';
+import { createRandom } from '../../../lib/random.ts';
+import {
+  costOfSteps,
+  type MigrationOrder,
+  orderMigrations,
+  orderOf,
+  reachedIfPossible,
+} from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
@@ -11,14 +18,17 @@ import { spreadOf } from '../state/spread.ts';
 import { anneal } from './annealing.ts';
 import { beamSearch } from './beam-search.ts';
 import { searchExhaustively } from './exhaustive-search.ts';
+import type { GreedyState } from './greedy-move.ts';
 import { searchGreedily } from './greedy-search.ts';
 import { restoreAffinities } from './restore-affinities.ts';
 
 /**
- * The maximum number of attempts in a search round. If a unit (a group of guests that migrate together)
- * cannot reach its desired node, the next attempt treats it as immovable.
+ * The maximum number of attempts in a search round. If a unit cannot reach its desired node, the next attempt
+ * treats it as immovable.
  */
 const MAX_ATTEMPTS = 4;
+/** The seed is fixed, so that the same cluster always gets the same plan. */
+const SEED = 0x9e3779b9;
 
 /**
  * Runs one search round and returns its migrations. Returns undefined if they do not improve on the initial
@@ -78,28 +88,25 @@ function withCeiling(problem: Problem): Problem {
  */
 function searchReachable(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
   const held = Uint8Array.from(original.held);
+  const random = createRandom(SEED);
   let problem = original;
   let best: MigrationOrder | undefined;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
-    const { order: found, wanted } = searchOnce(held, problem, goal, search);
+    const state = { assignment: currentAssignment(problem), goal, held, search };
+    const { order: found, wanted } = searchOnce(state, random);
     const order = withoutNeedlessReturns(problem, found);
     if (best === undefined || isBetter(scoreOfOrder(order), scoreOfOrder(best))) best = order;
     if (wanted.unmet < order.reached.unmet && problem === original && !search.isStopped()) {
-      problem = {
-        ...original,
-        threshold: original.threshold.map(() => Number.POSITIVE_INFINITY),
-        pressure: [],
-      };
+      const threshold = original.threshold.map(() => Number.POSITIVE_INFINITY);
+      problem = { ...original, threshold, pressure: [] };
       continue;
     }
-    const outOfReach = problem.units.flatMap((_, unit) =>
-      at(found.reached.place, unit) === at(wanted.place, unit) ? [] : [unit],
-    );
+    const outOfReach = [...held.keys()].filter((unit) => found.reached.place[unit] !== wanted.place[unit]);
     const detours = order.migrations.flatMap(({ unit, detour }) => (detour ? [unit] : []));
     if (outOfReach.length + detours.length === 0 || search.isStopped()) break;
     for (const unit of [...outOfReach, ...detours]) held[unit] = 1;
   }
-  return best ?? { migrations: [], reached: currentAssignment(original), complete: true };
+  return best ?? orderOf([], currentAssignment(original));
 }
 
 /** Drops the second leg of a detour if the temporary node is as good as the desired one. */
@@ -118,19 +125,8 @@ function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): Migrat
   return best;
 }
 
-/** Scores a migration order. Unlike `Assignment.cost`, the cost includes detours. */
 function scoreOfOrder({ migrations, reached }: MigrationOrder): Score {
-  const { migrationCost } = reached.problem;
-  return {
-    ...scoreOf(reached),
-    cost: migrations.reduce((sum, { unit }) => sum + at(migrationCost, unit), 0),
-  };
-}
-
-interface AttemptResult {
-  readonly order: MigrationOrder;
-  /** The desired assignment, which the migrations may not fully reach. */
-  readonly wanted: Assignment;
+  return { ...scoreOf(reached), cost: costOfSteps(reached.problem, migrations) };
 }
 
 /** Makes the one migration that relieves full nodes best, if there is any. */
@@ -156,24 +152,23 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
 }
 
 /**
- * Runs the greedy search and simulated annealing, then orders the migrations.
- *
- * @param held A flag for each unit. 1 means that the unit must keep its assigned node.
+ * Runs the greedy search and simulated annealing, then orders the migrations. They may not fully reach
+ * `wanted`, the desired assignment.
  */
-function searchOnce(held: Uint8Array, problem: Problem, goal: LoadGoal, search: Search): AttemptResult {
-  const greedy = currentAssignment(problem);
-  const together = Uint8Array.from(held);
-  const state = { assignment: greedy, goal, held: together, search };
-  restoreAffinities(state);
-  searchGreedily(state);
+function searchOnce(state: GreedyState, random: () => number) {
+  const { assignment: greedy, goal, held, search } = state;
+  // Only the greedy search holds the guests that it has gathered for Affinity rules.
+  const gathering = { ...state, held: Uint8Array.from(held) };
+  restoreAffinities(gathering);
+  searchGreedily(gathering);
   const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
   const best = cloneAssignment(greedy);
-  anneal(best, held, goal, search);
+  anneal({ ...state, assignment: best }, random);
   // If annealing moved nothing, try to relieve a full node directly. Annealing aims for even loads, so it can
   // miss a move that relieves a full node but makes the loads less even.
   if (best.cost === 0) relieveOne(best, held);
-  const orderTo = (wanted: Assignment): AttemptResult => {
-    const order = orderMigrations(problem, wanted.place, goal, search);
+  const orderTo = (wanted: Assignment) => {
+    const order = orderMigrations(greedy.problem, wanted.place, goal, search);
     return { order: { ...order, isPartial: wasInterrupted || (!order.complete && search.isOver()) }, wanted };
   };
   const found = orderTo(best);

@@ -1,5 +1,6 @@
+import { descending, sumBy } from '../../../lib/collections.ts';
 import { type Migration, reachedBy, reachedIfPossible } from '../order/migration-order.ts';
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
@@ -22,15 +23,13 @@ export function redistributeStoppedGuests(
     moveUnit(later, unit, node);
     return Math.max(...utilizationOf(later, node));
   };
-  const count = problem.resources.length;
-  const sizeOf = (unit: number) =>
-    problem.resources.reduce((sum, _, resource) => {
-      const slot = unit * count + resource;
-      return sum + at(problem.withStopped.demand, slot) / at(problem.capacity, resource);
-    }, 0);
+  const sizeOf = ({ unit }: Migration) =>
+    sumBy(
+      problem.resources.keys(),
+      (each) => at(problem.withStopped.demand, slotOf(problem, unit, each)) / at(problem.capacity, each),
+    );
   const targets = new Map<number, number>();
-  const largestFirst = migrations.filter(isFree).sort((one, other) => sizeOf(other.unit) - sizeOf(one.unit));
-  for (const { unit } of largestFirst) {
+  for (const { unit } of migrations.filter(isFree).sort(descending(sizeOf))) {
     const here = at(reached.place, unit);
     let [best, minFullness] = [here, fullnessOn(here, unit)];
     for (const node of problem.nodes.keys()) {

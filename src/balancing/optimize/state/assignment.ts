@@ -1,19 +1,20 @@
+import { sum } from '../../../lib/collections.ts';
 import type { Problem } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
   type CountedRules,
-  countBroken,
   countRules,
   hasTooMany,
   moveGuests,
   rulesOf,
   totalViolationChange,
+  totalViolations,
 } from './counted-rules.ts';
 
 /**
- * A mapping of every unit (a group of guests that migrate together) to a node, with the resulting node loads
- * and guest counts per rule. `moveUnit` updates an assignment in place.
+ * A mapping of every unit to a node, with the resulting node loads and guest counts per rule. `moveUnit`
+ * updates an assignment in place.
  */
 export interface Assignment {
   readonly problem: Problem;
@@ -21,10 +22,7 @@ export interface Assignment {
   readonly place: Int16Array;
   /** The usage by node and resource, laid out like `Problem.used`. */
   readonly used: Float64Array;
-  /**
-   * The memory available to guests on each node. It is negative if the node is already using its reserved
-   * memory.
-   */
+  /** The memory available to guests on each node, like `MemoryBudget.free`. */
   readonly free: Float64Array;
   /** The memory that each node may still commit to guests. */
   readonly uncommittedBytes: Float64Array;
@@ -46,7 +44,6 @@ export function currentAssignment(problem: Problem): Assignment {
     affinities: countRules(problem.rules.affinities, origin),
     preferred: countRules(problem.rules.preferred, origin),
   };
-  const required = [...rules.separations.rules, ...rules.affinities.rules];
   return {
     problem,
     place: Int16Array.from(origin),
@@ -56,10 +53,7 @@ export function currentAssignment(problem: Problem): Assignment {
     uncommittedCpus: Float64Array.from(committedCpus.left),
     rules,
     cost: 0,
-    unmet: required.reduce(
-      (sum, counted) => sum + (counted.rule.restore ? countBroken(counted) : 0),
-      misplaced.reduce((sum, count) => sum + count, 0),
-    ),
+    unmet: sum(misplaced) + totalViolations(rules.separations) + totalViolations(rules.affinities),
   };
 }
 
@@ -143,6 +137,11 @@ export function isMisplaced({ problem, place }: Assignment, unit: number): boole
 /** Whether the unit must leave its initial node. */
 export function mustLeave({ misplaced }: Problem, unit: number): boolean {
   return at(misplaced, unit) > 0;
+}
+
+/** Whether the unit must leave its initial node because that node is drained. */
+export function isOnDrainedNode(problem: Problem, unit: number): boolean {
+  return mustLeave(problem, unit) && problem.isCounted[at(problem.origin, unit)] !== true;
 }
 
 /**

@@ -13,10 +13,7 @@ export interface CountedRule {
   readonly counts: Int16Array;
 }
 
-/**
- * Counts each rule's guests by domain. `place` holds the node of each unit (a group of guests that migrate
- * together).
- */
+/** Counts each rule's guests by domain. `place` holds the node of each unit. */
 export function countRules({ rules, ofUnit }: RuleGroup, place: Int16Array): CountedRules {
   const counted = rules.map((rule) => ({ rule, counts: Int16Array.from(rule.fixed) }));
   for (const { rule, counts } of counted) {
@@ -55,10 +52,12 @@ export function countBroken({ rule, counts }: CountedRule): number {
   return rule.behavior.countBroken(counts, rule.maxSkew);
 }
 
-/**
- * Returns the sum of `brokenChange` over the unit's rules. Only rules that the search should fix
- * (`Rule.restore`) are included.
- */
+/** Returns the sum of `countBroken` over the rules that the search should fix (`Rule.restore`). */
+export function totalViolations({ rules }: CountedRules): number {
+  return rules.reduce((total, counted) => total + (counted.rule.restore ? countBroken(counted) : 0), 0);
+}
+
+/** Returns the change in `totalViolations` if the unit moves between two nodes. */
 export function totalViolationChange(
   { rules, ofUnit }: CountedRules,
   unit: number,

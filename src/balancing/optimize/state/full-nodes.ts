@@ -1,10 +1,16 @@
 import type { FullNode } from '../../model/plan.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 import { EPSILON } from './spread.ts';
 
 /** The number of half percentage points in 100 %. */
 export const HALF_POINTS = 200;
+
+/** Rounds an excess of utilisation up to half percentage points. It is 0 if there is no excess. */
+export function halfPoints(excess: number): number {
+  return excess > EPSILON ? Math.ceil(excess * HALF_POINTS - EPSILON) : 0;
+}
 
 /**
  * Returns how far the nodes exceed their usage thresholds (`relieveAbove`), summed over all nodes. The result
@@ -24,13 +30,12 @@ function overfullWith(
   slot: number,
   less: number,
 ): number {
-  const beyond = (at(used, slot) - less - at(threshold, slot)) / at(capacity, slot);
-  return beyond > EPSILON ? Math.ceil(beyond * HALF_POINTS - EPSILON) : 0;
+  return halfPoints((at(used, slot) - less - at(threshold, slot)) / at(capacity, slot));
 }
 
 /**
- * Returns how much moving a unit (a group of guests that migrate together) off its node would reduce that
- * node's usage above the thresholds. The result is in half percentage points.
+ * Returns how much moving a unit off its node would reduce that node's usage above the thresholds. The result
+ * is in half percentage points.
  */
 export function relievedBy(assignment: Assignment, unit: number): number {
   const { problem, place } = assignment;
@@ -44,20 +49,18 @@ export function relievedBy(assignment: Assignment, unit: number): number {
   return sum;
 }
 
-/** Returns the nodes above their thresholds, in the format of `Plan.fullNodes`. */
-export function fullNodes({ problem, used }: Assignment): readonly FullNode[] {
+/** Returns an entry of `Plan.fullNodes` for each resource in which the node is above its threshold. */
+export function fullResources({ problem, used }: Assignment, node: number): readonly FullNode[] {
   const { nodes, resources, threshold, capacity, pressure } = problem;
-  return nodes.flatMap(({ name }, node) =>
-    resources.flatMap((resource, position) => {
-      const slot = node * resources.length + position;
-      const usedShare = at(used, slot) / at(capacity, slot);
-      const relieveAbove = at(threshold, slot) / at(capacity, slot);
-      if (usedShare <= relieveAbove + EPSILON) return [];
-      const excess = pressure[slot];
-      const why = excess?.needsRelief && { pressure: { share: excess.share, limit: excess.limit } };
-      return [{ name, resource: resource.name, usedShare, relieveAbove, ...why }];
-    }),
-  );
+  return resources.flatMap(({ name: resource }, position) => {
+    const slot = slotOf(problem, node, position);
+    const usedShare = at(used, slot) / at(capacity, slot);
+    const relieveAbove = at(threshold, slot) / at(capacity, slot);
+    if (usedShare <= relieveAbove + EPSILON) return [];
+    const excess = pressure[slot];
+    const why = excess?.needsRelief && { pressure: { share: excess.share, limit: excess.limit } };
+    return [{ name: nodes[node]?.name ?? '', resource, usedShare, relieveAbove, ...why }];
+  });
 }
 
 /**
@@ -84,4 +87,23 @@ export function isFromFullNode(
 ): boolean {
   const first = at(origin, unit) * resources.length;
   return resources.some((_, resource) => at(used, first + resource) > at(threshold, first + resource));
+}
+
+/** Returns how full the node's memory is if `freeBytes` are available to guests (see `MemoryBudget.free`). */
+export function memoryShare({ nodes, memoryBudget }: Problem, node: number, freeBytes: number): number {
+  return 1 - (freeBytes + at(memoryBudget.reserved, node)) / (nodes[node]?.stats.memoryTotalBytes ?? 1);
+}
+
+/**
+ * Whether a migration for the load may leave its target with only `freeBytes` available. It must not leave
+ * the target nearly out of memory, unless the source or the target was at least as full before the plan.
+ */
+export function leavesHeadroom(
+  problem: Problem,
+  { source, target }: { readonly source: number; readonly target: number },
+  freeBytes: number,
+): boolean {
+  const before = (node: number) => memoryShare(problem, node, at(problem.memoryBudget.free, node));
+  const after = memoryShare(problem, target, freeBytes);
+  return after <= problem.tightMemory || after <= before(source) || after <= before(target);
 }

@@ -1,6 +1,7 @@
-import type { Problem } from '../problem/problem.ts';
+import { sumBy } from '../../../lib/collections.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import type { Assignment } from './assignment.ts';
+import { type Assignment, isOnDrainedNode } from './assignment.ts';
 
 /**
  * The desired load range of each node. For each resource, every node's utilisation should be between `level`
@@ -94,26 +95,17 @@ function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoa
 }
 
 /** Returns the load that must move from drained nodes to the others. */
-function leavingDemand(
-  { isCounted, misplaced, origin, demand, resources }: Problem,
-  resource: number,
-): number {
-  let sum = 0;
-  for (let unit = 0; unit < origin.length; unit += 1) {
-    if (at(misplaced, unit) === 0 || isCounted[at(origin, unit)] === true) continue;
-    sum += at(demand, unit * resources.length + resource);
-  }
-  return sum;
+function leavingDemand(problem: Problem, resource: number): number {
+  const leaving = [...problem.units.keys()].filter((unit) => isOnDrainedNode(problem, unit));
+  return sumBy(leaving, (unit) => at(problem.demand, slotOf(problem, unit, resource)));
 }
 
-function countedSum({ isCounted, resources }: Problem, values: Float64Array, resource: number): number {
-  return isCounted.reduce(
-    (sum, counted, node) => (counted ? sum + at(values, node * resources.length + resource) : sum),
-    0,
-  );
+function countedSum(problem: Problem, values: Float64Array, resource: number): number {
+  const counted = [...problem.nodes.keys()].filter((node) => problem.isCounted[node]);
+  return sumBy(counted, (node) => at(values, slotOf(problem, node, resource)));
 }
 
-function targetSpreadOf({ resources }: Problem, resource: number): number {
+export function targetSpreadOf({ resources }: Problem, resource: number): number {
   return resources[resource]?.targetSpread ?? 0;
 }
 
@@ -137,8 +129,8 @@ export function totalPenalty(balancing: BalancingState): number {
 }
 
 /**
- * Returns the penalty that a node would have after a unit (a group of guests that migrate together) arrives
- * or leaves. `times` is 1 for an arrival and -1 for a departure.
+ * Returns the penalty that a node would have after a unit arrives or leaves. `times` is 1 for an arrival and
+ * -1 for a departure.
  */
 export function penaltyWith(
   { assignment: { problem, used }, goal: { low, high, weight } }: BalancingState,

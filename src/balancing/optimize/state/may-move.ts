@@ -3,15 +3,14 @@ import { hasDiskSpace } from '../problem/copied-disks.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
-import { isFromFullNode, staysWithinThresholds } from './full-nodes.ts';
-import { leavesHeadroom } from './memory-headroom.ts';
+import { isFromFullNode, leavesHeadroom, staysWithinThresholds } from './full-nodes.ts';
 
 /** The rounding tolerance for memory amounts, which accumulate floating-point errors. */
 const SLACK_BYTES = 1;
 
 /**
- * Whether the search may assign a unit (a group of guests that migrate together) to the target node. Affinity
- * rules are not checked here. `mayMigrate` checks them later, when the migrations are ordered.
+ * Whether the search may assign a unit to the target node. Affinity rules are not checked here. `mayMigrate`
+ * checks them later, when the migrations are ordered.
  */
 export function mayMoveUnit(assignment: Assignment, unit: number, target: number): boolean {
   const { problem, free, place } = assignment;
@@ -133,13 +132,9 @@ export function mayMigrateGivenRoom(reached: Assignment, unit: number, target: n
 }
 
 /** Whether the node has enough memory for the unit. Stopped guests need none, so they always fit. */
-function hasFreeMemory(
-  { problem: { memoryBudget }, free }: Assignment,
-  unit: number,
-  target: number,
-): boolean {
-  const demand = at(memoryBudget.demand, unit);
-  return at(free, target) >= demand || (demand === 0 && memoryBudget.stopped[unit] === true);
+function hasFreeMemory({ problem, free }: Assignment, unit: number, target: number): boolean {
+  const demand = at(problem.memoryBudget.demand, unit);
+  return at(free, target) >= demand || (demand === 0 && problem.memoryBudget.stopped[unit] === true);
 }
 
 /** Whether all required anti-affinity and Spread rules allow the unit on the target. */

@@ -1,16 +1,14 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
-import type { CountedResource, Problem } from '../problem/problem.ts';
+import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
-import { countBroken } from './counted-rules.ts';
-import { HALF_POINTS, overfullOf } from './full-nodes.ts';
+import { totalViolations } from './counted-rules.ts';
+import { HALF_POINTS, halfPoints, overfullOf } from './full-nodes.ts';
 import { EPSILON, ignoresSpreads, spreadOf } from './spread.ts';
 
 /**
  * The score of an assignment of guests to nodes. Scores are compared field by field in the order below, and
  * lower is better.
- *
- * The spread of a resource is the difference between the highest and the lowest node utilisation.
  */
 export interface Score {
   /** The number of guests that must leave their node or that break required rules. */
@@ -39,16 +37,13 @@ export interface Score {
 const CEILING_PENALTY = 1_000_000;
 
 export function scoreOf(assignment: Assignment): Score {
-  const excess = excessOf(assignment, ({ targetSpread }) => targetSpread);
+  const excess = excessOf(assignment);
   return {
     unmet: assignment.unmet,
     overfull: overfullOf(assignment),
     overcommitted: overcommittedOf(assignment),
     intolerable: excess === 0 ? 0 : intolerableOf(assignment),
-    unpreferred: assignment.rules.preferred.rules.reduce(
-      (sum, counted) => sum + (counted.rule.restore ? countBroken(counted) : 0),
-      0,
-    ),
+    unpreferred: totalViolations(assignment.rules.preferred),
     excess,
     cost: assignment.cost,
   };
@@ -104,7 +99,7 @@ function overcommittedOf({ problem: { isCounted }, uncommittedBytes, uncommitted
 
 /** Whether no node is too full and no spread exceeds its target. */
 export function isWithinTargets(assignment: Assignment): boolean {
-  return overfullOf(assignment) === 0 && excessOf(assignment, ({ targetSpread }) => targetSpread) === 0;
+  return overfullOf(assignment) === 0 && excessOf(assignment) === 0;
 }
 
 /**
@@ -115,17 +110,16 @@ export function isTolerable(assignment: Assignment): boolean {
 }
 
 function intolerableOf(assignment: Assignment): number {
-  return excessOf(assignment, ({ targetSpread }) => Math.max(targetSpread, assignment.problem.tolerance));
+  return excessOf(assignment, assignment.problem.tolerance);
 }
 
-function excessOf(assignment: Assignment, limitOf: (resource: CountedResource) => number): number {
+/** Returns how far the spreads exceed both their `targetSpread` and `accepted`. */
+function excessOf(assignment: Assignment, accepted = Number.NEGATIVE_INFINITY): number {
   const { resources, ceiling } = assignment.problem;
   if (ignoresSpreads(assignment)) return 0;
-  return resources.reduce((sum, counted, resource) => {
+  return resources.reduce((sum, { targetSpread }, resource) => {
     const spread = spreadOf(assignment, resource);
-    const beyond = spread - limitOf(counted);
-    if (beyond <= EPSILON) return sum;
-    const wider = spread > ceiling + EPSILON ? CEILING_PENALTY : 0;
-    return sum + wider + Math.ceil(beyond * HALF_POINTS - EPSILON);
+    const beyond = halfPoints(spread - Math.max(targetSpread, accepted));
+    return sum + beyond + (beyond > 0 && spread > ceiling + EPSILON ? CEILING_PENALTY : 0);
   }, 0);
 }

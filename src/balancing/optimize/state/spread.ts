@@ -1,5 +1,6 @@
 import { comparedNodeLoad } from '../../load/load.ts';
-import type { BalanceSettings, Imbalance, ResourceSpread } from '../../model/plan.ts';
+import type { BalanceSettings, Imbalance, Utilization } from '../../model/plan.ts';
+import { resourceIndex, slotOf } from '../problem/problem.ts';
 import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
@@ -7,10 +8,7 @@ import type { Assignment } from './assignment.ts';
 /** The tolerance for floating-point errors when utilisations are compared. */
 export const EPSILON = 1e-9;
 
-/**
- * Returns the spread of a resource: the difference between the highest and the lowest node utilisation.
- * Drained nodes are ignored.
- */
+/** Returns the spread of a resource. Drained nodes are ignored. */
 export function spreadOf({ problem, used }: Assignment, resource: number): number {
   const { capacity, isCounted, resources } = problem;
   let highest = Number.NEGATIVE_INFINITY;
@@ -36,29 +34,34 @@ function isIdle({ problem, used }: Assignment): boolean {
   if (ignoreBelow === 0) return false;
   const isBelow = (slot: number) => at(used, slot) < ignoreBelow * at(capacity, slot);
   return isCounted.every(
-    (counted, node) =>
-      !counted || resources.every((_, resource) => isBelow(node * resources.length + resource)),
+    (counted, node) => !counted || resources.every((_, resource) => isBelow(slotOf(problem, node, resource))),
   );
 }
 
 /** Returns the node's utilisation of each resource. */
 export function utilizationOf({ problem, used }: Assignment, node: number): readonly number[] {
   return problem.resources.map((_, resource) => {
-    const slot = node * problem.resources.length + resource;
+    const slot = slotOf(problem, node, resource);
     return Math.max(0, at(used, slot)) / at(problem.capacity, slot);
   });
+}
+
+/** Returns the node's utilisation as a plan reports it. A resource whose weight is 0 has none. */
+export function usedSharesOf(assignment: Assignment, node: number): Utilization {
+  const fractions = utilizationOf(assignment, node);
+  return {
+    cpuUsedShare: fractions[resourceIndex(assignment.problem, 'cpu')],
+    memoryUsedShare: fractions[resourceIndex(assignment.problem, 'memory')],
+  };
 }
 
 /** Returns the imbalance as Optimize measures it: the largest spread of any weighted resource. */
 export function spreadImbalance(assignment: Assignment): Imbalance {
   const { problem } = assignment;
-  const resources: ResourceSpread[] = problem.resources.map(({ name }, resource) => ({
-    name,
-    spread: spreadOf(assignment, resource),
-  }));
+  const resources = problem.resources.map(({ name }, each) => ({ name, spread: spreadOf(assignment, each) }));
   const counted = problem.isCounted.filter((counts) => counts).length;
   return {
-    value: counted < 2 ? undefined : resources.reduce((most, { spread }) => Math.max(most, spread), 0),
+    value: counted < 2 ? undefined : Math.max(0, ...resources.map(({ spread }) => spread)),
     tolerance: problem.tolerance,
     mean: undefined,
     deviation: undefined,
@@ -71,6 +74,11 @@ export function searchedImbalance(assignment: Assignment): Imbalance {
   const all = spreadImbalance(assignment);
   const resources = all.resources.filter((_, position) => !assignment.problem.resources[position]?.isIgnored);
   return { ...all, resources, value: all.value && Math.max(0, ...resources.map(({ spread }) => spread)) };
+}
+
+/** Returns the spread above which the load is evened out. It is lower while an earlier plan is continued. */
+export function balancingThreshold({ continues, targetSpread, tolerance }: BalanceSettings): number {
+  return continues ? targetSpread : tolerance;
 }
 
 export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {

@@ -11,24 +11,23 @@ interface Bounds {
 }
 
 /**
- * How many of the largest units (groups of guests that migrate together) are treated as indivisible. A single
- * large unit can make an even distribution impossible.
+ * How many of the largest units are treated as indivisible. A single large unit can make an even distribution
+ * impossible.
  */
 const INDIVISIBLE_UNITS = 3;
 const BISECTIONS = 30;
+/** The margin above the smallest spread. Perfect balance takes many migrations, and any load change undoes it. */
+const SLACK = 0.005;
 
 /**
- * Returns a lower bound for the spread (highest minus lowest node utilisation) that any plan can reach.
- * Movable load is treated as freely divisible, except for the largest units. The bound also accounts for
- * immovable guests and for nodes that accept no guests.
- *
- * @param counts Whether each node counts towards the spread.
- * @param mayReceive Whether each node accepts guests.
- * @param origin The node of each unit.
+ * Returns the lowest spread that is worth aiming for: slightly above a lower bound for any plan. Movable load is
+ * treated as freely divisible, except for the largest units. The bound also accounts for immovable guests and
+ * for nodes that accept no guests.
+ * The other parameters are fields of `Problem`.
  */
-export function smallestSpread(
+export function reachableSpread(
   { capacity, used, demand }: Pick<ResourceLoad, 'capacity' | 'used' | 'demand'>,
-  counts: readonly boolean[],
+  isCounted: readonly boolean[],
   mayReceive: readonly boolean[],
   origin: Int16Array,
 ): number {
@@ -39,7 +38,7 @@ export function smallestSpread(
   });
   const bounds: Bounds[] = [];
   let total = 0;
-  counts.forEach((counted, node) => {
+  isCounted.forEach((counted, node) => {
     const [here, leaving] = [at(used, node), at(movable, node)];
     total += counted ? here : leaving;
     if (!counted) return;
@@ -47,10 +46,8 @@ export function smallestSpread(
     bounds.push({ capacity: capacity[node] ?? 1, lowest: Math.max(0, here - leaving), highest });
   });
   const largest = [...demand].sort((left, right) => right - left).slice(0, INDIVISIBLE_UNITS);
-  return largest.reduce(
-    (spread, amount) => Math.max(spread, spreadWith(bounds, total, amount)),
-    spreadAt(bounds, total),
-  );
+  const spreads = largest.map((amount) => spreadWith(bounds, total, amount));
+  return Math.max(spreadAt(bounds, total), ...spreads) + SLACK;
 }
 
 /** Returns the lowest spread if one indivisible unit of the given size is placed on the best node. */
