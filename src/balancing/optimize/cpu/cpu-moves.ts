@@ -39,7 +39,7 @@ export interface Candidate {
 export interface Move extends Candidate, Step {}
 
 /** Moves that only make sense together, in an order that is possible. */
-export type CpuRemedy = readonly (Move & { readonly purpose: string })[];
+export type CpuRemedy = readonly (Move & Required<Pick<Migration, 'purpose'>>)[];
 
 /**
  * Chooses remedies one at a time. `needsOf` lists what should be fixed: strained nodes, or load gaps between

@@ -33,6 +33,7 @@ function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap):
   const minGain = Math.max(problem.minimumGain, minGainFor(gap, problem.tolerance));
   const isTolerable = gap.size <= problem.tolerance;
   const before = gapAfter(gap, undefined);
+  const purpose = { phrase: PURPOSES[gap.period], resource: 'cpu' } as const;
   let best: CpuRemedy | undefined;
   let bestScore = 0;
   for (const { unit, use } of candidatesOn(busy.node)) {
@@ -45,7 +46,7 @@ function bestNarrowing({ assignment, candidatesOn }: CpuState, gap: LastingGap):
     const score = gain / (migrationPrice(problem, unit) + surcharge);
     if (gain < minGain || score <= bestScore || (surcharge > 0 && !justifiesFollowUp)) continue;
     if (!doesNoHarm(assignment, move, gap)) continue;
-    [best, bestScore] = [[{ ...move, purpose: PURPOSES[gap.period] }], score];
+    [best, bestScore] = [[{ ...move, purpose }], score];
   }
   return best;
 }

@@ -58,9 +58,10 @@ function bestRelief(state: CpuState, strained: StrainedNode, maxMoves: number): 
     resource === 'cpu'
       ? `relieves CPU contention on ${name} (${formatPercent(usedShare)} in the last 5m)`
       : `frees memory on ${name} (${formatPercent(usedShare)} used)`;
-  const purposeOf = ({ source }: Move) =>
+  const phraseOf = ({ source }: Move) =>
     source === timeline.node
       ? relief
       : `makes room on ${state.assignment.problem.nodes[source]?.name} for another guest`;
-  return bestExchange(state, strained, maxMoves)?.map((move) => ({ ...move, purpose: purposeOf(move) }));
+  const moves = bestExchange(state, strained, maxMoves);
+  return moves?.map((move) => ({ ...move, purpose: { phrase: phraseOf(move), resource } }));
 }

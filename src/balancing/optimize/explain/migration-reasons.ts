@@ -35,7 +35,7 @@ export function describeMigrations(
     const purpose =
       describeRepair(before, end, migration) ??
       describeRelief(before, migration) ??
-      migration.purpose ??
+      migration.purpose?.phrase ??
       describePreference(before, end, migration) ??
       (narrowsGap(before, after, migration) ? 'evens out the load' : undefined) ??
       describePreparation(problem, migration, migrations.slice(position + 1));
@@ -141,8 +141,7 @@ function describeMainEffect(
   const [here, there] = [utilizationOf(before, source), utilizationOf(before, target)];
   const gaps = here.map((fraction, resource) => fraction - (there[resource] ?? 0));
   const [full] = fullResources(before, source);
-  // Only the migrations for CPU load bring their own purpose.
-  const position = resourceIndex(before.problem, full?.resource ?? (purpose ? 'cpu' : undefined));
+  const position = resourceIndex(before.problem, full?.resource ?? purpose?.resource);
   const main = position < 0 ? gaps.indexOf(Math.max(...gaps)) : position;
   const change = changeText(here[main] ?? 0, utilizationOf(after, source)[main] ?? 0);
   return `${capitalize(RESOURCE_NAMES[resources[main]?.name ?? 'memory'])} of ${nodes[source]?.name}: ${change}.`;

@@ -1,4 +1,5 @@
 import { ascending, sumBy } from '../../../lib/collections.ts';
+import type { Resource } from '../../model/plan.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
@@ -18,10 +19,8 @@ export interface Step {
 export interface Migration extends Step {
   /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
   readonly detour: boolean;
-  /**
-   * The reason to show to the user. It is only set if the nodes' average loads do not explain the migration.
-   */
-  readonly purpose?: string;
+  /** What the migration is for. It is only set if the nodes' average loads do not explain it. */
+  readonly purpose?: { readonly phrase: string; readonly resource: Resource };
 }
 
 export interface MigrationOrder {

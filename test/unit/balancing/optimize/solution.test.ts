@@ -42,6 +42,22 @@ describe('Optimize with an incomplete CPU history', () => {
   });
 });
 
+describe('Optimize with a node that is nearly out of memory, but below relieveAbove', () => {
+  it('gives the memory of that node as the evidence for its relief', () => {
+    const cluster = loaded(['a', 'b'], [vm(100, 'a', 5, 0.1), vm(101, 'a', 86, 0.1), vm(102, 'b', 76, 0.1)]);
+    const wanted = settings({
+      ...DEFAULTS,
+      relievesTightMemory: true,
+      relieveAbove: { cpu: 1, memory: 0.92 },
+    });
+    const { migrations } = makePlan({ ...cluster, cpuHistory: steadyCpuHistory(cluster) }, wanted);
+
+    expect(migrations.map(({ purpose, evidence }) => [purpose, evidence])).to.deep.equal([
+      ['Frees memory on a (91.0% used).', 'Memory of a: 91.0% to 86.0%.'],
+    ]);
+  });
+});
+
 describe('Optimize when its time runs out', () => {
   const guestsOn = (nodes: readonly string[], each: number) =>
     nodes.flatMap((node, position) =>
