@@ -4,7 +4,7 @@ import { REBOOT } from '../api/resource.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
-import { clusterKeyOf } from '../resources/cluster-key.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
 import { cleanUp, clusterOfReboot, requeueOf } from './clean-up.ts';
 import { isReleaseOverdue, type ReleaseFailure } from './drain/release-hold.ts';
 import { hasOpenReboot, needsCleanup } from './state/hold.ts';

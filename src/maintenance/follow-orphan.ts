@@ -5,8 +5,8 @@ import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/co
 import { present } from '../lib/text/listing.ts';
 import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
 import { NO_CLUSTER, parseLock } from '../proxmox/nodes/reboot-lock.ts';
-import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
 import { orphanContext } from './base-context.ts';
 import { cleanUp, clusterOfReboot, describeLeftovers, requeueOf } from './clean-up.ts';
 import { checkpointOf, parseCheckpoint } from './state/checkpoint.ts';

@@ -1,7 +1,7 @@
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { OperatorError } from '../lib/errors.ts';
-import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../resources/kinds.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
 import type { ClusterDirectory, ReachableCluster } from './cluster-directory.ts';
 
 /** Finds the Proxmox cluster that a BalancePolicy or a NodeMaintenance refers to. */

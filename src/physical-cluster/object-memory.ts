@@ -1,6 +1,7 @@
 import { createMigrationMemory } from '../migrations/migration-memory.ts';
 import type { PolicyMemory } from '../policy/evaluation/evaluation-context.ts';
 import { createReportCache, type ReportCache } from '../resources/report-writer.ts';
+import { type Peer, peerKey } from './peers.ts';
 
 /** What the operator knows about a cluster without a request. If it changes, a policy's status is outdated. */
 export interface Situation {
@@ -25,8 +26,10 @@ export type ObjectMemories = ReturnType<typeof createObjectMemories>;
 export function createObjectMemories() {
   const memories = new Map<string, { readonly uid: string; readonly memory: ObjectMemory }>();
   return {
-    /** Returns the state of the object with this key and UID. A recreated object gets a new state. */
-    of(key: string, uid: string): ObjectMemory {
+    /** Returns the object's state. A recreated object gets a new state. */
+    of(peer: Peer): ObjectMemory {
+      const key = peerKey(peer);
+      const { uid } = peer.metadata;
       const known = memories.get(key);
       if (known?.uid === uid) return known.memory;
       const memory = { ...createMigrationMemory(), reports: createReportCache() };

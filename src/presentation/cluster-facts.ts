@@ -1,6 +1,6 @@
 import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
-import { clusterKeyOf } from '../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
 import type { ReportFacts } from '../resources/report-coverage.ts';
 
 /** A policy's spec and status. The metadata is missing if the plan was made without Kubernetes. */

@@ -1,3 +1,4 @@
+import { findCondition } from '../api/condition-updates.ts';
 import { CONDITION_TYPES } from '../api/conditions.ts';
 import type { BalancePolicy } from '../api/generated/balance-policy.ts';
 import type { GuestReport } from '../api/generated/guest-report.ts';
@@ -12,7 +13,7 @@ import { type Fields, fieldsOf, isRecord, listOf } from '../lib/fields.ts';
 import { type ToolOwnership, toolOwnership } from './deployment-tools.ts';
 import { type OwnerlessRule, ownerlessRules } from './ownerless-rules.ts';
 
-/** The kinds that the controllers read and write. */
+/** The kinds that the controllers read and write, and their stored objects. */
 
 /** A kind in our own API group. */
 export type OwnKind = ResourceKind & { readonly apiVersion: typeof API_VERSION };
@@ -71,4 +72,20 @@ function withoutOwnerlessRules(policy: Fields): Fields {
   const placement = fieldsOf(spec.placement);
   const rules = listOf(placement.rules).filter((_, index) => !ownerless.some((rule) => rule.index === index));
   return { ...policy, spec: { ...spec, placement: { ...placement, rules } }, ownerlessRules: ownerless };
+}
+
+/** Returns the object key of the PveCluster that a policy or maintenance refers to. */
+export function clusterKeyOf({ metadata, spec }: StoredPolicy | StoredMaintenance): string {
+  return `${metadata.namespace}/${spec.clusterRef.name}`;
+}
+
+/**
+ * Whether a PveCluster has both `Ready` and `IdentityProven`. An older PveCluster needs both conditions to
+ * take precedence over a PveCluster in another namespace. Without this rule, anyone with a Proxmox login,
+ * even a revoked login, could lock out the Proxmox cluster's rightful owner.
+ */
+export function isInUse({ status }: StoredCluster): boolean {
+  return (['IdentityProven', 'Ready'] as const).every(
+    (type) => findCondition(status?.conditions, type)?.status === 'True',
+  );
 }

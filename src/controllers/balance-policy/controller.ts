@@ -1,5 +1,5 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';

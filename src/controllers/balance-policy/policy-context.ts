@@ -17,7 +17,7 @@ import type { EvaluationContext, PolicyHost } from '../../policy/evaluation/eval
 import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
 import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';

@@ -52,13 +52,13 @@ export async function reconcilePolicy(
   const { client, memories, clusterLocks, events, observers, clusters } = services;
   const { namespace, name } = parseKey(key);
   const policy = await client.get<StoredPolicy>(BALANCE_POLICIES, namespace, name, signal);
-  const own = peerKeyOf('BalancePolicy', key);
   if (!policy || isDeletedAndIdle(policy)) {
+    const own = peerKeyOf('BalancePolicy', key);
     memories.forget(own);
     clusterLocks.release(own);
     return { kind: 'Done' };
   }
-  const memory = memories.of(own, policy.metadata.uid);
+  const memory = memories.of(policy);
   const record = createPolicyRecord(policy, memory, services, context);
   const announcer = createPolicyAnnouncer((event) => events.record(policy, event), logger);
   const announce = withObserver(announcer, policy.metadata, observers?.migrations);

@@ -9,7 +9,7 @@ import {
   maySetForeignZone,
   NODE_LABELS,
 } from '../../kubernetes-nodes/model/node-labels.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 
 /** The poll interval for labelled nodes, short enough to update a label seconds after a migration. */
 const LABEL_POLL_MS = 5_000;

@@ -3,7 +3,7 @@ import { isOperatorError } from '../../lib/errors.ts';
 import { adoptOrphan } from '../../maintenance/follow-orphan.ts';
 import { handOverMaintenances } from '../../maintenance/hand-over.ts';
 import { maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';

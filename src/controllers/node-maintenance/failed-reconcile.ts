@@ -30,11 +30,10 @@ export async function storeFailedReconcile(
 ): Promise<ReconcileResult> {
   const { record, memory, clock, announce, clusters, graceSignal } = context;
   const { spec, metadata } = record.object;
-  const own = peerKey(record.object);
-  const runMemory = context.memories.of(own, metadata.uid);
+  const runMemory = context.memories.of(record.object);
   const rebooting = rebootingNode(record.status);
   dropRun({ memory: runMemory, announce }, messageOf(error));
-  if (!rebooting) context.clusterLocks.release(own);
+  if (!rebooting) context.clusterLocks.release(peerKey(record.object));
   memory.failingSince ??= clock.monotonic();
   const shouldRelease = isSuspended(record.object) || isOperatorError(error, 'ClusterNotFound');
   // Release the reboot lock and cordons with `graceSignal`, because the reconcile's own signal is already

@@ -21,9 +21,7 @@ import {
   hasUnprobedClusters,
   REQUEUE_UNTIL_PROBED,
 } from '../../physical-cluster/find-cluster.ts';
-import { peerKeyOf } from '../../physical-cluster/peers.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
+import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
 import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 
@@ -53,15 +51,13 @@ export async function reconcileMaintenance(
   }
   memory.hasGivenUp = false;
   memory.stalledSince = undefined;
-  const { uid } = object.metadata;
   const shared = objectContext(object, options, context);
   const { record } = shared;
   const reboots = rebootingNode(record.status) !== undefined;
   if (object.metadata.deletionTimestamp !== undefined) return await finishDeletion(shared);
   const isHolding = reboots || record.status.hold !== undefined;
   await record.setFinalizer(REBOOT, isHolding && !options.isNamespaced);
-  const own = peerKeyOf('NodeMaintenance', key);
-  const runMemory = options.memories.of(own, uid);
+  const runMemory = options.memories.of(object);
   return await runReconcile(context, record, {
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {

@@ -2,8 +2,8 @@ import { APPROVE, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */

@@ -15,7 +15,7 @@ import { findOwnPod } from '../../kubernetes-nodes/drain/outage-facts.ts';
 import { heldBy } from '../../kubernetes-nodes/drain/release-nodes.ts';
 import { describeNode, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';

@@ -19,7 +19,7 @@ import {
 } from '../../kubernetes-nodes/drain/shutdown-targets.ts';
 import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { descending } from '../../lib/collections.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { entryOf } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';

@@ -15,12 +15,12 @@ import type { Displacement, MigrationRecord } from '../../migrations/record/migr
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import { migrationsOf, peerKey, peersOf } from '../../physical-cluster/peers.ts';
+import { migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from '../state/maintenance-context.ts';
 import { activeNode } from '../state/node-entries.ts';
 import {
@@ -62,7 +62,7 @@ export function createMaintenanceContext(
       store: (change) => record.store(withoutPolicyFields(change)),
       storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
     },
-    memory: memories.of(peerKey(record.object), record.object.metadata.uid),
+    memory: memories.of(record.object),
     limits: () =>
       migrationLimits({
         migration: policySpecOf(context).migration,
@@ -112,7 +112,7 @@ function settingsDigest(context: SpecContext): string {
 
 /** The maintenance's own entries come first, so that they count before those of other maintenances. */
 export function knownDisplacements({ migrations }: MaintenanceContext): readonly Displacement[] {
-  return [...(migrations.record.status.displaced ?? []), ...(migrations.others().displaced ?? [])];
+  return [...(migrations.record.status.displaced ?? []), ...migrations.others().displaced];
 }
 
 /**

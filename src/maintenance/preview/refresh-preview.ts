@@ -124,9 +124,5 @@ function previewPlanning({ proxmox, planner, clock, record, signal }: Maintenanc
     refreshExaminations: () => undefined,
     readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
   };
-  const tenant = record.object.metadata.namespace;
-  return {
-    ...commandPlanning({ proxmox: source, clock, signal }, planner),
-    makePlan: (cluster, settings) => planner.makePlan(cluster, settings, { tenant, signal }),
-  };
+  return commandPlanning({ proxmox: source, clock, signal }, planner, record.object.metadata.namespace);
 }

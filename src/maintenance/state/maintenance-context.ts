@@ -2,7 +2,6 @@ import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/gener
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { NodeAccess } from '../../kubernetes-nodes/access/node-access.ts';
 import type { KnownNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
-import type { Clock } from '../../lib/clock.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Leadership, MigrationContext } from '../../migrations/migration-context.ts';
 import type { ClusterLocks } from '../../physical-cluster/cluster-locks.ts';
@@ -11,28 +10,21 @@ import type { ObjectMemories } from '../../physical-cluster/object-memory.ts';
 import type { Peers } from '../../physical-cluster/peers.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import { specDuration } from '../../policy/settings.ts';
-import type { ControllerClient } from '../../resources/controller-client.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import type { StatusRecord } from '../../resources/status-record.ts';
+import type { RecordServices, StatusRecord } from '../../resources/status-record.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
 
 /** What a maintenance needs from the operator's process. */
-export interface MaintenanceServices {
-  readonly client: ControllerClient;
+export interface MaintenanceServices extends RecordServices {
   readonly events: EventRecorder;
-  readonly clock: Clock;
-  /** Returns a random number in [0, 1). */
-  readonly random: () => number;
   readonly clusters: ClusterSource;
   readonly memories: ObjectMemories;
   readonly clusterLocks: ClusterLocks;
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;
-  /** Aborted when the shutdown grace period ends, so it outlasts the reconcile's own signal. */
-  readonly graceSignal: AbortSignal;
   readonly maintenanceMemories: MaintenanceMemories;
   readonly checkpoints: CheckpointStore;
   /**

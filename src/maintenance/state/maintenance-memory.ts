@@ -1,8 +1,8 @@
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { LeavingGuest } from './next-step.ts';
 import { isRebootUnfinished } from './node-entries.ts';
 

@@ -4,7 +4,7 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isLockOf, parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
-import { clusterKeyOf } from '../../resources/cluster-key.ts';
+import { clusterKeyOf } from '../../resources/kinds.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { recoverHold } from './hold.ts';
 import { type BaseMaintenanceContext, type MaintenanceContext, timeoutOf } from './maintenance-context.ts';

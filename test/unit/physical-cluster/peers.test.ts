@@ -5,8 +5,8 @@ import { createClusterDirectory } from '../../../src/physical-cluster/cluster-di
 import { createClusterLocks } from '../../../src/physical-cluster/cluster-locks.ts';
 import { type Peer, peerKey, peersOf } from '../../../src/physical-cluster/peers.ts';
 import type { ClusterIdentity } from '../../../src/proxmox/access/identity.ts';
-import { clusterKeyOf } from '../../../src/resources/cluster-key.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
+import { clusterKeyOf } from '../../../src/resources/kinds.ts';
 import { policySpec } from '../../support/policies/policy-spec.ts';
 import { createFakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';

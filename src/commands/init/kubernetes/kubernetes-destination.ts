@@ -5,8 +5,13 @@ import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
-import { isInUse } from '../../../resources/cluster-in-use.ts';
-import { BALANCE_POLICIES, PVE_CLUSTERS, SECRETS, type StoredCluster } from '../../../resources/kinds.ts';
+import {
+  BALANCE_POLICIES,
+  isInUse,
+  PVE_CLUSTERS,
+  SECRETS,
+  type StoredCluster,
+} from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
 import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
 import { printSection, report } from '../progress.ts';
