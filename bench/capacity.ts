@@ -30,7 +30,7 @@ async function measure(nodes: number, guests: number): Promise<string[]> {
   const { cluster } = await readInventory(reader);
   const look = () => assessFailover(buildFailoverModel(cluster, settings), singleNodes(cluster)).verdicts;
   const lookMs = cpuMsOf(look);
-  const planMs = cpuMsOf(() => makePlan(cluster, settings, { shouldStop: cpuTimeLimit(PLANNING_CPU_MS) }));
+  const planMs = cpuMsOf(() => makePlan(cluster, settings, cpuTimeLimit(PLANNING_CPU_MS)));
   const survived = look().filter(({ unplaced }) => unplaced.length === 0).length;
   return [nodes, guests, Math.round(planMs), Math.round(lookMs), survived].map(String);
 }

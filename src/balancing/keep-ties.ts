@@ -5,14 +5,16 @@ import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
 import { countBrokenTies, privateNetworksOf } from './constraints/node-ties.ts';
 import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
+import { isOpen } from './model/exclusions.ts';
 import { byVmid, compareNames } from './model/order.ts';
+import type { PlacementRule } from './model/placement.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
 import { ignoreTiesTerm } from './model/setting-terms.ts';
 import type { TimeCheck } from './optimize/state/search-context.ts';
 import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
 
 /**
- * Limits the targets of tied guests, so that a drain does the least harm
+ * Limits the targets of tied guests, so that a drain does the least harm, and takes them home afterwards
  * (docs/development/decisions/node-ties.md).
  */
 
@@ -263,4 +265,27 @@ function withStayingGroups(plan: Plan, limits: readonly Limit[], index: ClusterI
       explained.set(guest.vmid, skippedGuest(guest, bound.length > 0 ? 'TiedToNode' : 'NoRoom', reason));
   }
   return { ...plan, skipped: plan.skipped.map((guest) => explained.get(guest.vmid) ?? guest) };
+}
+
+/**
+ * Adds the rules with which Optimize takes displaced guests home. Such a rule is required, so that balance
+ * never outweighs it. It is only preferred for a guest that has other rules, which it must not contradict.
+ */
+export function withHomeRules(cluster: Cluster, settings: BalanceSettings): BalanceSettings {
+  if (!settings.takesGuestsHome || settings.strategy !== 'Optimize') return settings;
+  const displaced = cluster.guests.filter(
+    ({ homeNode, status }) => homeNode !== undefined && status === 'running',
+  );
+  if (displaced.length === 0) return settings;
+  const index = indexCluster(cluster, settings);
+  const rules = displaced.flatMap(({ vmid, homeNode = '' }): readonly PlacementRule[] => {
+    if (index.node(homeNode)?.availability !== 'Online' || !isOpen(homeNode, settings)) return [];
+    const guests = { vmids: [vmid], tags: [], pools: [] };
+    const enforcement = index.hasRules(vmid) ? 'Preferred' : 'Required';
+    return [{ name: `${vmid}-is-tied-to-${homeNode}`, type: 'Pin', guests, nodes: [homeNode], enforcement }];
+  });
+  return {
+    ...settings,
+    placement: { ...settings.placement, rules: [...settings.placement.rules, ...rules] },
+  };
 }

@@ -2,8 +2,7 @@ import { keepFailoverCapacity } from './capacity/keep-capacity.ts';
 import { evaluateNodeLoss } from './capacity/node-loss.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
-import { withHomeRules } from './home-rules.ts';
-import { planKeepingTies } from './keep-ties.ts';
+import { planKeepingTies, withHomeRules } from './keep-ties.ts';
 import { planWithLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { withSwappedMemory } from './load/load.ts';
@@ -29,7 +28,7 @@ const RECHECK_TIME_FRACTION = 0.25;
 export function makePlan(
   cluster: Cluster,
   settings: BalanceSettings,
-  { shouldStop = () => false }: { readonly shouldStop?: TimeCheck } = {},
+  shouldStop: TimeCheck = () => false,
 ): Plan {
   const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
     planWithinDailyLimit(given, wanted, (each, limited) =>

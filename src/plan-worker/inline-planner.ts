@@ -45,7 +45,7 @@ export function createInlinePlanner(clock: Pick<Clock, 'monotonic'>, minCpuMs = 
       hasStopped ||= clock.monotonic() - start >= fraction * timeoutMs && isCpuUsedUp(fraction);
       return hasStopped;
     };
-    const plan = makePlan(cluster, settings, { shouldStop });
+    const plan = makePlan(cluster, settings, shouldStop);
     lastEnd = clock.monotonic();
     budgetMs = Math.max(0, budgetMs - (lastEnd - start));
     return hasStopped ? undefined : plan;

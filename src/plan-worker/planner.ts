@@ -25,11 +25,9 @@ export function createBlockingPlanner(onSearching?: () => void): Planner {
     async makePlan(cluster, settings, { signal }) {
       signal.throwIfAborted();
       const isOutOfTime = cpuTimeLimit(PLANNING_CPU_MS);
-      return makePlan(cluster, settings, {
-        shouldStop(fraction) {
-          onSearching?.();
-          return isOutOfTime(fraction);
-        },
+      return makePlan(cluster, settings, (fraction) => {
+        onSearching?.();
+        return isOutOfTime(fraction);
       });
     },
   };

@@ -26,8 +26,7 @@ function serve(port: NonNullable<typeof parentPort>): void {
   const send = (message: ThreadMessage) => port.postMessage(message);
   port.on('message', ({ cluster, settings }: Task) => {
     try {
-      const shouldStop = cpuTimeLimit(PLANNING_CPU_MS);
-      send({ kind: 'Planned', plan: makePlan(cluster, settings, { shouldStop }) });
+      send({ kind: 'Planned', plan: makePlan(cluster, settings, cpuTimeLimit(PLANNING_CPU_MS)) });
     } catch (error) {
       send({ kind: 'Failed', error });
     }

@@ -11,7 +11,6 @@ import { byVmid } from '../model/order.ts';
 import type { BalanceSettings, NodeRole, Plan, PlanResult } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
-import { imbalanceOf, isBalanced } from './imbalance.ts';
 import { describeMove, describeNoMoves, describeWeights } from './messages.ts';
 import {
   type CslbContext,
@@ -22,7 +21,7 @@ import {
   findStranded,
   isAboveLimit,
 } from './moves.ts';
-import { findParticipants, normalizeWeights, type Participant } from './weight.ts';
+import { findParticipants, imbalanceOf, isBalanced, normalizeWeights, type Participant } from './weight.ts';
 import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
 
 /**

@@ -3,9 +3,8 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { RESOURCE_NAMES } from '../load/load-messages.ts';
 import { describeSlightGain } from '../load/minimum-gain.ts';
 import type { SkippedGuest } from '../model/plan.ts';
-import type { WeightImbalance } from './imbalance.ts';
 import { type CslbContext, type CslbMove, isAboveLimit, limitOf } from './moves.ts';
-import { freeOf, type Participant } from './weight.ts';
+import { freeOf, type Participant, type WeightImbalance } from './weight.ts';
 import type { CslbChoice } from './worthwhile-moves.ts';
 
 /** Explains the choice of guest, source and target. */

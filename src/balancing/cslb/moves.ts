@@ -3,7 +3,6 @@ import { describeTargetBlock, type TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
 import { compareGuests, compareNames } from '../model/order.ts';
 import type { BalanceSettings, SkippedGuest } from '../model/plan.ts';
-import type { WeightImbalance } from './imbalance.ts';
 import {
   cpuMhz,
   freeOf,
@@ -11,6 +10,7 @@ import {
   guestWeight,
   type Participant,
   type ResourceWeights,
+  type WeightImbalance,
 } from './weight.ts';
 
 export interface CslbMove {

@@ -1,7 +1,8 @@
+import { mean, sampleDeviation } from '../load/statistics.ts';
 import { type Guest, type NodeStats, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
 import { byName } from '../model/order.ts';
-import type { BalanceSettings, Resource } from '../model/plan.ts';
+import type { BalanceSettings, Imbalance, Resource } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 
 /** How much CPU and memory each contribute to a weight, which is CSLB's load score. The two add up to 1. */
@@ -155,4 +156,32 @@ export function findParticipants(
     .sort(byName)
     .map((node) => ({ node, load: nodeLoad(node.stats), movable: byNode.get(node.name) ?? [] }));
   return weighNodes(participants, resourceWeights);
+}
+
+/** An imbalance as CSLB measures it. */
+export interface WeightImbalance extends Imbalance {
+  readonly mean: number;
+  readonly deviation: number;
+}
+
+/** Returns the imbalance of the node weights. */
+export function imbalanceOf(
+  nodes: readonly Pick<NodeWeight, 'weight'>[],
+  tolerance: number,
+): WeightImbalance {
+  const weights = nodes.map(({ weight }) => weight);
+  const average = mean(weights);
+  const deviation = sampleDeviation(weights);
+  return {
+    value: weights.length < 2 ? undefined : deviation / average,
+    tolerance,
+    mean: average,
+    deviation,
+    resources: [],
+  };
+}
+
+/** Whether CSLB considers the cluster balanced. Fewer than two nodes are always balanced. */
+export function isBalanced(imbalance: WeightImbalance): boolean {
+  return imbalance.value === undefined || imbalance.mean * imbalance.tolerance > imbalance.deviation;
 }

@@ -2,9 +2,17 @@ import { nodeUtilization } from '../diagnostics/node-assessment.ts';
 import { isBelowMinimumGain } from '../load/minimum-gain.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { PlannedLoad, Resource } from '../model/plan.ts';
-import { imbalanceOf, isBalanced, type WeightImbalance } from './imbalance.ts';
 import { type CslbContext, type CslbMove, chooseMoves, isAboveLimit } from './moves.ts';
-import { cpuMhz, guestCpuMhz, type NodeLoad, type Participant, weighNodes } from './weight.ts';
+import {
+  cpuMhz,
+  guestCpuMhz,
+  imbalanceOf,
+  isBalanced,
+  type NodeLoad,
+  type Participant,
+  type WeightImbalance,
+  weighNodes,
+} from './weight.ts';
 
 /** The moves that CSLB makes. If there are none, the other fields describe the rejected moves. */
 export interface CslbChoice extends Prediction {

@@ -5,7 +5,6 @@ import type { Goal } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { HasTerms } from './setting-terms.ts';
-import type { StrategyAdvice } from './strategy-advice.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
 
@@ -358,4 +357,20 @@ export function withoutMigrations(plan: Plan): Plan {
     evensOut: 'No',
     unmet: { ...plan.unmet, after: plan.unmet.before },
   };
+}
+
+/**
+ * How the strategy Cslb lets a cluster down where Optimize would not.
+ * - `Stuck`: it finds no migration, despite uneven load, a broken rule or an unfinished drain.
+ * - `Lopsided`: its score is even, but memory is not.
+ * - `MovesBack`: it keeps moving guests back to nodes that they have just left.
+ */
+export type StrategyFault = 'Stuck' | 'Lopsided' | 'MovesBack';
+
+/** What a user of the strategy Cslb should know about Optimize. */
+export interface StrategyAdvice {
+  /** Whole sentences. They say how to choose Optimize if that would help. */
+  readonly message: string;
+  /** Set if Optimize would help. Its message leaves it to the view to say how to switch. */
+  readonly fault?: { readonly kind: StrategyFault; readonly message: string };
 }

@@ -1,8 +1,7 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
+import type { Plan, StrategyAdvice, StrategyFault } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
-import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
 import {
   describeLopsided,
   describeOptimizePlan,

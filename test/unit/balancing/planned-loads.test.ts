@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { imbalanceOf } from '../../../src/balancing/cslb/imbalance.ts';
+import { imbalanceOf } from '../../../src/balancing/cslb/weight.ts';
 import type { NodeAssessment, Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { cluster, guest, node, settings } from '../../support/balancing/cluster-model.ts';

@@ -10,8 +10,7 @@ import type { BalanceSettings } from '../../model/plan.ts';
 import { hasCapacity } from '../../optimize/problem/problem.ts';
 import { indexCluster } from '../../rules/cluster-index.ts';
 import { type HaCounting, type HaNode, toHaNode } from './ha-scheduler.ts';
-import { type Sizing, withSizing } from './sizing.ts';
-import { spillOver } from './spill-over.ts';
+import { type Sizing, spillOver, withSizing } from './sizing.ts';
 
 /** Cluster data that the failover check computes once and reuses for every failure scenario. */
 export type FailoverModel = ReturnType<typeof buildFailoverModel>;

@@ -69,7 +69,7 @@ describe('a plan for a cluster that survives the loss of a node', () => {
 
   it('is made although the check runs out of its tenth of the time', () => {
     let checks = 0;
-    const plan = makePlan(TIGHT, failures, { shouldStop: (share = 1) => share <= 0.1 && ++checks > 1 });
+    const plan = makePlan(TIGHT, failures, (share = 1) => share <= 0.1 && ++checks > 1);
 
     expect(plan.nodeLoss).to.include({ survives: 'Unknown', isCutShort: true });
     expect(plan.nodeLoss?.message).to.include('Only 1 of 3 possible losses');
@@ -82,7 +82,7 @@ describe('a plan for a cluster that survives the loss of a node', () => {
       ...TIGHT,
       nodes: [...TIGHT.nodes, ...['d', 'e'].map((name) => node(name, { memoryUsedGib: 1 }))],
     });
-    const plan = makePlan(roomy, settings, { shouldStop: (share = 1) => share > 0.1 && share <= 1 });
+    const plan = makePlan(roomy, settings, (share = 1) => share > 0.1 && share <= 1);
 
     expect([plan.nodeLoss?.survives, plan.migrations.length]).to.deep.equal(['Yes', 1]);
   });

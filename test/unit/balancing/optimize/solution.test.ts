@@ -75,9 +75,7 @@ describe('Optimize when its time runs out', () => {
       const placement = { ...settings().placement, memoryOvercommitRatio: 1 };
       for (const checks of [0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 200]) {
         let left = checks;
-        const { migrations } = makePlan(cluster, settings({ ...DEFAULTS, placement }), {
-          shouldStop: () => left-- <= 0,
-        });
+        const { migrations } = makePlan(cluster, settings({ ...DEFAULTS, placement }), () => left-- <= 0);
 
         expect(migrations, `after ${checks} checks`).not.to.be.empty;
         const busy = cluster.guests.map(({ node }) => node);
