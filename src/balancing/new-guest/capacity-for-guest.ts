@@ -3,7 +3,7 @@ import { nodeWithGuest } from '../load/load.ts';
 import { withoutZfsCache } from '../load/zfs-cache.ts';
 import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
 import { sortCluster } from '../model/order.ts';
-import type { BalanceSettings, Resource, Utilization } from '../model/plan.ts';
+import type { BalanceSettings, Utilization } from '../model/plan.ts';
 import { type Migration, reachedIfPossible } from '../optimize/order/migration-order.ts';
 import { buildProblem, hasCapacity, type Problem } from '../optimize/problem/problem.ts';
 import { at } from '../optimize/problem/typed-arrays.ts';
@@ -11,8 +11,8 @@ import { formUnits, type Unit } from '../optimize/problem/unit.ts';
 import { searchRound } from '../optimize/search/search-round.ts';
 import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
 import { overfullOf } from '../optimize/state/full-nodes.ts';
-import { createSearch, type TimeCheck } from '../optimize/state/search-context.ts';
-import { utilizationOf } from '../optimize/state/spread.ts';
+import { deadlinesOf, type TimeCheck } from '../optimize/state/search-context.ts';
+import { usedSharesOf } from '../optimize/state/spread.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import type { ExpectedGuest } from './new-guest.ts';
 
@@ -67,7 +67,7 @@ function search(
   const problem = buildPlacementProblem(cluster, guest, settings);
   const unit = problem?.units.findIndex((each) => each.guest === guest) ?? -1;
   if (problem === undefined || unit === -1) return undefined;
-  const found = searchRound(problem, createSearch(shouldStop))?.migrations ?? [];
+  const found = searchRound(problem, deadlinesOf(shouldStop))?.migrations ?? [];
   const arrival = found.findLast((each) => each.unit === unit);
   if (arrival === undefined) return undefined;
   const before = found.slice(0, found.indexOf(arrival)).filter((each) => each.unit !== unit);
@@ -131,7 +131,7 @@ function fullnessAfter(problem: Problem, migrations: readonly Migration[]): numb
 }
 
 function describe(problem: Problem, migrations: readonly Migration[], arrival: Migration): CapacityForGuest {
-  const { nodes, units, resources } = problem;
+  const { nodes, units } = problem;
   const assignment = currentAssignment(problem);
   const nameOf = (node: number) => nodes[node]?.name ?? '';
   const described = migrations.flatMap(({ unit, target }) => {
@@ -141,12 +141,5 @@ function describe(problem: Problem, migrations: readonly Migration[], arrival: M
     return moved === undefined ? [] : [{ ...moved, source: nameOf(source), target: nameOf(target) }];
   });
   moveUnit(assignment, arrival.unit, arrival.target);
-  const fractionOf = (resource: Resource) =>
-    utilizationOf(assignment, arrival.target)[resources.findIndex(({ name }) => name === resource)];
-  return {
-    node: nameOf(arrival.target),
-    cpuUsedShare: fractionOf('cpu'),
-    memoryUsedShare: fractionOf('memory'),
-    migrations: described,
-  };
+  return { node: nameOf(arrival.target), ...usedSharesOf(assignment, arrival.target), migrations: described };
 }

@@ -8,7 +8,7 @@ import type { Cluster, OnlineNode } from '../model/cluster.ts';
 import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan } from '../model/plan.ts';
-import { indexCluster } from '../rules/cluster-index.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
@@ -53,10 +53,11 @@ export function planOptimize(
     return isUp;
   };
   const timeoutTracker = { isTimeUp, wasUp: () => cutShort };
-  const plan = planOnce(cluster, settings, timeoutTracker);
+  const index = indexCluster(cluster, settings);
+  const plan = planOnce(index, timeoutTracker);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
   if (overfill === undefined || !settings.placement.waitsForCapacity) return plan;
-  const waiting = planOnce(cluster, settings, timeoutTracker, WAITS_FOR_CAPACITY);
+  const waiting = planOnce(index, timeoutTracker, WAITS_FOR_CAPACITY);
   const reason = `waits, because it ${overfill.reason}`;
   return { ...waiting, problems: [...waiting.problems, { ...overfill, reason }] };
 }
@@ -70,13 +71,8 @@ interface TimeoutTracker {
 }
 
 /** Makes one plan. If `whyNotDrained` is set, the guests of drained nodes are skipped with that reason. */
-function planOnce(
-  cluster: Cluster,
-  settings: BalanceSettings,
-  { isTimeUp, wasUp }: TimeoutTracker,
-  whyNotDrained?: string,
-): Plan {
-  const index = indexCluster(cluster, settings);
+function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyNotDrained?: string): Plan {
+  const { cluster, settings } = index;
   const partitioned = partitionGuests(index, whyNotDrained);
   const units = formUnits(partitioned.movable, index);
   const undecided = describeMissingStats(cluster, settings.exclusions);
@@ -102,7 +98,7 @@ function planOnce(
       ? solve({ createProblem, settings, cpu, isTimeUp })
       : { problem: strict, found: undefined };
   const { problem, found, relieved = [], slightGain } = solution;
-  const stuck = countStuckGuests(cluster, problem.units, index, settings);
+  const stuck = countStuckGuests(problem.units, index);
   const assessed = (assignment: Assignment) => assess(assignment, stuck, cpu);
   const now = assessed(currentAssignment(problem));
   const migrations = found?.migrations ?? [];
@@ -120,9 +116,7 @@ function planOnce(
     .filter(({ resource }) => resource === 'cpu')
     .map(({ name }) => name);
   const staying =
-    undecided !== undefined || end.isAcceptable
-      ? []
-      : explainStayingGuests(cluster, end.assignment, settings);
+    undecided !== undefined || end.isAcceptable ? [] : explainStayingGuests(index, end.assignment);
   const skipped = [...partitioned.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
   const plan = {
     strategy: 'Optimize',
@@ -145,9 +139,7 @@ function planOnce(
     fullNodes: fullOrRelieved(now.assignment, relieved),
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
     unmet: { before: now.unmet, after: after.unmet },
-    ...(settings.placement.drainNodes.length > 0 && {
-      undrained: countUndrainedGuests(cluster, index, settings),
-    }),
+    ...(settings.placement.drainNodes.length > 0 && { undrained: countUndrainedGuests(index) }),
   } as const;
   if (undecided !== undefined) return { ...plan, result: { kind: 'Undecided', reason: undecided } };
   if (migrations.length > 0) {

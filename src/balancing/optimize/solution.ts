@@ -17,7 +17,7 @@ import {
 import { currentAssignment } from './state/assignment.ts';
 import { leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { createSearch, type Search, type TimeCheck } from './state/search-context.ts';
+import { type Deadlines, deadlinesOf, type TimeCheck } from './state/search-context.ts';
 import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
@@ -136,15 +136,11 @@ function searchWithBurstyLoad(options: SolveOptions, timeline: Timeline): Soluti
 const STRICT_TIME_FRACTION = 0.6;
 
 function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
-  const attempt = (problem: Problem, timeFraction = 1): Solution => ({
-    problem,
-    found: findPlan(
-      problem,
-      settings,
-      createSearch((fraction = 1) => isTimeUp(fraction * timeFraction)),
-    ),
-  });
-  const { isStopped } = createSearch(isTimeUp);
+  const attempt = (problem: Problem, timeFraction = 1): Solution => {
+    const deadlines = deadlinesOf((fraction = 1) => isTimeUp(fraction * timeFraction));
+    return { problem, found: findPlan(problem, settings, deadlines) };
+  };
+  const { isStopped } = deadlinesOf(isTimeUp);
   const initial = createProblem(true);
   const strict = attempt(initial, initial.isStrict ? STRICT_TIME_FRACTION : 1);
   const isEnough = isSatisfied(scoreOf(strict.found?.whole ?? currentAssignment(strict.problem)));
@@ -180,7 +176,7 @@ function fillsMemory({ problem, found }: Solution): boolean {
 function findPlan(
   problem: Problem,
   { maxMigrations }: BalanceSettings,
-  deadlines: Search,
+  deadlines: Deadlines,
 ): FoundAssignment | undefined {
   const find = (wanted: Problem) => findBestAssignment(wanted, deadlines, maxMigrations);
   const closest = find(problem);

@@ -10,7 +10,7 @@ import {
 import { isOpen } from '../../model/exclusions.ts';
 import type { HaSchedulerName } from '../../model/high-availability.ts';
 import { hasCapacity } from '../../optimize/problem/problem.ts';
-import { createSearch, type TimeCheck } from '../../optimize/state/search-context.ts';
+import { deadlinesOf, type TimeCheck } from '../../optimize/state/search-context.ts';
 import { type FailoverModel, runningOn } from '../model/failover-model.ts';
 import type { HaCounting } from '../model/ha-scheduler.ts';
 import type { Loss } from '../model/loss.ts';
@@ -139,7 +139,7 @@ function placeOthers(
     migrations: found.migrations,
     unplaced: unplaced.sort(descending(({ guest }) => requiredMemoryBytes(guest))),
     waiting: waiting.sort(ascending(({ guest }) => guest.vmid)),
-    isCutShort: isUndecided && createSearch(shouldStop).isStopped(),
+    isCutShort: isUndecided && deadlinesOf(shouldStop).isStopped(),
   };
 }
 

@@ -12,7 +12,7 @@ import { searchGreedily } from '../../optimize/search/greedy-search.ts';
 import { searchRound } from '../../optimize/search/search-round.ts';
 import { type Assignment, currentAssignment } from '../../optimize/state/assignment.ts';
 import { findLoadGoal } from '../../optimize/state/load-goal.ts';
-import { createSearch, type TimeCheck } from '../../optimize/state/search-context.ts';
+import { deadlinesOf, type TimeCheck } from '../../optimize/state/search-context.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { isExclusive, keepsTogether } from '../../rules/rule-types.ts';
 import type { GuestRestart, PriorMigration } from '../model/verdict.ts';
@@ -54,24 +54,28 @@ export function searchPlacement(
   if (unplaced.length === 0) return found;
   if (onlineNodes(cluster).every(({ name }) => lost.has(name))) return { ...found, unplaced };
   const units = joinUnits(unplaced, index);
-  const search = createSearch(shouldStop);
+  const deadlines = deadlinesOf(shouldStop);
   const problemFor = (all: readonly Unit[]) => buildProblem(cluster, all, index, settings);
 
   const restarting = problemFor(units);
   const greedy = currentAssignment(restarting);
-  searchGreedily({ assignment: greedy, goal: findLoadGoal(restarting), held: restarting.held, search });
+  searchGreedily({ assignment: greedy, goal: findLoadGoal(restarting), held: restarting.held, deadlines });
   const direct = { ...found, ...outcomeOf(greedy, [], lost) };
   if (direct.unplaced.length === 0) return direct;
-  if (search.isStopped()) return { ...direct, isProven: false };
+  if (deadlines.isStopped()) return { ...direct, isProven: false };
 
   const others = partitionGuests(index).movable.filter((guest) => !isLost(guest));
   const problem = problemFor([...units, ...formUnits(others, index)]);
   if (isInfeasible(problem)) return direct;
-  const exhaustiveOrder = searchExhaustively(problem, findLoadGoal(problem), search);
-  const order = exhaustiveOrder ?? searchRound(problem, search);
+  const exhaustiveOrder = searchExhaustively(problem, findLoadGoal(problem), deadlines);
+  const order = exhaustiveOrder ?? searchRound(problem, deadlines);
   const best = order && outcomeOf(order.reached, order.migrations, lost);
   const isBetter = best !== undefined && best.unplaced.length < direct.unplaced.length;
-  return { ...direct, ...(isBetter && best), isProven: exhaustiveOrder !== undefined && !search.isStopped() };
+  return {
+    ...direct,
+    ...(isBetter && best),
+    isProven: exhaustiveOrder !== undefined && !deadlines.isStopped(),
+  };
 }
 
 /**

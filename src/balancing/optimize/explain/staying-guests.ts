@@ -9,7 +9,7 @@ import { targetBlock } from '../../constraints/target-block.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
 import { compareNames } from '../../model/order.ts';
-import type { BalanceSettings, SkippedGuest } from '../../model/plan.ts';
+import type { SkippedGuest } from '../../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -33,9 +33,8 @@ const MAX_EXPLAINED = 1_000;
  * @param reached The assignment of guests to nodes after the plan.
  */
 export function explainStayingGuests(
-  cluster: Cluster,
+  { cluster, settings }: ClusterIndex,
   reached: Assignment,
-  settings: BalanceSettings,
 ): readonly SkippedGuest[] {
   const { problem, place } = reached;
   const hot = hotNodes(reached);

@@ -5,7 +5,7 @@ import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
 import type { LoadGoal } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 import { createPendingUnits } from './pending-units.ts';
 
 /** The move of a unit between two nodes. The fields are indexes into `Problem.units` and `Problem.nodes`. */
@@ -48,18 +48,18 @@ export function orderMigrations(
   problem: Problem,
   wanted: Int16Array,
   goal: LoadGoal,
-  search: Search,
+  deadlines: Deadlines,
 ): MigrationOrder {
   const reached = currentAssignment(problem);
   const migrations: Migration[] = [];
   const waiting = createPendingUnits({ assignment: reached, goal }, wanted);
   let detours = waiting.units.size;
   // Never stop right after a detour, which is useless without the next migration.
-  while (waiting.units.size > 0 && (migrations.at(-1)?.detour !== false || !search.isOver())) {
+  while (waiting.units.size > 0 && (migrations.at(-1)?.detour !== false || !deadlines.isOver())) {
     const next = waiting.next();
     const migration =
       next === undefined
-        ? detours > 0 && findDetour(reached, wanted, [...waiting.units.keys()], search)
+        ? detours > 0 && findDetour(reached, wanted, [...waiting.units.keys()], deadlines)
         : { unit: next, source: at(reached.place, next), target: at(wanted, next), detour: false };
     if (!migration) break;
     if (migration.detour) detours -= 1;
@@ -108,12 +108,12 @@ function findDetour(
   reached: Assignment,
   wanted: Int16Array,
   waiting: readonly number[],
-  search: Search,
+  deadlines: Deadlines,
 ): Migration | undefined {
   const { problem, place } = reached;
   const byCost = waiting.toSorted(ascending((unit) => at(problem.migrationCost, unit)));
   for (const unit of byCost) {
-    if (search.isOver()) return undefined;
+    if (deadlines.isOver()) return undefined;
     const source = at(place, unit);
     for (let target = 0; target < problem.nodes.length; target += 1) {
       if (target === source || target === at(wanted, unit) || !mayMigrate(reached, unit, target)) continue;

@@ -1,6 +1,6 @@
 import { leavesForDrain } from '../../constraints/movable-guests.ts';
 import { ruleForbidding } from '../../constraints/placement-block.ts';
-import type { Cluster, Guest } from '../../model/cluster.ts';
+import type { Guest } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { pursues } from '../../model/goals.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
@@ -45,32 +45,23 @@ function ruleAgainstGuest(guest: Guest, index: ClusterIndex): string | undefined
  *
  * @param units The movable units.
  */
-export function countStuckGuests(
-  cluster: Cluster,
-  units: readonly Unit[],
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): number {
+export function countStuckGuests(units: readonly Unit[], index: ClusterIndex): number {
   const movable = new Set(units.flatMap(unitGuests).map(({ vmid }) => vmid));
-  return countedGuests(cluster, settings).filter(
+  return countedGuests(index).filter(
     (guest) =>
       !movable.has(guest.vmid) &&
-      (isDrained(guest.node, settings.placement)
+      (isDrained(guest.node, index.settings.placement)
         ? leavesForDrain(guest, index)
         : ruleForbidding(guest.vmid, guest.node, index) !== undefined),
   ).length;
 }
 
 /** Counts the guests that have to leave a drained node, whether or not they can move. */
-export function countUndrainedGuests(
-  cluster: Cluster,
-  index: ClusterIndex,
-  settings: BalanceSettings,
-): number {
-  return countedGuests(cluster, settings).filter((guest) => leavesForDrain(guest, index)).length;
+export function countUndrainedGuests(index: ClusterIndex): number {
+  return countedGuests(index).filter((guest) => leavesForDrain(guest, index)).length;
 }
 
-function countedGuests({ guests, unreadable }: Cluster, { exclusions }: BalanceSettings) {
+function countedGuests({ cluster: { guests, unreadable }, settings }: ClusterIndex) {
   const all = [...guests.filter(({ template }) => !template), ...unreadable];
-  return all.filter(({ node }) => !isExcludedNode(node, exclusions));
+  return all.filter(({ node }) => !isExcludedNode(node, settings.exclusions));
 }

@@ -37,7 +37,7 @@ const STRIDE = 100;
  * sometimes accepts a change that makes the assignment worse. The probability of doing so decreases during
  * each run.
  */
-export function anneal({ assignment: best, held, goal, search }: GreedyState, random: () => number): void {
+export function anneal({ assignment: best, held, goal, deadlines }: GreedyState, random: () => number): void {
   const { problem } = best;
   const units = [...problem.units.keys()].filter((unit) => held[unit] !== 1);
   if (units.length === 0 || problem.nodes.length < 2) return;
@@ -67,7 +67,7 @@ export function anneal({ assignment: best, held, goal, search }: GreedyState, ra
     };
     for (let change = 0; change < changes; change += 1) {
       if (change % STRIDE === 0) {
-        if (search.isStopped()) return;
+        if (deadlines.isStopped()) return;
         walk.temperature =
           meanCost * initialTemperature * (FINAL_TEMPERATURE / initialTemperature) ** (change / changes);
         // Keep raising `penaltyPrice` while any node's load is outside its desired range.

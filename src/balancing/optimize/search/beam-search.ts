@@ -4,7 +4,7 @@ import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 
 /**
  * The maximum problem size, as the number of nodes times the number of units. For larger problems, the beam
@@ -33,12 +33,16 @@ interface Continuation {
  * which guests block each other's moves. It prefers paths that concentrate free memory on one node. Returns
  * undefined for a large cluster.
  */
-export function beamSearch(problem: Problem, search: Search): MigrationOrder | undefined {
+export function beamSearch(problem: Problem, deadlines: Deadlines): MigrationOrder | undefined {
   if (problem.units.length * problem.nodes.length > MAX_PAIRS) return undefined;
   let best: Path = { migrations: [], reached: currentAssignment(problem) };
   let paths = [best];
   const seen = new Set<string>();
-  for (let length = 0; length < MAX_STEPS && best.reached.unmet !== 0 && !search.isStopped(); length += 1) {
+  for (
+    let length = 0;
+    length < MAX_STEPS && best.reached.unmet !== 0 && !deadlines.isStopped();
+    length += 1
+  ) {
     const steps = paths.flatMap(stepsFrom);
     steps.sort((one, other) => one.unmet - other.unmet || other.concentration - one.concentration);
     const next: Path[] = [];

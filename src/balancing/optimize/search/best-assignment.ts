@@ -4,7 +4,7 @@ import { reachableSpread } from '../problem/reachable-spread.ts';
 import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '../state/assignment.ts';
 import { findLoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { searchRound } from './search-round.ts';
 import { spreadDrain } from './spread-drain.ts';
@@ -33,16 +33,16 @@ export interface FoundAssignment {
  */
 export function findBestAssignment(
   problem: Problem,
-  search: Search,
+  deadlines: Deadlines,
   maxMigrations: number,
 ): FoundAssignment | undefined {
-  const first = searchInRounds(problem, search);
+  const first = searchInRounds(problem, deadlines);
   if (first === undefined) return undefined;
-  const { isPartial, ...searched } = withLiveMigrations(problem, first, search);
-  const needed = spreadDrain(problem, searched.migrations, search);
+  const { isPartial, ...searched } = withLiveMigrations(problem, first, deadlines);
+  const needed = spreadDrain(problem, searched.migrations, deadlines);
   const reached = reachedBy(searched.reached.problem, needed);
   const found = redistributeStoppedGuests(problem, needed);
-  const isWhole = found.length <= maxMigrations && !isPartial && !search.isOver();
+  const isWhole = found.length <= maxMigrations && !isPartial && !deadlines.isOver();
   const migrations = isWhole
     ? found
     : truncateMigrations(problem, found, Math.min(found.length, maxMigrations));
@@ -58,15 +58,15 @@ type SearchResult = Pick<FoundAssignment, 'migrations' | 'reached' | 'isPartial'
  * that case, the search is repeated up to twice. In the first retry, a running container may move only if it
  * is still in the plan. In the second retry, it may move only if it must leave its node.
  */
-function withLiveMigrations(problem: Problem, first: SearchResult, search: Search): SearchResult {
+function withLiveMigrations(problem: Problem, first: SearchResult, deadlines: Deadlines): SearchResult {
   let best = first;
   let { held } = problem;
   for (const allowed of [first.migrations, []]) {
-    if (scoreOf(best.reached).excess === 0 || search.isStopped()) break;
+    if (scoreOf(best.reached).excess === 0 || deadlines.isStopped()) break;
     const stricter = holdContainers(problem, allowed);
     if (stricter.every((value, unit) => value === held[unit])) continue;
     held = stricter;
-    const other = searchInRounds({ ...problem, held }, search);
+    const other = searchInRounds({ ...problem, held }, deadlines);
     if (other === undefined) continue;
     const reached = reachedBy(best.reached.problem, other.migrations);
     if (isBetter(scoreOf(reached), scoreOf(best.reached))) best = { ...other, reached };
@@ -74,16 +74,16 @@ function withLiveMigrations(problem: Problem, first: SearchResult, search: Searc
   return best;
 }
 
-function searchInRounds(problem: Problem, search: Search): SearchResult | undefined {
+function searchInRounds(problem: Problem, deadlines: Deadlines): SearchResult | undefined {
   let isPartial = false;
   let found: readonly Migration[] = [];
   let reached: Assignment | undefined;
   let from = problem;
-  for (let round = 0; round < MAX_ROUNDS && !(round > 0 && search.isStopped()); round += 1) {
-    const next = searchRound(from, search);
+  for (let round = 0; round < MAX_ROUNDS && !(round > 0 && deadlines.isStopped()); round += 1) {
+    const next = searchRound(from, deadlines);
     if (next !== undefined) {
       isPartial = next.isPartial === true;
-      found = joinRounds(problem, found, next, search);
+      found = joinRounds(problem, found, next, deadlines);
       reached = reachedBy({ ...problem, resources: from.resources }, found);
       const before = scoreOf(currentAssignment(from));
       if (isSatisfied(scoreOf(reached)) || !isWorthwhile(scoreOf(next.reached), before, problem)) break;
@@ -106,10 +106,10 @@ function joinRounds(
   problem: Problem,
   first: readonly Migration[],
   second: MigrationOrder,
-  search: Search,
+  deadlines: Deadlines,
 ): readonly Migration[] {
   if (first.length === 0) return second.migrations;
-  const straight = orderMigrations(problem, second.reached.place, findLoadGoal(problem), search);
+  const straight = orderMigrations(problem, second.reached.place, findLoadGoal(problem), deadlines);
   return straight.complete ? straight.migrations : [...first, ...second.migrations];
 }
 

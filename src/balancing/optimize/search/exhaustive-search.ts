@@ -13,7 +13,7 @@ import { countBroken, guestsOf, rulesOf } from '../state/counted-rules.ts';
 import type { LoadGoal } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
 import { isBetter, isSatisfied, scoreOf } from '../state/objective.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 
 /** The exhaustive search is skipped if there are more possible assignments of guests to nodes than this. */
 const MAX_ASSIGNMENTS = 20_000;
@@ -35,7 +35,7 @@ interface Path {
 export function searchExhaustively(
   problem: Problem,
   goal: LoadGoal,
-  search: Search,
+  deadlines: Deadlines,
 ): MigrationOrder | undefined {
   const start = currentAssignment(problem);
   const choices = choicesOf(start);
@@ -48,7 +48,7 @@ export function searchExhaustively(
   const paths = [best];
   // The array is a queue: the loop appends to it while iterating.
   for (const path of paths) {
-    if (search.isStopped()) {
+    if (deadlines.isStopped()) {
       // If nothing was found, return undefined so that the caller falls back to the greedy search. That
       // search finds one migration even after the timeout.
       if (best.migrations.length === 0) return undefined;
@@ -75,7 +75,7 @@ export function searchExhaustively(
   }
   const end = reachedBy(problem, best.migrations);
   // Try to reorder the migrations so that the most useful ones come first.
-  const order = orderMigrations(problem, end.place, goal, search);
+  const order = orderMigrations(problem, end.place, goal, deadlines);
   const isAsCheap = order.complete && costOfSteps(problem, order.migrations) <= best.cost + 1;
   return isAsCheap ? order : orderOf(best.migrations, end);
 }

@@ -23,10 +23,10 @@ export function gatherByFreeingCapacity(
   units: readonly number[],
   target: number,
 ): boolean {
-  const { assignment, search } = state;
+  const { assignment, deadlines } = state;
   const before = cloneAssignment(assignment);
   for (const unit of units) moveUnit(assignment, unit, target);
-  while (!search.isStopped()) {
+  while (!deadlines.isStopped()) {
     const crowded = mostCrowdedNode(assignment);
     if (crowded === undefined && assignment.unmet < before.unmet) return true;
     if (crowded === undefined) break;

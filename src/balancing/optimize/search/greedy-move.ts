@@ -4,11 +4,11 @@ import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import { type Assignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
 import { type BalancingState, maxReliefOf, penaltyOf, penaltyWith } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 
 /** The state of a greedy search. */
 export interface GreedyState extends BalancingState {
-  readonly search: Search;
+  readonly deadlines: Deadlines;
   /** A flag for each unit. 1 means that the unit must keep its assigned node. */
   readonly held: Uint8Array;
   /** Whether moves may violate preferred rules in order to bring the imbalance within the tolerance. */

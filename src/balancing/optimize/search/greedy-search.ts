@@ -35,16 +35,16 @@ export function searchGreedily(state: GreedyState): void {
  * Whether the search must stop. The timeout applies only after the first move, so that a slow machine still
  * makes progress.
  */
-function isInterrupted({ assignment, search }: GreedyState): boolean {
-  return search.isStopped() && assignment.cost > 0;
+function isInterrupted({ assignment, deadlines }: GreedyState): boolean {
+  return deadlines.isStopped() && assignment.cost > 0;
 }
 
 /** Moves guests that break preferred rules, one by one. */
 function followPreferences(state: GreedyState): void {
-  const { assignment, held, search } = state;
+  const { assignment, held, deadlines } = state;
   for (const counted of assignment.rules.preferred.rules.filter(({ rule }) => rule.restore)) {
     for (const unit of counted.rule.units) {
-      if (search.isStopped() || countBroken(counted) === 0) break;
+      if (deadlines.isStopped() || countBroken(counted) === 0) break;
       if (held[unit] === 1) continue;
       const target = bestTarget(
         state,
@@ -74,7 +74,7 @@ function moveMisplaced(state: GreedyState): void {
     else if (at(demand, unit) <= failedDemandBytes / 2 && !placeByFreeingCapacity(state, unit)) {
       failedDemandBytes = at(demand, unit);
     }
-    if (state.search.isStopped()) return;
+    if (state.deadlines.isStopped()) return;
   }
 }
 

@@ -14,7 +14,7 @@ import type { GreedyState } from './greedy-move.ts';
  * violate the rule again. Guests that could not be gathered may still move.
  */
 export function restoreAffinities(state: GreedyState): void {
-  const { assignment, held, search } = state;
+  const { assignment, held, deadlines } = state;
   const waiting = new Set(assignment.rules.affinities.rules);
   while (waiting.size > 0) {
     const [first] = waiting;
@@ -30,7 +30,7 @@ export function restoreAffinities(state: GreedyState): void {
     for (const unit of affinity.rule.units) {
       if (maxCount > 1 && at(affinity.counts, at(assignment.place, unit)) === maxCount) held[unit] = 1;
     }
-    if (search.isStopped()) return;
+    if (deadlines.isStopped()) return;
   }
 }
 
@@ -71,7 +71,7 @@ function bestCommonNode(state: GreedyState, affinity: CountedRule): CommonNode |
   const largest = Math.max(1, ...rule.memberCounts.values());
   let best: CommonNode | undefined;
   for (const node of hostsFirst(affinity)) {
-    if (best !== undefined && state.search.isStopped()) break;
+    if (best !== undefined && state.deadlines.isStopped()) break;
     // Skip a node that hosts so few of the rule's guests that the first move to it would add a violation.
     if (at(counts, node) < maxCount - largest) continue;
     if (best !== undefined && !mayBeBetter(state, rule, node, best)) continue;

@@ -13,7 +13,7 @@ import { relievedBy } from '../state/full-nodes.ts';
 import { findLoadGoal, type LoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 import { isBetter, isBetterIgnoringCost, isSatisfied, type Score, scoreOf } from '../state/objective.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 import { spreadOf } from '../state/spread.ts';
 import { anneal } from './annealing.ts';
 import { beamSearch } from './beam-search.ts';
@@ -34,14 +34,14 @@ const SEED = 0x9e3779b9;
  * Runs one search round and returns its migrations. Returns undefined if they do not improve on the initial
  * assignment of units to nodes.
  */
-export function searchRound(original: Problem, search: Search): MigrationOrder | undefined {
+export function searchRound(original: Problem, deadlines: Deadlines): MigrationOrder | undefined {
   const before = scoreOf(currentAssignment(original));
   if (isSatisfied(before)) return undefined;
   const problem = withCeiling(original);
   const goal = findLoadGoal(problem);
   const order =
-    searchExhaustively(problem, goal, search) ??
-    withBeamSearchFallback(problem, searchReachable(problem, goal, search), search);
+    searchExhaustively(problem, goal, deadlines) ??
+    withBeamSearchFallback(problem, searchReachable(problem, goal, deadlines), deadlines);
   const helps = isBetterIgnoringCost(scoreOf(order.reached), before);
   return helps || (order.isPartial && isCloser(order.reached, goal)) ? order : undefined;
 }
@@ -63,9 +63,13 @@ function isCloser(reached: Assignment, goal: LoadGoal): boolean {
  * Falls back to a beam search if `order` does not complete all drains and satisfy all required rules. The
  * fallback is used only if the problem has guests that must leave their node.
  */
-function withBeamSearchFallback(problem: Problem, order: MigrationOrder, search: Search): MigrationOrder {
+function withBeamSearchFallback(
+  problem: Problem,
+  order: MigrationOrder,
+  deadlines: Deadlines,
+): MigrationOrder {
   if (!problem.misplaced.some((count) => count > 0) || order.reached.unmet === 0) return order;
-  const other = beamSearch(problem, search);
+  const other = beamSearch(problem, deadlines);
   return other !== undefined && other.reached.unmet < order.reached.unmet ? other : order;
 }
 
@@ -86,24 +90,24 @@ function withCeiling(problem: Problem): Problem {
  * If the blocked units have to move for a rule or a drain, the search is first repeated without the
  * `relieveAbove` thresholds.
  */
-function searchReachable(original: Problem, goal: LoadGoal, search: Search): MigrationOrder {
+function searchReachable(original: Problem, goal: LoadGoal, deadlines: Deadlines): MigrationOrder {
   const held = Uint8Array.from(original.held);
   const random = createRandom(SEED);
   let problem = original;
   let best: MigrationOrder | undefined;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
-    const state = { assignment: currentAssignment(problem), goal, held, search };
+    const state = { assignment: currentAssignment(problem), goal, held, deadlines };
     const { order: found, wanted } = searchOnce(state, random);
     const order = withoutNeedlessReturns(problem, found);
     if (best === undefined || isBetter(scoreOfOrder(order), scoreOfOrder(best))) best = order;
-    if (wanted.unmet < order.reached.unmet && problem === original && !search.isStopped()) {
+    if (wanted.unmet < order.reached.unmet && problem === original && !deadlines.isStopped()) {
       const threshold = original.threshold.map(() => Number.POSITIVE_INFINITY);
       problem = { ...original, threshold, pressure: [] };
       continue;
     }
     const outOfReach = [...held.keys()].filter((unit) => found.reached.place[unit] !== wanted.place[unit]);
     const detours = order.migrations.flatMap(({ unit, detour }) => (detour ? [unit] : []));
-    if (outOfReach.length + detours.length === 0 || search.isStopped()) break;
+    if (outOfReach.length + detours.length === 0 || deadlines.isStopped()) break;
     for (const unit of [...outOfReach, ...detours]) held[unit] = 1;
   }
   return best ?? orderOf([], currentAssignment(original));
@@ -156,23 +160,26 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
  * `wanted`, the desired assignment.
  */
 function searchOnce(state: GreedyState, random: () => number) {
-  const { assignment: greedy, goal, held, search } = state;
+  const { assignment: greedy, goal, held, deadlines } = state;
   // Only the greedy search holds the guests that it has gathered for Affinity rules.
   const gathering = { ...state, held: Uint8Array.from(held) };
   restoreAffinities(gathering);
   searchGreedily(gathering);
-  const wasInterrupted = search.isStopped() && !isSatisfied(scoreOf(greedy));
+  const wasInterrupted = deadlines.isStopped() && !isSatisfied(scoreOf(greedy));
   const best = cloneAssignment(greedy);
   anneal({ ...state, assignment: best }, random);
   // If annealing moved nothing, try to relieve a full node directly. Annealing aims for even loads, so it can
   // miss a move that relieves a full node but makes the loads less even.
   if (best.cost === 0) relieveOne(best, held);
   const orderTo = (wanted: Assignment) => {
-    const order = orderMigrations(greedy.problem, wanted.place, goal, search);
-    return { order: { ...order, isPartial: wasInterrupted || (!order.complete && search.isOver()) }, wanted };
+    const order = orderMigrations(greedy.problem, wanted.place, goal, deadlines);
+    return {
+      order: { ...order, isPartial: wasInterrupted || (!order.complete && deadlines.isOver()) },
+      wanted,
+    };
   };
   const found = orderTo(best);
-  if (found.order.complete || search.isOver()) return found;
+  if (found.order.complete || deadlines.isOver()) return found;
   // The annealed assignment is unreachable, so try the greedy one. It was built move by move, so a valid
   // migration order is more likely to exist.
   const other = orderTo(greedy);

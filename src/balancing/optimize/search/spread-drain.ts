@@ -4,7 +4,7 @@ import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave } from '../state/assignment.ts';
 import { findLoadGoal } from '../state/load-goal.ts';
 import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
-import type { Search } from '../state/search-context.ts';
+import type { Deadlines } from '../state/search-context.ts';
 import { EPSILON, ignoresSpreads } from '../state/spread.ts';
 
 /**
@@ -15,7 +15,7 @@ import { EPSILON, ignoresSpreads } from '../state/spread.ts';
 export function spreadDrain(
   problem: Problem,
   found: readonly Migration[],
-  search: Search,
+  deadlines: Deadlines,
 ): readonly Migration[] {
   let reached = reachedBy(problem, found);
   if (!ignoresSpreads(reached)) return found;
@@ -45,7 +45,7 @@ export function spreadDrain(
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false;
     for (const unit of leaving) {
-      if (search.isStopped()) return migrations;
+      if (deadlines.isStopped()) return migrations;
       for (const node of problem.nodes.keys()) {
         if (problem.allowedTargets.allows(unit, node) && retarget(unit, node)) hasChanged = true;
       }

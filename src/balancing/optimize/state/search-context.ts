@@ -1,5 +1,5 @@
 /** The deadlines of a search. If one passes, the result depends on the machine's speed. */
-export interface Search {
+export interface Deadlines {
   /**
    * Whether the search deadline has passed. If so, the best result so far is used and no new search starts.
    */
@@ -17,6 +17,6 @@ export type TimeCheck = (fraction?: number) => boolean;
 /** The fraction of the planning timeout for searching. The remainder is for ordering the migrations. */
 const SEARCH_TIME_FRACTION = 0.8;
 
-export function createSearch(isTimeUp: TimeCheck): Search {
+export function deadlinesOf(isTimeUp: TimeCheck): Deadlines {
   return { isStopped: () => isTimeUp(SEARCH_TIME_FRACTION), isOver: () => isTimeUp() };
 }
