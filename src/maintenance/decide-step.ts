@@ -5,12 +5,12 @@ import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
 import { whyUndone } from './drain/stuck-drain.ts';
 import { needsHold } from './state/hold.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
-import { finalStep, isDisruptive, needsLock, nextStep, type Step } from './state/next-step.ts';
+import { finalStep, isDisruptive, type NodeStep, needsLock, nextStep } from './state/next-step.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { holdLock } from './state/reboot-lock.ts';
 
 export interface Decision {
-  readonly step: Step;
+  readonly step: NodeStep;
   readonly facts: NodeReading;
   readonly inventory: Inventory;
   /** When the reboot lock was last written, by Proxmox's clock. Undefined if the lock is not held. */
@@ -27,7 +27,7 @@ export async function decide(
   const facts = await readPreRebootFacts(context, node, inventory);
   const wanted = nextStep(node, facts, clock.now());
   const claim = isDisruptive(wanted) ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
-  const claimed: Step = claim ? { kind: 'Claim', why: claim } : wanted;
+  const claimed: NodeStep = claim ? { kind: 'Claim', why: claim } : wanted;
   const lock = needsLock(claimed, facts, needsHold(record.object))
     ? await holdLock(context, node.name, inventory)
     : undefined;

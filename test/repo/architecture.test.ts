@@ -195,6 +195,15 @@ describe('the architecture', () => {
     }
   });
 
+  it('gives no two exported types the same name', () => {
+    const names = globSync('**/*.{ts,tsx}', { cwd: SRC }).flatMap((file) => {
+      const text = readFileSync(join(SRC, file), 'utf8');
+      return Array.from(text.matchAll(/^export (?:type|interface|class) (\w+)/gm), ([, name]) => name);
+    });
+    expect(names).to.include('Plan');
+    expect(names.filter((name, position) => names.indexOf(name) !== position)).to.deep.equal([]);
+  });
+
   it('uses the metrics library in one part only', () => {
     const users = files.filter((file) => /from\s*'prom-client'/.test(readFileSync(join(SRC, file), 'utf8')));
     expect(new Set(users.map(partOf))).to.deep.equal(new Set(['metrics']));

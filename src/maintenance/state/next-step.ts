@@ -12,7 +12,7 @@ import type { WaitReason } from './obstacles.ts';
  */
 
 /** The next step for a node whose reboot has not been requested. */
-export type Step =
+export type NodeStep =
   /** Nothing happens to the node. Policies may migrate guests in the meantime. */
   | { readonly kind: 'Wait'; readonly why: WaitReason }
   /** Policies start no more migrations, and the node waits for those in flight. */
@@ -112,7 +112,7 @@ const REQUEST_LOST_AFTER_MS = 300_000;
 const MAX_REQUESTS = 3;
 
 /** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
-export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
+export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { action, pause, unreadable, obstacle, guests } = facts;
   if (!facts.isWanted) return { kind: 'Release' };
   if (pause) {
@@ -141,12 +141,12 @@ export type LockResult =
   | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
 
 /** Whether a step affects guests, so that policies have to stand back first. */
-export function isDisruptive({ kind }: Step): boolean {
+export function isDisruptive({ kind }: NodeStep): boolean {
   return kind === 'Drain' || kind === 'Reboot';
 }
 
 /** Whether to take or renew the lock before a step. A node that waits keeps the lock, unless it is paused. */
-export function needsLock(step: Step, { pause }: PreRebootFacts, isHolding: boolean): boolean {
+export function needsLock(step: NodeStep, { pause }: PreRebootFacts, isHolding: boolean): boolean {
   return step.kind === 'Claim' || (step.kind === 'Wait' && !pause) ? isHolding : isDisruptive(step);
 }
 
@@ -161,20 +161,20 @@ interface TurnFacts {
 }
 
 /** Returns the step to execute, once the lock has been asked for. */
-export function finalStep({ state }: MaintainedNode, wanted: Step, facts: TurnFacts): Step {
+export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: TurnFacts): NodeStep {
   const { action, lock, undone } = facts;
   // If another maintenance holds the lock, put this node back into service. The other maintenance may be
   // waiting for this node, which would be a deadlock.
   if (lock?.kind === 'Held' && state !== 'Waiting' && !ACTIONS[action].keepsNodeWhilePaused)
     return { kind: 'GiveBack', why: lock.why };
-  const step: Step = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
+  const step: NodeStep = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
   if (step.kind === 'Wait' && state === 'Drained' && facts.isKubernetesDrainLate)
     return { kind: 'Fail', why: step.why };
   return step.kind === 'Drain' && undone ? { kind: 'Fail', why: undone } : step;
 }
 
 /** Decides the next step of a running drain. `facts.obstacle` is ignored once a drain has started. */
-function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): Step {
+function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
   const found = unreadable ?? stuckGuests(node.name, guests);

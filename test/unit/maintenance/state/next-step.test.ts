@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import type { MaintainedNode } from '../../../../src/api/generated/node-maintenance.ts';
 import {
   type LeavingGuest,
+  type NodeStep,
   nextStep,
   type PowerState,
   type PreRebootFacts,
   type SettlingFacts,
-  type Step,
   whileRebooting,
   whileSettling,
 } from '../../../../src/maintenance/state/next-step.ts';
@@ -34,7 +34,7 @@ interface Case {
   readonly node: MaintainedNode;
   readonly facts: PreRebootFacts;
   readonly isLate: boolean;
-  readonly step: Step;
+  readonly step: NodeStep;
 }
 
 /** Yields every combination of states before a reboot. */
