@@ -42,6 +42,8 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     signal: AbortSignal,
   ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks'>> {
     const targets = [...nodes.keys()].filter((name) => name !== guest.node);
+    // The migration may rest on an older inventory, in which its target was online.
+    if (guest.target !== undefined && !nodes.has(guest.target)) targets.push(guest.target);
     if (targets.length === 0) return { lacks: [] };
     const failedNodes = new Set<string>();
     const isShared = (node: string) => node === CLUSTER || node === guest.node;

@@ -183,6 +183,15 @@ describe('the harm of moving a guest from pve1 to pve2', () => {
     expect((await check(2_000, { target: 'pve2' })).lacks).to.have.lengthOf(1);
   });
 
+  it('is found by a preflight check if a newer inventory no longer has the target online', async () => {
+    const bridges = {
+      '/nodes/pve1/network/net': uplink,
+      '/nodes/pve3/network/net': { bridge_ports: 'none' },
+    };
+    const { ties } = await checker(bridges, NETWORKED)(0, { target: 'pve3' });
+    expect(ties).to.have.deep.nested.property('[0].nodes', ['pve3']);
+  });
+
   const vnet = {
     '/nodes/pve1/network/net': MISSING,
     '/nodes/pve2/network/net': MISSING,
