@@ -4,7 +4,7 @@ import { matchesAnyName, matchesAnyTag, type TagStyle } from '../../balancing/mo
 import { compareNames } from '../../balancing/model/order.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { hasCaseSensitiveTags } from '../../proxmox/inventory/cluster-reads.ts';
-import { type AnonymousSnapshot, anonymise } from '../../proxmox/snapshots/anonymise.ts';
+import { anonymise, type Replacements } from '../../proxmox/snapshots/anonymise.ts';
 import type { Snapshot } from '../../proxmox/snapshots/snapshot.ts';
 import { checkPolicy } from './policy-file.ts';
 
@@ -23,11 +23,7 @@ export function anonymiseWithPolicy(recorded: Snapshot, policy: BalancePolicy | 
  * match, and fields that planning does not need are dropped.
  * @throws {OperatorError} `InvalidInput` if the patterns match more names than a policy may list
  */
-function anonymousPolicy(
-  { spec }: BalancePolicy,
-  names: AnonymousSnapshot['names'],
-  style: TagStyle,
-): BalancePolicy {
+function anonymousPolicy({ spec }: BalancePolicy, names: Replacements, style: TagStyle): BalancePolicy {
   const matchers = {
     node: matchesAnyGlob,
     pool: matchesAnyGlob,
@@ -37,7 +33,7 @@ function anonymousPolicy(
   const replaced = (kind: keyof typeof matchers, patterns: readonly string[]) => {
     const matched = patterns.flatMap((pattern, index) => {
       const isMatch = (name: string) => matchers[kind]([pattern], name);
-      const found = names.names(kind).flatMap(([name, replacement]) => (isMatch(name) ? [replacement] : []));
+      const found = names(kind).flatMap(([name, replacement]) => (isMatch(name) ? [replacement] : []));
       return found.length > 0 ? found : [`no-${kind}-${index + 1}`];
     });
     return [...new Set(matched)];

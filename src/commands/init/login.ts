@@ -1,6 +1,6 @@
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError, usageError } from '../../lib/errors.ts';
-import { permissions } from '../../proxmox/access/missing-privileges.ts';
+import { readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { ProxmoxError } from '../../proxmox/client/proxmox-error.ts';
 import { inspectCertificate } from '../../proxmox/client/tls-agent.ts';
 import { bind } from '../../proxmox/responses/reader.ts';
@@ -26,8 +26,8 @@ export async function logIn(options: InitOptions, io: CommandIo) {
   const reader = bind(client, NEVER_ABORTED);
   const credentials = https?.connection.credentials;
   try {
-    const { data } = await reader.read(permissions, '/access/permissions');
-    const isAdmin = Object.values(data).some((held) => ADMIN_PRIVILEGES.some((name) => name in held));
+    const granted = await readPermissions(reader);
+    const isAdmin = Object.values(granted).some((held) => ADMIN_PRIVILEGES.some((name) => name in held));
     report(io, 'done', `logged in to ${options.host} as ${client.user}`);
     return {
       client,

@@ -16,14 +16,14 @@ import {
   MissingPrivilegesError,
   missingPrivileges,
   PRIVILEGES_BY_FEATURE,
-  permissions,
+  readPermissions,
 } from '../../proxmox/access/missing-privileges.ts';
 import { readClusterCertificates } from '../../proxmox/access/node-certificates.ts';
 import { readTokenExpiry, readTokenPolicy } from '../../proxmox/access/token-expiry.ts';
 import { checkCaCertificates } from '../../proxmox/client/settings.ts';
 import { inspectCertificate } from '../../proxmox/client/tls-agent.ts';
 import { type ClusterMember, readClusterStatus } from '../../proxmox/responses/cluster.ts';
-import { type BoundReader, bind, unlessError } from '../../proxmox/responses/reader.ts';
+import { type BoundReader, bind, orError } from '../../proxmox/responses/reader.ts';
 import type { CommandIo } from '../command.ts';
 import { openHttpsClient } from '../connection/live-cluster.ts';
 import { readText } from '../files/manifest-file.ts';
@@ -254,14 +254,15 @@ async function reportExpiry(
   { reader, options, destination, io }: InitContext,
   { tokenId, tokenSecret }: ClusterAccess,
 ) {
-  const known = await unlessError(readTokenExpiry(reader, tokenId).then((expiresAt) => ({ expiresAt })));
-  const { expiresAt } = known ?? {};
+  const found = await orError(readTokenExpiry(reader, tokenId), reader.signal);
+  const isKnown = !isOperatorError(found);
+  const expiresAt = isKnown ? found : undefined;
   // If the expiry cannot be read, a stored one remains true for as long as the token is the same.
-  if (known || tokenSecret !== destination.stored?.tokenSecret) await destination.saveExpiry?.(expiresAt);
+  if (isKnown || tokenSecret !== destination.stored?.tokenSecret) await destination.saveExpiry?.(expiresAt);
   const warn = (message: string) => report(io, 'warning', message);
   if (expiresAt !== undefined) {
     warn(`the token expires at ${formatTime(expiresAt)}; before then, run init with --replace-token`);
-  } else if (known && options.tokenDays !== undefined) {
+  } else if (isKnown && options.tokenDays !== undefined) {
     warn('the token never expires: --token-days applies only to a new one (--replace-token)');
   }
 }
@@ -290,9 +291,8 @@ async function verifyToken(
 }
 
 async function requirePrivileges(reader: BoundReader, options: InitOptions): Promise<void> {
-  const { data } = await reader.read(permissions, '/access/permissions');
   const missing = missingPrivileges(
-    data,
+    await readPermissions(reader),
     featuresOf(options).flatMap((feature) => PRIVILEGES_BY_FEATURE[feature]),
   );
   if (missing.length > 0) throw new MissingPrivilegesError([...new Set(missing)]);

@@ -16,10 +16,8 @@ import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import type { AllowanceTerms } from '../../presentation/movability-summary.ts';
-import { type Permissions, permissions } from '../../proxmox/access/missing-privileges.ts';
-import { createReadOnlyUser } from '../../proxmox/access/read-only-user.ts';
-import { examineGuest } from '../../proxmox/guests/examine-guest.ts';
-import { createTargetChecks } from '../../proxmox/guests/target-checks.ts';
+import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
+import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
@@ -27,7 +25,7 @@ import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
 import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
-import { type BoundReader, bind, type ProxmoxReader } from '../../proxmox/responses/reader.ts';
+import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
 import type { LiveCluster } from '../connection/live-cluster.ts';
@@ -172,32 +170,24 @@ async function readInventoryIn(json: unknown, file: string) {
 
 /** Returns the part of a `LoadedCluster` that reads a live cluster and a snapshot alike. */
 function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal) {
-  const { reader, configReader, notes } = createReadOnlyUser(given);
-  const targetChecks = createTargetChecks(reader);
-  targetChecks.setCluster(inventory.cluster);
   const bound = bind(given, signal);
   return {
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
     rebootFacts: () => readRebootFacts(bound, inventory.cluster),
-    examine: (guest: GuestOnNode) => examineGuest(reader, guest, signal, targetChecks),
-    examineLocked: (guest: GuestOnNode) => examineGuest(configReader, guest, signal, targetChecks),
-    unseen: notes,
+    ...createExaminer(given, inventory.cluster, signal),
   };
 }
 
 async function readRebootFacts(reader: BoundReader, { guests }: Cluster): Promise<RebootFacts> {
   const [options, granted] = await Promise.all([
     reader.read(datacenterOptions, '/cluster/options'),
-    reader.read(permissions, '/access/permissions').catch((error: unknown) => {
-      if (!isOperatorError(error, 'InvalidInput')) throw error;
-      return undefined;
-    }),
+    unlessError(readPermissions(reader), 'InvalidInput'),
   ]);
   return {
     haOnReboot: haOnRebootOf(options.data),
-    permissions: granted?.data,
+    permissions: granted,
     async wouldStart(node) {
       const stopped = guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));
       const vmids = await readOnbootGuests(reader, stopped);

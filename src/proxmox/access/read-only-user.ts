@@ -1,9 +1,17 @@
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
+import { examineGuest } from '../guests/examine-guest.ts';
+import { createTargetChecks } from '../guests/target-checks.ts';
 import { keysOf } from '../guests/ties/guest-options.ts';
 import { DRIVES, volumesIn } from '../guests/volume-value.ts';
 import { storagesOf } from '../inventory/cluster-reads.ts';
 import { clusterResources } from '../responses/cluster-resources.ts';
-import { type GuestConfig, type VmPrecondition, vmConfig } from '../responses/guest-responses.ts';
+import {
+  type GuestConfig,
+  type GuestOnNode,
+  type VmPrecondition,
+  vmConfig,
+} from '../responses/guest-responses.ts';
 import type { ProxmoxReader, ProxmoxResponse } from '../responses/reader.ts';
 import { validateResponse } from '../responses/schema.ts';
 
@@ -54,13 +62,23 @@ export function createReadOnlyUser<R extends ProxmoxReader>(reader: R) {
 
   return {
     reader: { ...reader, get },
-    /**
-     * A reader that always derives the preconditions from the configuration. Use it for locked guests,
-     * because Proxmox does not report their preconditions to any user.
-     */
+    /** A reader that always derives the preconditions from the configuration. */
     configReader: { ...reader, get: getFromConfig },
     /** Returns a warning for the user if `reader` has had to derive any guest's preconditions. */
     notes: (): readonly string[] => (hasAssumed ? [WITHOUT_VM_MIGRATE] : []),
+  };
+}
+
+/** Examines the guests of a cluster that is read only once, perhaps by a user without VM.Migrate. */
+export function createExaminer(given: ProxmoxReader, cluster: Cluster, signal: AbortSignal) {
+  const { reader, configReader, notes } = createReadOnlyUser(given);
+  const targetChecks = createTargetChecks(reader);
+  targetChecks.setCluster(cluster);
+  return {
+    examine: (guest: GuestOnNode) => examineGuest(reader, guest, signal, targetChecks),
+    /** Uses only the configuration, because Proxmox reports no preconditions of a locked guest. */
+    examineLocked: (guest: GuestOnNode) => examineGuest(configReader, guest, signal, targetChecks),
+    unseen: notes,
   };
 }
 

@@ -6,18 +6,15 @@ import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbe
 import type { NameKind, Rename } from './scrubber.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
 
-export interface AnonymousSnapshot {
-  readonly snapshot: Snapshot;
-  /** The pairs of original and replacement names, sorted. */
-  readonly names: { names(kind: NameKind): readonly (readonly [string, string])[] };
-}
+/** Returns the pairs of original and replacement names, sorted. */
+export type Replacements = (kind: NameKind) => readonly (readonly [string, string])[];
 
 /**
  * Replaces all names, and drops all text that a plan does not need: addresses, comments, certificates and
  * users. VMIDs, sizes, loads, CPU models and versions are kept. The result yields the same plan, except for
  * names and error messages.
  */
-export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
+export function anonymise(snapshot: Snapshot): { readonly snapshot: Snapshot; readonly names: Replacements } {
   const known = new Map<NameKind, Set<string>>();
   renamed(snapshot, (kind, name) => {
     if (name !== '') getOrCreate(known, kind, () => new Set()).add(name);
@@ -27,7 +24,7 @@ export function anonymise(snapshot: Snapshot): AnonymousSnapshot {
   replacements.set('tag', preserveProxlbTags(replacements.get('tag'), replacements.get('node')));
   return {
     snapshot: renamed(snapshot, (kind, name) => replacements.get(kind)?.get(name) ?? ''),
-    names: { names: (kind) => [...(replacements.get(kind) ?? [])] },
+    names: (kind) => [...(replacements.get(kind) ?? [])],
   };
 }
 

@@ -1,9 +1,7 @@
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOperatorError, type OperatorError } from '../../lib/errors.ts';
-import { createReadOnlyUser } from '../access/read-only-user.ts';
+import { createExaminer } from '../access/read-only-user.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
-import { examineGuest } from '../guests/examine-guest.ts';
-import { createTargetChecks } from '../guests/target-checks.ts';
 import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
@@ -34,15 +32,11 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   };
   const inventory = await readInventoryOnce(recorder, signal);
   const online = onlineNodes(inventory.cluster).map(({ name }) => name);
-  const targetChecks = createTargetChecks(recorder);
-  targetChecks.setCluster(inventory.cluster);
   const guests = inventory.cluster.guests.filter(({ node, template }) => !template && online.includes(node));
-  const user = createReadOnlyUser(recorder);
-  await Promise.all(guests.map((guest) => examineGuest(user.reader, guest, signal, targetChecks)));
-  // Examine locked guests again, using only their configuration, as the failover check does. Proxmox rejects
-  // the precondition request for a locked guest.
-  const locked = guests.filter(({ lock }) => lock !== undefined);
-  await Promise.all(locked.map((guest) => examineGuest(user.configReader, guest, signal, targetChecks)));
+  const { examine, examineLocked } = createExaminer(recorder, inventory.cluster, signal);
+  await Promise.all(guests.map(examine));
+  // The failover check examines locked guests again.
+  await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
   return { times, responses, errors };
 }

@@ -38,9 +38,9 @@ describe('cslb snapshot --anonymise', () => {
   async function expectSamePlan(snapshot: Snapshot, policyText: string): Promise<number> {
     const policy = await readPolicyFile('-', recordedIo({ stdin: policyText }));
     const { names } = anonymise(snapshot);
-    const nodes = new Map(names.names('node'));
+    const nodes = new Map(names('node'));
     const ruleNames = policy.spec.placement.rules.map(({ name }) => name);
-    const all = new Set([...KINDS.flatMap((kind) => names.names(kind).flat()), ...ruleNames]);
+    const all = new Set([...KINDS.flatMap((kind) => names(kind).flat()), ...ruleNames]);
     const nameless = (plan: unknown) =>
       JSON.stringify(plan).replace(/[\w.-]*\w/g, (word) =>
         all.has(word) || POLICY_NAMES.test(word) ? '#' : word,
