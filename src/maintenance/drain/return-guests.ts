@@ -1,7 +1,7 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import type { Guest } from '../../balancing/model/cluster.ts';
+import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -62,6 +62,9 @@ export async function reportDisplacedGuests(
   if (!before && condition.status === 'True') announce.displaced(condition.message);
 }
 
+/** An unreadable guest has no status, and may have no name or node. */
+type AwayGuest = Omit<UnreadableGuest, 'detail'> & Partial<Pick<Guest, 'status'>>;
+
 /** Migrates guests back to a rebooted node. The node is done once no more guests can return. */
 export async function returnGuests(
   context: MaintenanceContext,
@@ -71,11 +74,11 @@ export async function returnGuests(
   const { record, clock } = context;
   const { name } = node;
   const now = clock.now();
-  const away = inventory.cluster.guests.filter(
-    (guest) => guest.node !== name && record.status.away?.includes(guest.vmid),
-  );
-  const finish = (reasonOf: (guest: Guest) => string) => {
-    const staying = describeStaying(away, reasonOf);
+  const isAway = (guest: AwayGuest) => guest.node !== name && record.status.away?.includes(guest.vmid);
+  const away = inventory.cluster.guests.filter(isAway);
+  const unreadable = inventory.cluster.unreadable.filter(isAway);
+  const finish = (reasonOf: (guest: AwayGuest) => string) => {
+    const staying = describeStaying([...away, ...unreadable], reasonOf);
     const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, staying]) });
     const event =
       staying === undefined ? `All guests have returned to ${name}.` : `${name} is done, but ${staying}`;
@@ -90,10 +93,11 @@ export async function returnGuests(
   const isCurrent = await startMigrations(context, inventory, back);
   if (!isCurrent || back.plan.migrations.length > 0)
     return await report(context, { node: name, requeueMs: RETURN_POLL_MS });
-  // Wait for guests that are temporarily busy, for example with a nightly backup. A permanently locked guest
+  // Wait for guests that are unreadable or busy, for example with a nightly backup. A permanently locked guest
   // cannot be among them, because it could not have left the node in the first place.
   const isBusy = away.some((guest) => guest.lock !== undefined || guest.activeTask !== undefined);
-  if (isBusy) return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
+  if (isBusy || unreadable.length > 0)
+    return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
   const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   return await finish(
     ({ vmid, status }) =>
@@ -102,9 +106,14 @@ export async function returnGuests(
   );
 }
 
-function describeStaying(staying: readonly Guest[], reasonOf: (guest: Guest) => string): string | undefined {
+function describeStaying(
+  staying: readonly AwayGuest[],
+  reasonOf: (guest: AwayGuest) => string,
+): string | undefined {
   const listed = [...Map.groupBy(staying, reasonOf)].map(([reason, guests]) => {
-    const names = guests.map(({ name, vmid, node }) => `${name} (${vmid}) stays on ${node}`);
+    const names = guests.map(
+      ({ name = 'guest', vmid, node }) => `${name} (${vmid}) stays on ${node || 'another node'}`,
+    );
     return `${abbreviateList(names)}: ${reason}`;
   });
   return listed.length === 0 ? undefined : `${abbreviateList(listed, 2, '; ')}.`;

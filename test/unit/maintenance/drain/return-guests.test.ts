@@ -8,9 +8,27 @@ import {
   stateOf,
 } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
+
+/** Reboots pve1. Once it has booted, the first of its guests cannot be read for this long. */
+async function rebootWithUnreadableGuest(milliseconds: number) {
+  const world = createPolicyWorld();
+  const home = guestsOn(world, 'pve1');
+  world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return', timeouts: { drain: '2h' } });
+  await world.run(5 * HOUR, () => stateOf(world, 'pve1') === 'Settling');
+  const readableAt = world.clock.now() + milliseconds;
+  showCluster(world.proxmox, (cluster) => {
+    const guest = cluster.guests.find(({ vmid }) => vmid === home[0]);
+    if (!guest || world.clock.now() >= readableAt) return cluster;
+    const unreadable = [{ vmid: guest.vmid, node: guest.node, detail: 'its node has no statistics of it' }];
+    return { ...cluster, guests: cluster.guests.filter((each) => each !== guest), unreadable };
+  });
+  expect(await world.run(5 * HOUR, () => isComplete(world))).to.equal(true);
+  return { world, home };
+}
 
 describe('guests that left a node for its reboot', () => {
   it('return to it before the next node starts, regardless of cooldowns', async () => {
@@ -61,6 +79,16 @@ describe('guests that left a node for its reboot', () => {
     guest.lock = undefined;
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
+  });
+
+  it('return once one of them can be read again', async () => {
+    const { world, home } = await rebootWithUnreadableGuest(HOUR);
+    expect(guestsOn(world, 'pve1')).to.deep.equal(home);
+  });
+
+  it('are not reported as back if one of them stays unreadable', async () => {
+    const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
+    expect(world.maintenance().status?.nodes?.[0]?.message).to.include(`guest (${home[0]}) stays on pve`);
   });
 
   it('stay where they are when there is no capacity on it any more', async () => {
