@@ -1,5 +1,5 @@
 import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
-import { maxBy, partition, sumBy } from '../../lib/collections.ts';
+import { partition, sumBy } from '../../lib/collections.ts';
 import { type Fields, fieldsOf, listOf, textOf } from '../../lib/fields.ts';
 import { hasCondition, isObjectName, type RawObject, stringsOf, type Taint } from './kubernetes-node.ts';
 import {
@@ -109,6 +109,6 @@ function requestOf(spec: Fields, name: keyof Resources): number {
   const initial = listOf(spec.initContainers).map(fieldsOf);
   const [sidecars, earlier] = partition(initial, ({ restartPolicy }) => restartPolicy === 'Always');
   const containers = sumBy(listOf(spec.containers).map(fieldsOf), amount);
-  const peak = Math.max(containers, amount(maxBy(earlier, amount) ?? {}));
+  const peak = earlier.reduce((max, each) => Math.max(max, amount(each)), containers);
   return Math.max(amount(spec), sumBy(sidecars, amount) + peak) + (parseResources(spec.overhead)[name] ?? 0);
 }

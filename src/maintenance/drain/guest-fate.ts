@@ -5,10 +5,11 @@ import { type Remedy, SETTING_REMEDIES, type SettingRemedy } from '../../api/rem
 import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
+import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
 import { BLOCK_NATURES } from './block-natures.ts';
-import { type Mobility, type MobilityScope, mobilityOf } from './mobility.ts';
+import { type Mobility, mobilityOf } from './mobility.ts';
 
 /** What becomes of a guest that the drain's plan does not move. */
 export interface Fate {
@@ -31,9 +32,9 @@ export interface Stay {
 export interface FateScope {
   readonly spec: NodeMaintenanceSpec;
   readonly haOnReboot: HaOnReboot;
-  readonly allowed: MobilityScope;
+  readonly index: ClusterIndex;
   /** The same with `NO_PERMISSIONS`. */
-  readonly unpermitted: MobilityScope;
+  readonly unpermitted: ClusterIndex;
 }
 
 /** The settings under which only guests move that need no permission. */
@@ -77,34 +78,33 @@ export function fateOf(
   skipped: Pick<SkippedGuest, 'block' | 'reason'>,
   scope: FateScope,
 ): Fate {
-  const mobility = mobilityOf(guest, scope.allowed);
+  const { nodesThatMayBeOff = [] } = scope.spec;
+  const mobility = mobilityOf(guest, scope.index, nodesThatMayBeOff);
   const lacksRoom = BLOCK_NATURES[skipped.block] === 'Capacity';
   const bound = (stay: Stay): Fate => ({
     kind:
       guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
     stay,
   });
-  const stays = (remedy: Remedy, phrase = skipped.reason): Fate => ({
-    kind: 'Stays',
-    stay: { reason: 'GuestsLeft', phrase, remedies: [remedy] },
-  });
+  const waits: Fate = { kind: 'Stays', stay: stayFor(['Wait'], skipped.reason) };
   const withoutRoom = (): Fate => {
     const stay = lackOfRoom(guest, lacksRoom ? skipped : mobility);
     // A guest that only a permission has made movable would be shut down without that permission.
-    if (mobilityOf(guest, scope.unpermitted).nature !== 'Lasting') return { kind: 'Stays', stay };
+    if (mobilityOf(guest, scope.unpermitted, nodesThatMayBeOff).nature !== 'Lasting')
+      return { kind: 'Stays', stay };
     return bound({ ...stay, remedies: cheapShutdown(guest, scope) ?? stay.remedies });
   };
   switch (mobility.nature) {
     case 'Free':
-      return lacksRoom ? withoutRoom() : stays('Wait');
+      return lacksRoom ? withoutRoom() : waits;
     case 'Passing':
       return lacksRoom
         ? { kind: 'Stays', stay: { ...lackOfRoom(guest, skipped), remedies: ['Wait'] } }
-        : stays('Wait');
+        : waits;
     case 'Capacity':
       return withoutRoom();
     case 'Excluded':
-      return stays('ActOnGuests', mobility.reason);
+      return { kind: 'Stays', stay: stayFor(['ActOnGuests'], mobility.reason) };
     case 'Lasting':
       return bound(lastingStay(guest, mobility, scope));
     case 'LeftToHa': {
@@ -113,6 +113,10 @@ export function fateOf(
       return { kind: 'LeftToHa', stay: lackOfRoom(guest, NO_ROOM_FOR_HA) };
     }
   }
+}
+
+function stayFor(remedies: readonly Remedy[], phrase: string): Stay {
+  return { reason: 'GuestsLeft', phrase, remedies };
 }
 
 function lackOfRoom(guest: Guest, { block, reason }: Pick<Mobility, 'block' | 'reason'>): Stay {
@@ -133,30 +137,22 @@ function haStay({ reason }: Mobility, remedy: Remedy): Stay {
  * to a copy of local disks, which can take hours for each node.
  */
 function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay {
-  const { allowed, spec } = scope;
+  const { index, spec } = scope;
   const grantedWith = (permissions: readonly Permission[]) => {
-    const settings: BalanceSettings = Object.assign(
-      {},
-      allowed.index.settings,
-      ...permissions.map((each) => SETTING_REMEDIES[each].migration),
-    );
-    return mobilityOf(guest, { ...allowed, index: { ...allowed.index, settings } });
+    const granted = permissions.map((each) => SETTING_REMEDIES[each].migration);
+    const settings: BalanceSettings = Object.assign({}, index.settings, ...granted);
+    return mobilityOf(guest, { ...index, settings }, spec.nodesThatMayBeOff ?? []);
   };
-  const stay = (remedies: readonly Remedy[], phrase = reason): Stay => ({
-    reason: 'GuestsLeft',
-    phrase,
-    remedies,
-  });
   const needed = COMBINATIONS.find((each) => grantedWith(each).nature !== 'Lasting');
   if (needed === undefined) {
     const bond = grantedWith(['RestartContainers', 'CopyLocalDisks']).reason;
-    return stay(rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'], bond);
+    return stayFor(rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'], bond);
   }
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
   const diskReason = () => grantedWith(['RestartContainers']).reason;
-  if (shutdown) return stay(shutdown, diskReason());
+  if (shutdown) return stayFor(shutdown, diskReason());
   // A guest is listed under each of its remedies, so its phrase has to explain both.
-  return stay(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);
+  return stayFor(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);
 }
 
 function shutdownRemedies({ ha }: Guest, { spec, haOnReboot }: FateScope): readonly Remedy[] {

@@ -4,7 +4,7 @@ import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import { availableMemoryBytes } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
-import { type BalanceSettings, type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -72,8 +72,15 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
   // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const scope = fateScope(question, afterMoves(cluster, targetsOf(plan.migrations)));
-  const takeRoom = roomForHa(question.node, scope.allowed.index);
+  const drained = afterMoves(cluster, targetsOf(plan.migrations));
+  const { spec, settings, survey } = question;
+  const scope: FateScope = {
+    spec,
+    haOnReboot: survey.impact.haOnReboot,
+    index: indexCluster(drained, settings),
+    unpermitted: indexCluster(drained, { ...settings, ...NO_PERMISSIONS }),
+  };
+  const takeRoom = roomForHa(question.node, scope.index);
   const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
   const unexplained = {
     block: 'TargetUnavailable',
@@ -88,17 +95,6 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     else stuck.push({ vmid, name, why });
   }
   return { stuck, bound, leftToHa };
-}
-
-function fateScope({ spec, settings, survey }: DrainQuestion, cluster: Cluster): FateScope {
-  const { nodesThatMayBeOff = [] } = spec;
-  const scopeWith = (own: BalanceSettings) => ({ index: indexCluster(cluster, own), nodesThatMayBeOff });
-  return {
-    spec,
-    haOnReboot: survey.impact.haOnReboot,
-    allowed: scopeWith(settings),
-    unpermitted: scopeWith({ ...settings, ...NO_PERMISSIONS }),
-  };
 }
 
 function waitReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): WaitReason {

@@ -14,7 +14,7 @@ import {
 import type { ClusterNode, Guest, OnlineNode } from '../../balancing/model/cluster.ts';
 import { isExcludedNode } from '../../balancing/model/exclusions.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
-import { minBy } from '../../lib/collections.ts';
+import { minBy, partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { BLOCK_NATURES, type BlockNature } from './block-natures.ts';
 import { withoutHaRefusals } from './projected-cluster.ts';
@@ -29,24 +29,23 @@ export interface Mobility {
   readonly block?: BlockKind;
 }
 
-export interface MobilityScope {
-  readonly index: ClusterIndex;
-  readonly nodesThatMayBeOff: readonly string[];
-}
-
 /** The natures of targets, the most promising first. A guest is bound only if it is bound on every target. */
 const PROSPECTS: readonly Mobility['nature'][] = ['Free', 'Passing', 'Capacity', 'LeftToHa', 'Lasting'];
 
-export function mobilityOf({ kubernetesNode: _, ...guest }: Guest, scope: MobilityScope): Mobility {
-  const { index } = scope;
+/** @param mayBeOff The patterns of `spec.nodesThatMayBeOff`. */
+export function mobilityOf(
+  { kubernetesNode: _, ...guest }: Guest,
+  index: ClusterIndex,
+  mayBeOff: readonly string[],
+): Mobility {
   const own = guestBlock(guest, index);
-  if (own?.kind === 'MovesWithOthers') return groupMobility(guest, own, scope);
-  if (own === undefined) return bestTarget(guest, scope);
+  if (own?.kind === 'MovesWithOthers') return groupMobility(guest, own, index);
+  if (own === undefined) return bestTarget(guest, index, mayBeOff);
   if (BLOCK_NATURES[own.kind] !== 'LeftToHa') return blockedBy(own);
   // HA cannot move a guest that is bound to its node either.
   const bond = guest.examination && examinationBlock(guest.examination, guest, index);
   if (bond) return blockedBy(bond);
-  const best = bestTarget(guest, scope);
+  const best = bestTarget(guest, index, mayBeOff);
   return best.nature === 'Free' ? blockedBy(own) : best;
 }
 
@@ -55,7 +54,7 @@ function blockedBy(block: GuestBlock): Mobility {
 }
 
 /** A guest that HA keeps together with others stays as long as the one that cannot leave. */
-function groupMobility(guest: Guest, block: GuestBlock, { index }: MobilityScope): Mobility {
+function groupMobility(guest: Guest, block: GuestBlock, index: ClusterIndex): Mobility {
   const natures = companionsOf(guest, index)
     .flatMap((each) => guestBlock(each, index) ?? [])
     .filter(({ kind }) => kind !== 'MovesWithOthers')
@@ -64,33 +63,28 @@ function groupMobility(guest: Guest, block: GuestBlock, { index }: MobilityScope
   return { nature, reason: describeGuestBlock(block) };
 }
 
-function bestTarget(guest: Guest, scope: MobilityScope): Mobility {
-  const others = scope.index.nodes.filter(({ name }) => name !== guest.node);
-  const found = others
-    .filter((node) => isCandidate(node, scope))
-    .map((node) => mobilityTo(guest, node, scope));
+function bestTarget(guest: Guest, index: ClusterIndex, mayBeOff: readonly string[]): Mobility {
+  const others = index.nodes.filter(({ name }) => name !== guest.node);
+  const [excluded, allowed] = partition(others, ({ name }) =>
+    isExcludedNode(name, index.settings.exclusions),
+  );
+  const found = allowed
+    // Waiting cannot make a target of a node that stays off.
+    .filter(({ name, availability }) => availability !== 'Offline' || !matchesAnyGlob(mayBeOff, name))
+    .map((node) => mobilityTo(guest, node, index));
   const best = minBy(found, ({ nature }) => PROSPECTS.indexOf(nature));
-  const isExcluded = others.some(({ name }) => isExcludedNode(name, scope.index.settings.exclusions));
-  return best ?? { nature: isExcluded ? 'Excluded' : 'Passing', reason: 'no other node may take it' };
+  return (
+    best ?? { nature: excluded.length > 0 ? 'Excluded' : 'Passing', reason: 'no other node may take it' }
+  );
 }
 
-/** Whether waiting could make the node a target. */
-function isCandidate(
-  { name, availability }: ClusterNode,
-  { index, nodesThatMayBeOff }: MobilityScope,
-): boolean {
-  const staysOff = availability === 'Offline' && matchesAnyGlob(nodesThatMayBeOff, name);
-  return !staysOff && !isExcludedNode(name, index.settings.exclusions);
-}
-
-function mobilityTo(guest: Guest, node: ClusterNode, scope: MobilityScope): Mobility {
-  const companions = companionsOf(guest, scope.index);
-  const persistent =
-    node.availability === 'Online' && persistentTargetBlock(guest, node, scope.index, companions);
-  const block = persistent || targetBlock(guest, node, scope.index, companions);
+function mobilityTo(guest: Guest, node: ClusterNode, index: ClusterIndex): Mobility {
+  const companions = companionsOf(guest, index);
+  const persistent = node.availability === 'Online' && persistentTargetBlock(guest, node, index, companions);
+  const block = persistent || targetBlock(guest, node, index, companions);
   if (block === undefined) return { nature: 'Free', reason: '' };
   return {
-    nature: natureOf(block, guest, node, scope.index),
+    nature: natureOf(block, guest, node, index),
     reason: describeTargetBlock(block, node.name),
     block: block.kind,
   };

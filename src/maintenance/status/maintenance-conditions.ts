@@ -1,72 +1,80 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { needsPerson } from '../../api/remedies.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
+import { partition } from '../../lib/collections.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { startCommand } from '../state/foreign-lock.ts';
+import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-
-/** Builds the conditions of a NodeMaintenance. */
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
 
 /**
- * Returns the conditions for a status.
+ * Returns a status's conditions, and its progress, such as `2/5`.
  *
  * @param why What the maintenance waits for, if anything.
- * @param notes Additional messages for a complete maintenance.
  * @param warning A message to append to `Ready` and `Stalled`, whatever their reason.
  */
-export function conditionsOf(
-  { spec: { action }, metadata }: StoredMaintenance,
-  { nodes = [], node, reboot, preview }: NodeMaintenanceStatus,
+export function summarizeStatus(
+  { spec, metadata }: StoredMaintenance,
+  status: NodeMaintenanceStatus,
   why: WaitReason | undefined,
-  notes: readonly string[],
   warning: string | undefined,
-): readonly ConditionUpdate[] {
-  const failed = nodes.find(({ state }) => state === 'Failed');
-  const stalled: WaitReason | undefined = failed
-    ? {
-        reason: 'NodeFailed',
-        message: present([
-          asSentence(failed.message ?? failed.name),
-          howToStart(reboot),
-          why?.message,
-          `No other node starts until it has recovered. To retry now: \`${retryCommand(metadata)}\`.`,
-        ]).join(' '),
-      }
-    : why?.stalled
-      ? why
-      : undefined;
-  const obstacle = stalled ?? why;
+): { readonly progress: string; readonly conditions: readonly ConditionUpdate[] } {
+  const { node, preview } = status;
+  const { finalState, completeReason } = ACTIONS[spec.action];
+  const [off, listed] = partition(status.nodes ?? [], isSkippedAsOffline);
+  // Skipped nodes do not count, nor do finished ones that the spec no longer selects.
+  const nodes = listed.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
+  const stalled = whyFailed(metadata, status, why) ?? (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
-  const done = countDone(action, nodes);
+  const done = nodes.filter(({ state }) => state === finalState).length;
   const message = `${done} of ${nodes.length} nodes are done.`;
   const ready: WaitReason = working
     ? {
         reason: 'Maintaining',
         message: present([describeWork(working), describeLater(preview, nodes)]).join(' '),
       }
-    : { reason: 'Complete', message: [message, ...notes].join(' ') };
+    : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
-  const current = obstacle ?? ready;
+  const current = stalled ?? why ?? ready;
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
   const isComplete = isReady && node === undefined && nodes.length > 0 && done === nodes.length;
-  return [
+  const conditions: readonly ConditionUpdate[] = [
     { type: 'Ready', status: isReady ? 'True' : 'False', ...shown },
     { type: 'Reconciling', status: 'Absent' },
     stalled ? { type: 'Stalled', status: 'True', ...shown } : { type: 'Stalled', status: 'Absent' },
     isComplete
-      ? { type: 'Complete', status: 'True', reason: ACTIONS[action].completeReason, message }
+      ? { type: 'Complete', status: 'True', reason: completeReason, message }
       : { type: 'Complete', status: 'False', reason: 'NodesLeft', message },
   ];
+  return { progress: `${done}/${nodes.length}`, conditions };
+}
+
+function whyFailed(
+  metadata: StoredMaintenance['metadata'],
+  status: NodeMaintenanceStatus,
+  why: WaitReason | undefined,
+): WaitReason | undefined {
+  const failed = nodeIn(status, 'Failed');
+  if (!failed) return undefined;
+  const retry = `No other node starts until it has recovered. To retry now: \`${retryCommand(metadata)}\`.`;
+  const sentences = [
+    asSentence(failed.message ?? failed.name),
+    howToStart(status.reboot),
+    why?.message,
+    retry,
+  ];
+  return { reason: 'NodeFailed', message: present(sentences).join(' ') };
 }
 
 /** Explains how to start the guests that a reboot has shut down. Undefined if there are none. */
@@ -106,13 +114,4 @@ function describeLater(
   if (blocked.length === 0 || !preview?.blockers.some(needsPerson)) return undefined;
   const named = blocked.map(({ vmid, name, node }) => `${vmid} ${name} on ${node}`);
   return `Later nodes are blocked by ${abbreviateList(named, 3)}: see status.preview.blockers.`;
-}
-
-function countDone(action: MaintenanceAction, nodes: readonly MaintainedNode[]): number {
-  return nodes.filter(({ state }) => state === ACTIONS[action].finalState).length;
-}
-
-/** Formats the number of finished nodes, such as `2/5`. */
-export function progressOf(action: MaintenanceAction, nodes: readonly MaintainedNode[]): string {
-  return `${countDone(action, nodes)}/${nodes.length}`;
 }

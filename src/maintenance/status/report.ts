@@ -2,14 +2,13 @@ import { findCondition, withConditions } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
-import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
 import { IMMEDIATE_REQUEUE_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
-import { inState, isRebooting, isSkippedAsOffline, withNode } from '../state/node-entries.ts';
+import { inState, isRebooting, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
-import { conditionsOf, EXPECTED_REASONS, progressOf } from './maintenance-conditions.ts';
+import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
 
 /** The result of one reconcile step of a NodeMaintenance. */
@@ -46,24 +45,9 @@ export async function report(
   await record.store((stored) => {
     const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
     const status = { ...rest, ...(node === undefined ? {} : { node }) };
-    const { nodes = [] } = status;
-    // `status.progress` does not count nodes that were skipped as offline. It also does not count finished
-    // nodes that the spec no longer selects.
-    const counted = nodes.filter(
-      (each) => !isSkippedAsOffline(each) && (each.state !== 'Done' || matchesAnyGlob(spec.nodes, each.name)),
-    );
-    const off = nodes.filter(isSkippedAsOffline).map(({ message = '' }) => message);
-    return {
-      ...status,
-      observedGeneration: generation,
-      progress: progressOf(spec.action, counted),
-      conditions: withConditions(
-        status.conditions,
-        conditionsOf(record.object, { ...status, nodes: counted }, why, off, warning),
-        generation,
-        clock.now(),
-      ),
-    };
+    const { progress, conditions: updates } = summarizeStatus(record.object, status, why, warning);
+    const conditions = withConditions(status.conditions, updates, generation, clock.now());
+    return { ...status, observedGeneration: generation, progress, conditions };
   });
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
   if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);
