@@ -1,4 +1,3 @@
-import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 // @extended: It is slow.
 
 import { expect } from 'chai';
@@ -13,6 +12,7 @@ import {
   extreme,
   realistic,
 } from '../../../support/balancing/cluster-arbitraries.ts';
+import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 interface Move {
   readonly guest: Guest;
