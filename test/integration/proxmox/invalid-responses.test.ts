@@ -89,7 +89,7 @@ function expectedOf(
   if ((path.endsWith('/log') && name !== 'taskTargets') || (name === 'readTime' && kind === 'nullData'))
     return [good, 'UnexpectedAnswer'];
   // The call succeeds without this response.
-  if (path.endsWith('/rrddata') || (name === 'probe' && path.endsWith('/qemu'))) return [good];
+  if (path.endsWith('/rrddata') || (name === 'probe' && /\/(qemu|tasks)$/.test(path))) return [good];
   const [, node] = /^\/nodes\/(pve\d)\/(?:status|qemu)$/.exec(path) ?? [];
   if (node !== undefined && name === 'inventory') return [withUnknown(good, node)];
   const refused = name.startsWith('examine') ? ['Unread', 'UnexpectedAnswer'] : ['UnexpectedAnswer'];
