@@ -8,6 +8,7 @@ import type { Cluster, OnlineNode } from '../model/cluster.ts';
 import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan } from '../model/plan.ts';
+import { termsOf } from '../model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
@@ -156,9 +157,10 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
     if (reason === undefined) return { ...plan, result: { kind: 'Balanced' } };
     return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
   }
+  const unlisted = termsOf(settings).listsSkippedGuests ? [] : skipped;
   const reason =
     slightGain ??
-    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, skipped);
+    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, unlisted);
   return { ...plan, result: { kind: 'Exhausted', reason } };
 }
 
