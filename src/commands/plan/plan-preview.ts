@@ -51,11 +51,13 @@ export async function previewPlan(
   const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));
-  const { plan, settings, clusterWithCooldowns } = await planPolicy(
+  const made = await planPolicy(
     { ...planning, terms: PLAN_TERMS },
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false },
     {},
   );
+  const { settings, clusterWithCooldowns } = made;
+  const plan = inventory.quorate ? made.plan : neverBalanced(made.plan);
   const isUndecided = plan.result.kind === 'Undecided';
   const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || isUndecided);
   // The remarks come first, because what is read from here on has no bearing on the plan.
@@ -75,6 +77,12 @@ export async function previewPlan(
     movability,
     ...remarks,
   };
+}
+
+/** Withdraws the result `Balanced`. A node without quorum cannot tell what the other nodes are running. */
+function neverBalanced(plan: Plan): Plan {
+  const reason = 'The load of the nodes is unknown until there is a quorum';
+  return plan.result.kind === 'Balanced' ? { ...plan, result: { kind: 'Undecided', reason } } : plan;
 }
 
 /** Counts the migrations of the policy and of the drains. */

@@ -163,6 +163,14 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       expect(stdout).to.match(/Not balanced: .*; nothing would be migrated\.\n$/);
     });
 
+    it('does not call a cluster without quorum balanced', async () => {
+      const responses = responsesOf(SKEWED);
+      responses['/cluster/status'][0].quorate = 0;
+      const given = { snapshot: { responses }, tolerance: '100%' };
+      expect((await folder.planOf(given)).stdout).to.match(/^Cannot be evaluated: /m);
+      expect(JSON.parse((await folder.planOf(given, '-o', 'json')).stdout).balanced).to.equal(null);
+    });
+
     it('does not evaluate when too few nodes are known', async () => {
       const responses = responsesOf(SKEWED);
       delete responses['/nodes/pve01/status'];
