@@ -123,7 +123,9 @@ export function* explainOneByOne(
   const obstaclesOf = obstacleFinder(index);
   const targets = targetsOf(plan.migrations);
   const postponed = new Set(plan.postponed);
-  const skips = indexBy(plan.skipped, ({ vmid }) => vmid);
+  // `NoGain` counts as not skipped, because the set of these guests changes with every load fluctuation.
+  const blocked = plan.skipped.filter(({ block }) => block !== 'NoGain');
+  const skips = indexBy(blocked, ({ vmid }) => vmid);
   const all = [...cluster.guests, ...cluster.unreadable].sort(byVmid);
   for (const guest of all) {
     if (!('type' in guest)) {
@@ -175,9 +177,7 @@ function reasonOf(
   isPostponed: boolean,
 ): Pick<ExplainedGuest, 'reason' | 'detail' | 'target'> {
   if (target !== undefined) return { reason: 'Planned', target };
-  // Report `NoGain` like a guest that was not skipped, because the set of `NoGain` guests changes with every
-  // load fluctuation.
-  if (skip === undefined || skip.block === 'NoGain') {
+  if (skip === undefined) {
     if (isPostponed)
       return {
         reason: 'DailyLimitReached',

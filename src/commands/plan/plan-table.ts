@@ -1,6 +1,8 @@
 import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import { byVmid } from '../../balancing/model/order.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
+import { indexBy } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
@@ -63,14 +65,13 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
 
 /** Groups the guests that stay by their reason, and names the first of each group, or all in a verbose view. */
 export function stayingLines({ plan, guests }: PlanPreview, { isVerbose }: TableView): string[] {
-  const listed = new Set(plan.skipped.map(({ vmid }) => vmid));
   // The plan does not know about the guests that were examined after it was made.
-  const later = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
-    name !== undefined && detail !== undefined && reason in BLOCK_REASONS && !listed.has(vmid)
+  const blocked = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
+    name !== undefined && detail !== undefined && reason in BLOCK_REASONS
       ? [{ vmid, name, reason: detail }]
       : [],
   );
-  const skipped = [...plan.skipped, ...later].sort((left, right) => left.vmid - right.vmid);
+  const skipped = [...indexBy([...plan.skipped, ...blocked], ({ vmid }) => vmid).values()].sort(byVmid);
   if (skipped.length === 0) return [];
   const groups = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
     ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),

@@ -26,6 +26,13 @@ describe('what can move, according to cslb plan', () => {
     return (await runCslb(['plan', ...args], { env, clock: clock() })).stdout;
   }
 
+  it('names the local disk of a guest whose move would not have helped either', async () => {
+    const large = { cpus: 1, memory: '48Gi', demand: { cpu: 0.1, memory: '44Gi' } } as const;
+    const guests: Guests = [{ ...large, vmid: 100, type: 'qemu', name: 'docker', node: 'pve1', disks }];
+    const stdout = await planOf(guests, '--strategy', 'Optimize');
+    expect(stdout).to.include('1 guest may not move:\n  1  docker (100): it has disks on local storage');
+  });
+
   it('comes first for containers and local disks, with every setting that they need', async () => {
     const stdout = await planOf(HOME_LAB);
     expect(stdout.replaceAll(/\s+/g, ' ')).to.match(
