@@ -103,12 +103,16 @@ function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof
   try {
     return parseArgs({ ...config, options }) as ReturnType<typeof parseArgs<T>>;
   } catch (error) {
-    // Replace the Node.js message for an unknown option, which gives misleading advice about positional
-    // arguments.
-    const unknown = /^Unknown option ('[^']*')/.exec(messageOf(error))?.[1];
-    const message = unknown ? `unknown option ${unknown}: --help lists the options.` : messageOf(error);
-    throw usageError(message, error);
+    throw usageError(rewordedForUsers(messageOf(error)), error);
   }
+}
+
+/** Node's messages name no next step, or give misleading advice about positional arguments. */
+function rewordedForUsers(message: string): string {
+  const unknown = /^Unknown option ('[^']*')/.exec(message)?.[1];
+  if (unknown) return `unknown option ${unknown}: --help lists the options.`;
+  const empty = /(--[\w-]+) <value>' argument missing$/.exec(message)?.[1];
+  return empty ? `${empty} needs a value: --help describes it.` : message;
 }
 
 /**

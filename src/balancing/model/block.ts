@@ -47,7 +47,7 @@ const GUEST_MESSAGES = messageTable({
   KeptTogether: ({ rule }: { rule: string }) =>
     `rule '${rule}' of the policy keeps it with others on its node`,
   RefusedByProxmox: ({ detail }: { detail: string }) => `Proxmox refuses: ${detail}`,
-  NotExamined: ({ detail }: { detail: string }) => `the operator could not read it: ${detail}`,
+  NotExamined: ({ detail }: { detail: string }) => `it could not be read: ${detail}`,
   Passthrough: ({ devices }: { devices: readonly string[] }) =>
     `it uses devices of its node: ${abbreviateList(devices)}`,
   TiedToNode: describeTie,

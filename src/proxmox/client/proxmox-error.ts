@@ -1,4 +1,5 @@
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import {
   describeBody,
   envelopeOf,
@@ -109,8 +110,8 @@ function plainText(response: HttpResponse): string {
 
 function describeRejectedLogin(user: string, text: string): string {
   return isTokenId(user)
-    ? `the API token ${user}: ${text}. Check that token and user exist, are enabled and have not expired, and that the secret is right.`
-    : `the login of ${user}: ${text}. Check that the user exists, is enabled and has not expired, and that the password is right.`;
+    ? `the API token ${user}: ${asSentence(text)} Check that token and user exist, are enabled and have not expired, and that the secret is right.`
+    : `the login of ${user}: ${asSentence(text)} Check that the user exists, is enabled and has not expired, and that the password is right.`;
 }
 
 function describeParameterErrors(text: string, fields: Readonly<Record<string, string>>): string {

@@ -55,7 +55,7 @@ describe('cslb plan', () => {
       [
         'an answer that cannot be read',
         { [`${guest}/config`]: [], [`${guest}/migrate`]: precondition },
-        'the operator could not read it: ',
+        'it could not be read: ',
       ],
     ];
     for (const [what, answers, reason] of blocks) {

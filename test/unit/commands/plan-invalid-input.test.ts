@@ -39,6 +39,7 @@ describe('cslb plan', () => {
         () => ['--snapshot', good(), '--proxmox-node', 'pve1'],
         /exclude each other/,
       ],
+      ['an option without its value', () => ['--snapshot'], /--snapshot needs a value: /],
       ['an unknown option', () => ['--snapshots', good()], /--snapshots/],
       [
         'an unknown output',

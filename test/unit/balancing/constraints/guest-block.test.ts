@@ -192,7 +192,7 @@ const BLOCKED: readonly (readonly [BlockKind, ...Case])[] = [
   ],
   [
     'NotExamined',
-    'the operator could not read it: timed out',
+    'it could not be read: timed out',
     { examination: { kind: 'Unread', detail: 'timed out' } },
   ],
   [

@@ -191,6 +191,12 @@ describe('Proxmox client: responses', () => {
     });
   });
 
+  it("quotes a rejected token's reason with one punctuation mark", async () => {
+    reply(401, 'Authentication failed!', HEADERS, '');
+    const { message } = await operatorError(client().get('/version'));
+    expect(message).to.include(': Authentication failed! Check that token');
+  });
+
   it('never shows credentials that an endpoint repeats', async () => {
     const { secret } = TOKEN;
     for (const status of [200, 400, 401, 500, 595]) {
