@@ -24,8 +24,6 @@ export interface SettingTerms {
   readonly cooldowns: string;
   /** How to mark failing nodes as working again. The phrase completes "you can also ...". */
   readonly retryNodes: string;
-  /** Set if the output lists why guests stay, so that the reason for an empty plan need not sum that up. */
-  readonly listsSkippedGuests?: true;
 }
 
 /** The phrases for a BalancePolicy. */

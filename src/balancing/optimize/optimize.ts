@@ -8,7 +8,6 @@ import type { Cluster, OnlineNode } from '../model/cluster.ts';
 import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan } from '../model/plan.ts';
-import { termsOf } from '../model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
@@ -157,10 +156,9 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
     if (reason === undefined) return { ...plan, result: { kind: 'Balanced' } };
     return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
   }
-  const unlisted = termsOf(settings).listsSkippedGuests ? [] : skipped;
   const reason =
     slightGain ??
-    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, unlisted);
+    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, skipped);
   return { ...plan, result: { kind: 'Exhausted', reason } };
 }
 

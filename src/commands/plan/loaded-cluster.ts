@@ -38,7 +38,6 @@ export const PLAN_TERMS: SettingTerms = {
   ...SPEC_TERMS,
   chooseOptimize: 'try --strategy Optimize',
   honourProxlbTags: 'use --proxlb-tags',
-  listsSkippedGuests: true,
 };
 
 /** A cluster as a command has read it, live or from a snapshot. */

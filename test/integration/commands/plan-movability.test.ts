@@ -42,22 +42,6 @@ describe('what can move, according to cslb plan', () => {
     expect(stdout.split('\n').filter((line) => line.length > 80)).to.deep.equal([]);
   });
 
-  for (const output of ['table', 'markdown']) {
-    it(`is not repeated in the reason why Optimize is stuck, with --output ${output}`, async () => {
-      const crowded = HOME_LAB.map((guest) => ({
-        ...guest,
-        node: 'pve1',
-        memory: '16Gi',
-        demand: { memory: '16Gi' },
-      }));
-      const stdout = await planOf(crowded, '--strategy', 'Optimize', '--output', output);
-      const text = stdout.replaceAll(/\s+/g, ' ');
-      expect(text).to.include('Optimize finds no migration that helps');
-      for (const blocker of ['it has disks on local storage', 'it is a container and would have to restart'])
-        expect(text.split(blocker), blocker).to.have.length(2);
-    });
-  }
-
   it('is all of them once those settings are made', async () => {
     const policy = labs.save(
       'policy.yaml',

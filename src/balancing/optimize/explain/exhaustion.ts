@@ -7,10 +7,7 @@ type Situation = Pick<Plan, 'imbalance' | 'unmet' | 'fullNodes' | 'cutShort'> & 
   readonly ignoresSpreads: boolean;
 };
 
-/**
- * Explains why the plan is empty although the cluster needs changes. The message has no final period.
- * @param skipped The guests whose most frequent reasons to stay the message names.
- */
+/** Explains why the plan is empty although the cluster needs changes. The message has no final period. */
 export function describeExhaustion(
   { imbalance, unmet: { before: unmet }, fullNodes, ignoresSpreads, cutShort }: Situation,
   skipped: readonly SkippedGuest[],
