@@ -10,7 +10,7 @@ import { byVmid, compareNames } from './model/order.ts';
 import type { PlacementRule } from './model/placement.ts';
 import { type BalanceSettings, type Plan, type SkippedGuest, targetsOf } from './model/plan.ts';
 import { ignoreTiesTerm } from './model/setting-terms.ts';
-import type { TimeCheck } from './optimize/state/search-context.ts';
+import type { TimeCheck } from './optimize/state/deadlines.ts';
 import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
 
 /**

@@ -11,7 +11,7 @@ import type { Cluster } from './model/cluster.ts';
 import { sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
-import type { TimeCheck } from './optimize/state/search-context.ts';
+import type { TimeCheck } from './optimize/state/deadlines.ts';
 
 /** The fraction of the planning timeout that the failover check may use. */
 const NODE_LOSS_TIME_FRACTION = 0.1;

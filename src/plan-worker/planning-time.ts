@@ -1,4 +1,4 @@
-import type { TimeCheck } from '../balancing/optimize/state/search-context.ts';
+import type { TimeCheck } from '../balancing/optimize/state/deadlines.ts';
 
 /** CPU time that one plan may take. 10,000 guests on 100 nodes need about a second. */
 export const PLANNING_CPU_MS = 5_000;

@@ -3,7 +3,7 @@ import { descending, partition, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.ts';
-import type { TimeCheck } from '../optimize/state/search-context.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findUnknowns } from './doubts.ts';
 import { type FailoverModel, runningOn } from './model/failover-model.ts';

@@ -8,7 +8,7 @@ import {
   targetsOf,
   withoutMigrations,
 } from '../model/plan.ts';
-import type { TimeCheck } from '../optimize/state/search-context.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { withGuestsMoved } from './model/what-if.ts';
 import { type FailoverCapacity, findLostCapacity } from './node-loss.ts';
 

@@ -2,7 +2,7 @@ import { present } from '../../lib/text/listing.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeVerdict } from '../model/failover-verdict.ts';
 import type { BalanceSettings, NodeLoss } from '../model/plan.ts';
-import type { TimeCheck } from '../optimize/state/search-context.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessFailover, type Failover } from './failover.ts';
 import {
   describeBooting,

@@ -1,7 +1,7 @@
 import { memoryDemandBytes } from '../load/load.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import type { TimeCheck } from '../optimize/state/search-context.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { chooseNodes, type NodeChoice } from './choose-node.ts';

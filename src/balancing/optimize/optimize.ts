@@ -22,8 +22,8 @@ import { formUnits } from './problem/unit.ts';
 import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
+import type { TimeCheck } from './state/deadlines.ts';
 import { fullResources, overfullOf } from './state/full-nodes.ts';
-import type { TimeCheck } from './state/search-context.ts';
 import {
   balancingThreshold,
   ignoresSpreads,

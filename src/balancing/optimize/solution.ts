@@ -15,9 +15,9 @@ import {
   withRelaxedTargets,
 } from './search/relaxed-problem.ts';
 import { currentAssignment } from './state/assignment.ts';
+import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { type Deadlines, deadlinesOf, type TimeCheck } from './state/search-context.ts';
 import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */

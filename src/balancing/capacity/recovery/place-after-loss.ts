@@ -10,7 +10,7 @@ import {
 import { isOpen } from '../../model/exclusions.ts';
 import type { HaSchedulerName } from '../../model/high-availability.ts';
 import { hasCapacity } from '../../optimize/problem/problem.ts';
-import { deadlinesOf, type TimeCheck } from '../../optimize/state/search-context.ts';
+import { deadlinesOf, type TimeCheck } from '../../optimize/state/deadlines.ts';
 import { type FailoverModel, runningOn } from '../model/failover-model.ts';
 import type { HaCounting } from '../model/ha-scheduler.ts';
 import type { Loss } from '../model/loss.ts';

@@ -3,9 +3,9 @@ import type { Resource } from '../../model/plan.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import type { LoadGoal } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import type { Deadlines } from '../state/search-context.ts';
 import { createPendingUnits } from './pending-units.ts';
 
 /** The move of a unit between two nodes. The fields are indexes into `Problem.units` and `Problem.nodes`. */

@@ -3,8 +3,8 @@ import { type MigrationOrder, orderOf, type Step } from '../order/migration-orde
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import type { Deadlines } from '../state/search-context.ts';
 
 /**
  * The maximum problem size, as the number of nodes times the number of units. For larger problems, the beam

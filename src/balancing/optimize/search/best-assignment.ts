@@ -2,9 +2,9 @@ import { type Migration, type MigrationOrder, orderMigrations, reachedBy } from 
 import type { Problem } from '../problem/problem.ts';
 import { reachableSpread } from '../problem/reachable-spread.ts';
 import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import { findLoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective.ts';
-import type { Deadlines } from '../state/search-context.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { searchRound } from './search-round.ts';
 import { spreadDrain } from './spread-drain.ts';

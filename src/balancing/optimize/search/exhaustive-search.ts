@@ -10,10 +10,10 @@ import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, copyAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
 import { countBroken, guestsOf, rulesOf } from '../state/counted-rules.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import type { LoadGoal } from '../state/load-goal.ts';
 import { mayMigrate } from '../state/may-move.ts';
 import { isBetter, isSatisfied, scoreOf } from '../state/objective.ts';
-import type { Deadlines } from '../state/search-context.ts';
 
 /** The exhaustive search is skipped if there are more possible assignments of guests to nodes than this. */
 const MAX_ASSIGNMENTS = 20_000;

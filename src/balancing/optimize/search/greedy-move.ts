@@ -2,9 +2,9 @@ import { descending } from '../../../lib/collections.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import { type Assignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import { type BalancingState, maxReliefOf, penaltyOf, penaltyWith } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
-import type { Deadlines } from '../state/search-context.ts';
 
 /** The state of a greedy search. */
 export interface GreedyState extends BalancingState {

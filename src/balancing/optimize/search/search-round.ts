@@ -9,11 +9,11 @@ import {
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import { relievedBy } from '../state/full-nodes.ts';
 import { findLoadGoal, type LoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 import { isBetter, isBetterIgnoringCost, isSatisfied, type Score, scoreOf } from '../state/objective.ts';
-import type { Deadlines } from '../state/search-context.ts';
 import { spreadOf } from '../state/spread.ts';
 import { anneal } from './annealing.ts';
 import { beamSearch } from './beam-search.ts';

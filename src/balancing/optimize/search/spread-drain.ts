@@ -2,9 +2,9 @@ import { type Migration, reachedBy, reachedIfPossible } from '../order/migration
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave } from '../state/assignment.ts';
+import type { Deadlines } from '../state/deadlines.ts';
 import { findLoadGoal } from '../state/load-goal.ts';
 import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
-import type { Deadlines } from '../state/search-context.ts';
 import { EPSILON, ignoresSpreads } from '../state/spread.ts';
 
 /**
