@@ -60,7 +60,7 @@ export function createMarkSweeper(
     }
     const since = getOrCreate(retiredSince, source, () => clock.monotonic());
     const held = (source.store.latest() ?? []).filter(({ drainMark }) => drainMark?.owner === source.owner);
-    const isUnknown = source.store.writers.size > 0 && source.store.isUnreadable();
+    const isUnknown = source.store.writers.size > 0 && source.store.failure() !== undefined;
     if ((held.length > 0 || isUnknown) && clock.monotonic() - since < MAX_RETIRED_MS) return;
     for (const node of held)
       logger.warn(

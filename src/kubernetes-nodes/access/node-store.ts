@@ -40,8 +40,8 @@ export function createNodeStore(
     },
     /** Returns the result of the last successful read, regardless of its age. */
     latest: () => latest,
-    /** Whether the last read failed. */
-    isUnreadable: () => cached?.nodes instanceof RequestFailure,
+    /** Returns why the last read failed, if it did. */
+    failure: () => (cached?.nodes instanceof RequestFailure ? cached.nodes : undefined),
     /** The NodeMaintenances that have changed nodes, as `namespace/name`. `latest()` may lack their changes. */
     writers: new Set<string>(),
   };

@@ -51,7 +51,7 @@ export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
   return sourcesFor(context.nodeAccess, object).some((source) => {
     const held = heldBy(source, by);
     if (held.length > 0) return held.some(({ drainMark }) => isOverdue(context, drainMark?.since));
-    return source.store.isUnreadable() && mayHold(source, object) && isHostLate(context);
+    return source.store.failure() !== undefined && mayHold(source, object) && isHostLate(context);
   });
 }
 

@@ -4,6 +4,7 @@ import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import type { NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
 import {
   checkStart,
   type DrainTarget,
@@ -67,7 +68,7 @@ export async function readKubernetesShutdown(
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound, unbound } = guests;
-  if (bound.length + unbound.length + kubeletsOn(context, host).length === 0) return NO_SHUTDOWN;
+  if (bound.length + unbound.length === 0 && !mayRunKubelet(context, host)) return NO_SHUTDOWN;
   const result = await orFailure(examine(context, guests));
   if (!(result instanceof RequestFailure)) return result;
   const { message, isDenied } = result;
@@ -88,6 +89,19 @@ function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host
   return nodeAccess
     .sourcesOf(clusterKeyOf(object))
     .flatMap((source) => hostKubelets({ source, nodes: source.store.latest() ?? [] }, host));
+}
+
+/**
+ * Whether a host that reboots is known to run a kubelet, or a list of Nodes is still missing. A denied list
+ * does not count, because a reboot needs no access to Nodes.
+ */
+function mayRunKubelet(context: MaintenanceContext, host: string): boolean {
+  const { object } = context.record;
+  const isMissing = ({ isTrusted, kind, store }: NodeSource) =>
+    isTrusted && kind !== 'Machines' && !store.latest() && store.failure()?.isDenied === false;
+  if (!rebootsNodes(object.spec.action)) return false;
+  const sources = context.nodeAccess.sourcesOf(clusterKeyOf(object));
+  return sources.some(isMissing) || kubeletsOn(context, host).length > 0;
 }
 
 async function examine(context: MaintenanceContext, guests: HostGuests): Promise<KubernetesShutdown> {

@@ -221,6 +221,20 @@ describe('the reboot of a host that runs a kubelet itself', () => {
     await finish(world);
   });
 
+  it('waits while the Nodes have not been listed since the operator started', async () => {
+    const world = worldWithKubelets(1, 2, 3);
+    world.api.failKind('list', 'Node', apiError(503));
+    await expectUntouched(world, 'HTTP 503');
+    world.api.failKind('list', 'Node', undefined);
+    await finish(world);
+  });
+
+  it('does not wait for Nodes that the operator may not list', async () => {
+    const world = worldWithKubelets();
+    world.api.failKind('list', 'Node', apiError(403));
+    await finish(world);
+  });
+
   it('reboots the only control-plane node, and says what stops', async () => {
     const world = worldWithKubelets(3);
     await finish(world);

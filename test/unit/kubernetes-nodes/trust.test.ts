@@ -100,7 +100,8 @@ describe('a cluster in kubernetesClusters', () => {
     expect(kubernetes?.nodes?.[0]?.problem).to.include('cannot be read');
     for (const cluster of world.api.all('PveCluster')) world.api.put({ ...cluster, status: { kubernetes } });
     world.restart();
-    world.maintain(REBOOT_PVE3);
+    // A reboot would wait for the list of Nodes before it looks at the guests.
+    world.maintain({ nodes: ['pve3'], action: 'Drain' });
     await expectUntouched(world, 'is in a cluster that cannot be read', client);
   });
 
