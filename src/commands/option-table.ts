@@ -111,7 +111,7 @@ function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof
 function rewordedForUsers(message: string): string {
   const unknown = /^Unknown option ('[^']*')/.exec(message)?.[1];
   if (unknown) return `unknown option ${unknown}: --help lists the options.`;
-  const empty = /(--[\w-]+) <value>' argument missing$/.exec(message)?.[1];
+  const empty = /^Option '(?:-\w, )?(--[\w-]+) <value>' argument missing/.exec(message)?.[1];
   return empty ? `${empty} needs a value: --help describes it.` : message;
 }
 

@@ -40,6 +40,7 @@ describe('cslb plan', () => {
         /exclude each other/,
       ],
       ['an option without its value', () => ['--snapshot'], /--snapshot needs a value: /],
+      ['a short option without its value', () => ['-o'], /--output needs a value: /],
       ['an unknown option', () => ['--snapshots', good()], /--snapshots/],
       [
         'an unknown output',
