@@ -143,19 +143,25 @@ describe('a tenant with hostile objects harms no other tenant:', () => {
   it('its cluster responds to the probes and nothing else', async () => {
     const namespace = await newNamespace('hostile');
     const pve = await lab.simulate(skewedCluster(namespace));
+    const [name = ''] = await addClusters(namespace, 1, pve.proxy, { requestTimeout: '5m' });
+    await lab
+      .objects(namespace)
+      .clusterWhen(name, 'is ready', (cluster) => stateOf(cluster, 'Ready') === 'True Succeeded');
+    // Only the first probe reads the tasks.
+    const probed = pve.simulator.requests().length;
     const path = '^/cluster/(tasks|options|replication|ha)';
     pve.simulator.control.addFault({
       matches: { path: new RegExp(path) },
       times: 10_000,
       effect: { kind: 'hang' },
     });
-    const [name = ''] = await addClusters(namespace, 1, pve.proxy, { requestTimeout: '5m' });
-    await lab
-      .objects(namespace)
-      .clusterWhen(name, 'is ready', (cluster) => stateOf(cluster, 'Ready') === 'True Succeeded');
     const policies = Array.from({ length: MANY }, (_, index) => `policy-${index + 1}`);
     await create(policies.map((policy) => balancePolicy({ namespace, name: policy }, { cluster: name })));
-    const isHeldUp = () => pve.simulator.requests().some((request) => new RegExp(path).test(request.path));
+    const isHeldUp = () =>
+      pve.simulator
+        .requests()
+        .slice(probed)
+        .some((request) => new RegExp(path).test(request.path));
     await waitFor('the operator waits for it', isHeldUp, (holds) => holds);
     await expectNeighbourIsServed();
   });

@@ -102,7 +102,7 @@ describe("the demo's scenario", () => {
         const migrations = plans.flatMap((plan) => plan.migrations);
         expect(world.settings.strategy).to.equal('Optimize');
         expect(plans[0]?.imbalance.value).to.be.greaterThan(0.5);
-        expect(plans.at(-1)).to.have.property('balanced', true);
+        expect(plans.at(-1)).to.have.nested.property('result.kind', 'Balanced');
         expect(migrations.length).to.be.within(6, 12);
         // Optimize restarts no container if moving VMs is enough.
         expect(new Set(migrations.map(({ type }) => type))).to.have.keys('qemu');
