@@ -52,7 +52,7 @@ export function createProxmoxCluster(
   const targets = createTargetCache();
   const cacheAccounts = openCacheAccount && groupAccounts(openCacheAccount);
   const targetChecks = createTargetChecks(client, cacheAccounts?.open);
-  const loads = createLoadStore(client, cacheAccounts?.open);
+  const loads = createLoadStore(client, cacheAccounts?.open, readsInBackground);
   const hostMemory = createHostMemory();
   const tokenExpiry = cacheTokenExpiry();
   const closed = new AbortController();

@@ -15,7 +15,7 @@ import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import { taskList } from '../responses/cluster.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
-import { type BoundReader, bind, type ProxmoxReader } from '../responses/reader.ts';
+import { type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { matches } from '../responses/schema.ts';
 import { isMigrateTask } from '../responses/upid.ts';
 import { succeeded } from '../tasks/tasks.ts';
@@ -45,8 +45,10 @@ export type LoadStore = ReturnType<typeof createLoadStore>;
 
 /**
  * Stores a cluster's recent CPU and memory loads, so that policy evaluations need not query Proxmox for them.
+ *
+ * @param takesSamples False for a command, which plans with the current loads and needs only the node histories.
  */
-export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount) {
+export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount, takesSamples = true) {
   const readTimes = new Map<string, number>();
   const nodeHistories = new Map<string, NodeHistory>();
   const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
@@ -107,7 +109,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     },
     /**
      * Stores the loads that a cluster probe observed. Also reads each node's history if the last read was at
-     * least `HISTORY_INTERVAL_MS` ago. Never throws.
+     * least `HISTORY_INTERVAL_MS` ago. A failed read is not an error.
      *
      * @param now Proxmox time, in milliseconds since the epoch.
      */
@@ -117,6 +119,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
         nodeHistories.delete(known);
       }
       const histories = await readHistories([...observed.nodes.keys()], now, signal);
+      if (!takesSamples) return;
       while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
       const last = stored.at(-1)?.sample;
       if (last !== undefined && now - last.time < MIN_SAMPLE_INTERVAL_MS) return;
@@ -137,7 +140,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
  * counts a migrated guest on its source, and would send another one after it. Without the tasks, that is `now`.
  */
 async function readSettledTime(reader: BoundReader, now: number): Promise<number> {
-  const tasks = await reader.read(taskList, '/cluster/tasks').catch(() => undefined);
+  const tasks = await ifReadable(reader.read(taskList, '/cluster/tasks'), reader.signal);
   if (tasks === undefined) return now;
   const settleMs = SETTLE_SECONDS * 1_000;
   const endTimes = tasks.data

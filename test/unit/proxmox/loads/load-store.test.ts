@@ -100,6 +100,18 @@ describe('the load store', () => {
     expect(loads.samples().map(({ time }) => time)).to.deep.equal([START + MINUTE]);
   });
 
+  it('reads only the node histories for a command', async () => {
+    const reader = fakeReader(answers());
+    const loads = createLoadStore(reader, undefined, false);
+    await loads.observe(observeLoads(RESOURCES), START, signal);
+
+    expect(reader.calls.map(({ path }) => path)).to.deep.equal([
+      '/nodes/pve1/rrddata',
+      '/nodes/pve2/rrddata',
+    ]);
+    expect(loads.nodeHistories.get('pve1')?.zfsCacheBytes).to.equal(gib(16));
+  });
+
   it('knows what ZFS caches if a node reports', async () => {
     const loads = createLoadStore(fakeReader(answers()));
     await loads.observe(observeLoads(RESOURCES), START, signal);
