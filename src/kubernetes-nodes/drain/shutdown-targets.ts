@@ -117,7 +117,12 @@ export function runsOnHost(node: KubernetesNode, host: string): boolean {
  * which is easy to fake. The result is therefore empty unless the PveCluster is trusted to see all Nodes.
  */
 export function hostKubelets({ source, nodes }: SourceNodes, host: string): readonly KubernetesNode[] {
-  return source.isTrusted && source.kind !== 'Machines' ? nodes.filter((node) => runsOnHost(node, host)) : [];
+  return mayListHosts(source) ? nodes.filter((node) => runsOnHost(node, host)) : [];
+}
+
+/** Whether the source may have Nodes that are Proxmox hosts, and the PveCluster may see them. */
+export function mayListHosts({ isTrusted, kind }: SourceNodes['source']): boolean {
+  return isTrusted && kind !== 'Machines';
 }
 
 function hasProxmoxKernel({ kernelVersion = '' }: KubernetesNode): boolean {

@@ -17,6 +17,7 @@ import {
   decideShutdown,
   hostKubelets,
   type KubernetesView,
+  mayListHosts,
 } from '../../kubernetes-nodes/drain/shutdown-targets.ts';
 import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
 import { descending } from '../../lib/collections.ts';
@@ -97,8 +98,8 @@ function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host
  */
 function mayRunKubelet(context: MaintenanceContext, host: string): boolean {
   const { object } = context.record;
-  const isMissing = ({ isTrusted, kind, store }: NodeSource) =>
-    isTrusted && kind !== 'Machines' && !store.latest() && store.failure()?.isDenied === false;
+  const isMissing = (source: NodeSource) =>
+    mayListHosts(source) && !source.store.latest() && source.store.failure()?.isDenied === false;
   if (!rebootsNodes(object.spec.action)) return false;
   const sources = context.nodeAccess.sourcesOf(clusterKeyOf(object));
   return sources.some(isMissing) || kubeletsOn(context, host).length > 0;
