@@ -107,7 +107,7 @@ function parseArguments<T extends ParseArgsConfig>(config: T): ReturnType<typeof
   }
 }
 
-/** Node's messages name no next step, or give misleading advice about positional arguments. */
+/** Rewords the errors of `parseArgs`, which name no next step or mislead about positional arguments. */
 function rewordedForUsers(message: string): string {
   const unknown = /^Unknown option ('[^']*')/.exec(message)?.[1];
   if (unknown) return `unknown option ${unknown}: --help lists the options.`;

@@ -17,7 +17,7 @@ const DEFAULT_LIFETIME_MS = 365 * DAY_MS;
 type Feature = keyof typeof PRIVILEGES_BY_FEATURE;
 type StoredToken = Pick<ClusterAccess, 'tokenId' | 'tokenSecret'>;
 
-/** What decides about the token, besides the options. */
+/** The facts that decide whether a token is kept or created, besides the command's options. */
 interface TokenFacts {
   readonly stored: StoredToken | undefined;
   /** The comment for a new token. */

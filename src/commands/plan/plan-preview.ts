@@ -81,7 +81,7 @@ export async function previewPlan(
 
 /** Withdraws the result `Balanced`. A node without quorum cannot tell what the other nodes are running. */
 function neverBalanced(plan: Plan): Plan {
-  const reason = 'The load of the nodes is unknown until there is a quorum';
+  const reason = 'The load of the nodes is unknown until the cluster has quorum';
   return plan.result.kind === 'Balanced' ? { ...plan, result: { kind: 'Undecided', reason } } : plan;
 }
 

@@ -93,8 +93,8 @@ function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host
 }
 
 /**
- * Whether a host that reboots is known to run a kubelet, or a list of Nodes is still missing. A denied list
- * does not count, because a reboot needs no access to Nodes.
+ * Whether a host that reboots may run a kubelet: one is known, or the Nodes have never been listed. A 401 or
+ * 403 does not count, because a reboot needs no access to Nodes.
  */
 function mayRunKubelet(context: MaintenanceContext, host: string): boolean {
   const { object } = context.record;
