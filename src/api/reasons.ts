@@ -26,7 +26,7 @@ export const REASONS = {
   OutsideWindow: 'Nothing starts because no window is open.',
   AwaitingApproval: 'A plan is waiting for approval.',
   Stabilizing:
-    'The imbalance has not lasted for `stabilization.window` or, if sudden, for a third of `load.window`. On `Balanced`: there is too little CPU history to recognize a burst.',
+    'The imbalance has not lasted for `stabilization.window` or, if sudden, for a third of `load.window`. Or the load history is still too short to compare nodes, or to recognize a CPU burst, and `Balanced` is Unknown.',
   DailyLimitReached:
     '`spec.maxMigrationsPerDay` is used up. Guests still migrate for rules, drains and relief.',
   CoolingDown: 'The guests that could help are in cooldown.',

@@ -284,7 +284,17 @@ export type PlanResult =
       readonly isDrainImpossible?: true;
     }
   /** The cluster cannot be evaluated, for example because too few nodes have stats. Nothing moves. */
-  | { readonly kind: 'Undecided'; readonly reason: string };
+  | {
+      readonly kind: 'Undecided';
+      readonly reason: string;
+      /** Set if only the load history is too short. That is a normal wait, which ends by itself. */
+      readonly awaitsLoadHistory?: true;
+    };
+
+/** Whether a plan is undecided because too little of the cluster could be read. */
+export function lacksData(result: PlanResult): boolean {
+  return result.kind === 'Undecided' && !result.awaitsLoadHistory;
+}
 
 export interface Plan {
   readonly strategy: StrategyName;

@@ -148,7 +148,7 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
   }
   if (now.isAcceptable) {
     if (unsettledLoad !== undefined && now.imbalance.value !== undefined) {
-      return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad } };
+      return { ...plan, result: { kind: 'Undecided', reason: unsettledLoad, awaitsLoadHistory: true } };
     }
     // Do not report the cluster as balanced if a drain is impossible. A user may take that as the signal to
     // power off the node.

@@ -1,7 +1,7 @@
 import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
-import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
+import { lacksData, type PlacementProblem, type Plan } from '../../balancing/model/plan.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
@@ -58,8 +58,7 @@ export async function previewPlan(
   );
   const { settings, clusterWithCooldowns } = made;
   const plan = inventory.quorate ? made.plan : neverBalanced(made.plan);
-  const isUndecided = plan.result.kind === 'Undecided';
-  const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || isUndecided);
+  const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
   // The remarks come first, because what is read from here on has no bearing on the plan.
   const remarks = {
     notes: [...notesOnInput(plan, cluster, plan.problems), ...notesOnResult(plan)],

@@ -1,6 +1,7 @@
 import { type ConditionUpdate, withConditions } from '../../api/condition-updates.ts';
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
+import { lacksData } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
@@ -203,7 +204,7 @@ function viewOfflinePlan(preview: PlanPreview, { failover, verdicts }: FailoverR
     reportsVersion: evaluated,
     nodes,
     loadSeries: undefined,
-    why: plan.result.kind === 'Undecided' ? '' : summarize(plan, SHOWN_SEPARATELY),
+    why: lacksData(plan.result) ? '' : summarize(plan, SHOWN_SEPARATELY),
     notes: [...preview.notesBesideStatus, ...maintenanceNotes(maintenances), ...omitted],
     failover,
   };

@@ -1,4 +1,4 @@
-import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
+import { lacksData, type PlacementProblem, type Plan, type Violation } from '../../balancing/model/plan.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 
@@ -13,7 +13,7 @@ const MAX_REASON_LENGTH = 240;
  * planner lacked the data to make a decision.
  */
 export function ruleConflictIn({ problems, result }: Plan): string | undefined {
-  const conflicts = result.kind === 'Undecided' ? [] : problems.filter(({ kind }) => kind === 'Conflict');
+  const conflicts = lacksData(result) ? [] : problems.filter(({ kind }) => kind === 'Conflict');
   return conflicts.length === 0 ? undefined : `In spec.placement, ${listOf(conflicts)}.`;
 }
 

@@ -3,7 +3,7 @@ import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
+import { lacksData, type Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
@@ -128,11 +128,11 @@ function readyCondition(
   { notes = [], terms }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
-  if (plan.result.kind === 'Undecided') {
-    return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: `${plan.result.reason}.` };
-  }
+  if (lacksData(plan.result))
+    return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: describeLoad(plan) };
   const found = [summarize(plan, omitted), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
   if (activity.kind === 'Acting') {
+    if (plan.result.kind === 'Undecided') return ready('Stabilizing', found);
     if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
       return ready(balancedReason(plan), found);
     return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', found);
@@ -153,12 +153,8 @@ function balancedCondition(
 ): ConditionUpdate {
   if (problem) return { type: 'Balanced', status: 'Unknown', ...problem };
   if (plan.result.kind === 'Undecided') {
-    return {
-      type: 'Balanced',
-      status: 'Unknown',
-      reason: 'DataIncomplete',
-      message: `${plan.result.reason}.`,
-    };
+    const reason = lacksData(plan.result) ? 'DataIncomplete' : 'Stabilizing';
+    return { type: 'Balanced', status: 'Unknown', reason, message: describeLoad(plan) };
   }
   const message = summarize(plan);
   if (plan.result.kind === 'Balanced') {
@@ -298,6 +294,8 @@ export function describePlanningTimeout({ cutShort, migrations }: Plan): readonl
 
 function describeLoad(plan: Plan): string {
   const { imbalance, migrations, result, fullNodes, idleBelow } = plan;
+  if (result.kind === 'Undecided')
+    return `${result.reason}.${result.awaitsLoadHistory ? ' The history fills by itself.' : ''}`;
   const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
   if (imbalance.value === undefined) {
     return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;

@@ -133,6 +133,15 @@ export const POLICY_SITUATIONS: readonly (readonly [
     { Ready: 'True Balanced', Balanced: 'True Balanced', kstatus: 'Current', argoCd: 'Healthy' },
   ],
   [
+    'waiting for its load history',
+    evaluatedConditions(
+      { ...balanced, result: { kind: 'Undecided', reason: 'It is short', awaitsLoadHistory: true } },
+      acting,
+      undefined,
+    ),
+    { Ready: 'True Stabilizing', Balanced: 'Unknown Stabilizing', kstatus: 'Current', argoCd: 'Healthy' },
+  ],
+  [
     'missing too many nodes to judge its rules',
     evaluatedConditions({ ...undecided, problems: [CONFLICT] }, acting, problem),
     {

@@ -132,7 +132,11 @@ describe('average loads', () => {
     it('move nothing to even out the load, and claim no balance', () => {
       expect(planFor(uneven, 1)).to.deep.include({
         migrations: [],
-        result: { kind: 'Undecided', reason: 'The load history covers 1m, and comparing nodes needs 5m' },
+        result: {
+          kind: 'Undecided',
+          reason: 'The load history covers 1m, and comparing nodes needs 5m',
+          awaitsLoadHistory: true,
+        },
       });
       expect(planFor(uneven, 5).migrations).to.have.length(1);
     });

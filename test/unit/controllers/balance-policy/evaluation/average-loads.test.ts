@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { type LoadKey, packLoads } from '../../../../../src/balancing/load/load-history.ts';
 import type { Load } from '../../../../../src/balancing/model/cluster.ts';
+import { summarizeCluster } from '../../../../../src/presentation/cluster-headline.ts';
 import { createCpuRecorder } from '../../../../../src/proxmox/loads/cpu-recorder.ts';
 import { gib } from '../../../../support/balancing/cluster-model.ts';
 import { conditionOf, messageOf } from '../../../../support/policies/policy-assertions.ts';
@@ -56,11 +57,49 @@ describe('a policy with the strategy Optimize', () => {
     expect(hotNode(world)).not.to.have.any.keys('presentCpu', 'presentMemory');
   });
 
-  it('waits until it has known the loads for some minutes', async () => {
-    const world = await evaluated({ strategy: 'Optimize' }, { forMinutes: 1 });
+  describe('whose load history covers one minute', () => {
+    const young = (spec: object) => evaluated({ strategy: 'Optimize', ...spec }, { forMinutes: 1 });
 
-    expect(conditionOf(world, 'Balanced')).to.equal('Unknown DataIncomplete');
-    expect(messageOf(world, 'Ready')).to.include('The load history covers 1m');
+    for (const [situation, spec, reason] of [
+      ['in mode Automatic', { mode: 'Automatic' }, 'Stabilizing'],
+      ['in mode Approve', { mode: 'Approve' }, 'Stabilizing'],
+      ['in a dry run', { mode: 'DryRun' }, 'DryRun'],
+      ['while suspended', { mode: 'Automatic', suspend: true }, 'Suspended'],
+    ] as const) {
+      it(`stays Ready ${situation}, says what it waits for, and migrates nothing`, async () => {
+        const world = await young(spec);
+
+        expect(conditionOf(world, 'Ready')).to.equal(`True ${reason}`);
+        expect(conditionOf(world, 'Balanced')).to.equal('Unknown Stabilizing');
+        expect(conditionOf(world, 'DataComplete')).to.equal('True DataComplete');
+        expect(messageOf(world, 'Ready')).to.include('The load history covers 1m');
+        expect(world.proxmox.requests).to.deep.equal([]);
+      });
+    }
+
+    it('shows the wait in the views, and lists no problem', async () => {
+      const world = await young({ mode: 'Automatic' });
+      const facts = { name: 'lab', policy: world.policy(), maintenances: [] };
+      const { headline, why, problems } = summarizeCluster(facts, world.clock.now());
+
+      expect(problems).to.deep.equal([]);
+      expect(headline).to.include('lab is not known to be balanced.');
+      expect(why).to.include('The load history covers 1m').and.include('fills by itself');
+    });
+
+    it('still reports a drain that is impossible', async () => {
+      const world = await young({ placement: { drainNodes: ['pve9'] } });
+
+      expect(conditionOf(world, 'Ready')).to.equal('False RuleConflict');
+    });
+
+    it('is not Ready if most nodes cannot be read either', async () => {
+      const world = await young({ interval: '1m' });
+      for (const node of SKEWED_NODES.slice(1)) world.proxmox.unknownNodes.add(node);
+      await world.run(2 * MINUTE_MS);
+
+      expect(conditionOf(world, 'Ready')).to.equal('False DataIncomplete');
+    });
   });
 
   describe('for an imbalance of a moment ago', () => {
