@@ -57,7 +57,7 @@ async function executeStep(
   node: MaintainedNode,
   step: RebootStep,
 ): Promise<number> {
-  const { proxmox, clock, signal, record } = context;
+  const { clock, record } = context;
   const { name } = node;
   const now = clock.now();
   switch (step.kind) {
@@ -71,17 +71,17 @@ async function executeStep(
         `${name} did not receive the request to reboot.`,
       );
     }
-    case 'Booted':
+    case 'Booted': {
       context.memory.timedOutNode = undefined;
-      return await advance(context, inState(node, 'Settling', now), `${name} has booted.`);
+      const booted = inState(await withKernelAfter(context, node), 'Settling', now);
+      return await advance(context, booted, `${name} has booted.`);
+    }
     case 'StartGuests':
       await requestStart(context, node, step.vmids);
       return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
     case 'Finish': {
-      const kernelAfter = (await ifNodeResponds(proxmox.readKernels(name, signal)))?.running;
-      // Drop any `kernelAfter` that is left over from an earlier reboot.
-      const { kernelAfter: _, ...entry } = node;
-      const done = { ...entry, doneTime: formatTime(now), ...(kernelAfter && { kernelAfter }) };
+      const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
+      const { kernelAfter } = done;
       const notes = bootedOldKernel(done) ? [describeOldKernel(done)] : [];
       const state = record.status.away?.length ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
@@ -100,6 +100,15 @@ async function executeStep(
       return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }
+}
+
+/** Returns the entry with the kernel that the node runs now. It is unchanged if the node does not respond. */
+async function withKernelAfter(
+  { proxmox, signal }: MaintenanceContext,
+  node: MaintainedNode,
+): Promise<MaintainedNode> {
+  const kernelAfter = (await ifNodeResponds(proxmox.readKernels(node.name, signal)))?.running;
+  return kernelAfter ? { ...node, kernelAfter } : node;
 }
 
 function describeOldKernel({ name, kernelAfter, kernelInstalled }: MaintainedNode): string {

@@ -141,7 +141,7 @@ async function readBaseline(
     .filter(({ nodes }) => nodes.includes(node.name))
     .map(({ name }) => name)
     .slice(0, MAINTENANCE_LIMITS['reboot.storages']);
-  const { kernelBefore: _, kernelInstalled: __, ...entry } = node;
+  const { kernelBefore: _, kernelInstalled: __, kernelAfter: ___, ...entry } = node;
   return {
     entry: { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) },
     devices: { storages, ...(interfaces.length > 0 && { interfaces }) },

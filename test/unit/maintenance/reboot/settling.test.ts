@@ -25,6 +25,12 @@ describe('a node that has booted', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Storages are not active on pve3: nas.');
   });
 
+  it('has both kernels in its status entry before it is done', async () => {
+    const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
+    expect(maintainedNode(world, 'pve3')).to.include.keys('kernelBefore', 'kernelAfter');
+    expect(stateOf(world, 'pve3')).to.equal('Failed');
+  });
+
   it('is not done, and no other node reboots, when its new kernel has renamed a network interface', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
