@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { deflateSync, gzipSync } from 'node:zlib';
 
 import type { ApiError } from '../endpoints/common/api-error.ts';
-import { isPaged } from '../endpoints/common/route.ts';
+import { hasChanges, isPaged } from '../endpoints/common/route.ts';
 
 export interface ApiResponse {
   readonly status: number;
@@ -18,13 +18,13 @@ const COMPRESSION_THRESHOLD_BYTES = 1024;
 export type Format = 'json' | 'extjs';
 
 export function success(result: unknown, format: Format): ApiResponse {
-  const envelope = {
-    ...(isPaged(result)
-      ? { data: result.page, ...(result.total > 0 ? { total: result.total } : {}) }
-      : { data: result }),
-    ...(format === 'extjs' ? { success: 1 } : {}),
-  };
+  const envelope = { ...contentOf(result), ...(format === 'extjs' ? { success: 1 } : {}) };
   return { status: 200, reason: 'OK', contentType: JSON_TYPE, body: JSON.stringify(envelope) };
+}
+
+function contentOf(result: unknown): object {
+  if (isPaged(result)) return { data: result.page, ...(result.total > 0 ? { total: result.total } : {}) };
+  return hasChanges(result) ? result : { data: result };
 }
 
 export function failure(error: ApiError, format: Format): ApiResponse {

@@ -27,8 +27,8 @@ export interface Route {
    */
   readonly forwarded: boolean;
   /**
-   * Handles the request. Returns the value for the response's `data` field, optionally wrapped in `Paged` or
-   * `Delayed`. Undefined fields are omitted from the JSON. Throws `ApiError`.
+   * Handles the request. Returns the value for the response's `data` field, optionally wrapped in `Paged`,
+   * `WithChanges` or `Delayed`. Undefined fields are omitted from the JSON. Throws `ApiError`.
    */
   handle(call: Call): unknown;
 }
@@ -98,6 +98,16 @@ export function paged(all: readonly unknown[], start: number, limit: number): Pa
 
 export function isPaged(value: unknown): value is Paged {
   return typeof value === 'object' && value !== null && 'page' in value && 'total' in value;
+}
+
+/** A response with the difference between a configuration file and its edited copy. */
+export interface WithChanges {
+  readonly data: unknown;
+  readonly changes: string;
+}
+
+export function hasChanges(value: unknown): value is WithChanges {
+  return typeof value === 'object' && value !== null && 'changes' in value && 'data' in value;
 }
 
 /** A response that is delayed in simulated time, although the request has been executed. */

@@ -1,6 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
-import { printableJson } from '../../lib/text/untrusted-text.ts';
+import { fieldsOf } from '../../lib/fields.ts';
+import { oneLine, printableJson } from '../../lib/text/untrusted-text.ts';
 import type { ProxmoxResponse } from '../responses/reader.ts';
 import { ANYTHING, type Infer, integer, matches, object, record, text } from '../responses/schema.ts';
 import type { Redaction } from './redaction.ts';
@@ -29,8 +30,11 @@ export interface HttpResponse extends RequestLine {
 
 const envelopeSchema = object(
   { data: ANYTHING },
-  { total: integer(0), message: text(), errors: record(text()) },
+  { total: integer(0), changes: ANYTHING, message: text(), errors: record(text()) },
 );
+
+/** Far more lines than the network configuration of a node has. It limits the memory of a hostile response. */
+const MAX_CHANGED_LINES = 20_000;
 
 export function isSuccess({ status }: HttpResponse): boolean {
   return status >= 200 && status < 300;
@@ -71,13 +75,20 @@ export function contentOf(response: HttpResponse): ProxmoxResponse {
     // compared with that clock, which may differ from ours.
     throw notProxmoxError(response, 'it has no valid `Date` header');
   }
-  const { data, total } = envelope;
+  const { data, total, changes } = envelope;
   return {
     data,
     proxmoxTime: response.date,
     ...(total === undefined ? {} : { total }),
+    ...(typeof changes === 'string' && changes !== '' && { changes: changedLines(response) }),
     ...(response.certificate && { certificate: response.certificate }),
   };
+}
+
+/** Parses the body again, because `envelopeOf` replaces line breaks. */
+function changedLines({ body }: HttpResponse): readonly string[] {
+  const { changes } = fieldsOf(JSON.parse(body));
+  return String(changes).trimEnd().split('\n', MAX_CHANGED_LINES).map(oneLine);
 }
 
 /**
@@ -90,7 +101,9 @@ export function contentWithoutSecrets(response: HttpResponse, redaction: Redacti
   const { method, path, endpoint } = response;
   // A node's system report is one text, which includes the notes of its guests.
   const data = redaction.maskFreeText(content.data, path.endsWith('/report'));
-  if (!redaction.containsSecret(JSON.stringify(data))) return { ...content, data };
+  const changes = content.changes?.map((line) => String(redaction.maskFreeText(line, true)));
+  if (!redaction.containsSecret(JSON.stringify(data)))
+    return { ...content, data, ...(changes && { changes }) };
   throw new OperatorError(
     'UnexpectedAnswer',
     `The response of ${endpoint} to ${method} ${path} contains the secret of the credentials: remove it from that place in Proxmox VE, and replace it.`,

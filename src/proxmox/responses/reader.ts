@@ -28,6 +28,11 @@ export interface ProxmoxResponse<T = unknown> {
   readonly data: T;
   /** The length of the whole list when the response is one page of it. */
   readonly total?: number;
+  /**
+   * The lines of a unified diff from a node's applied network configuration to its edited one. Only
+   * /nodes/{node}/network has it, and only while there are changes that nobody has applied.
+   */
+  readonly changes?: readonly string[];
   /** The `Date` header in milliseconds since the epoch. For a snapshot, the time it was taken. */
   readonly proxmoxTime: number;
   /** The certificate of the responding endpoint. A snapshot has none. */

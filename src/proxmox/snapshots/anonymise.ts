@@ -2,6 +2,7 @@ import { compareNames } from '../../balancing/model/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { apiPath } from '../responses/reader.ts';
+import { anonymousChanges } from './network-scrubbers.ts';
 import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
 import type { RecordedError, Snapshot } from './snapshot.ts';
@@ -54,7 +55,7 @@ function numbered(kind: NameKind, names: ReadonlySet<string>): ReadonlyMap<strin
   return new Map(ordered.map((name, index) => [name, `${kind}${String(index + 1).padStart(digits, '0')}`]));
 }
 
-function renamed({ responses, errors = {}, times = {} }: Snapshot, rename: Rename): Snapshot {
+function renamed({ responses, errors = {}, changes, times = {} }: Snapshot, rename: Rename): Snapshot {
   const change = <T, R>(entries: Readonly<Record<string, T>>, scrub: (value: T, path: string) => R) =>
     Object.fromEntries(
       Object.entries(entries)
@@ -65,6 +66,7 @@ function renamed({ responses, errors = {}, times = {} }: Snapshot, rename: Renam
     times: change(times, (time) => time),
     responses: change(responses, (data, path) => scrubberFor(path)?.(data, rename)),
     errors: change(errors, anonymousError),
+    ...(changes && { changes: change(changes, (lines) => anonymousChanges(lines, rename)) }),
   };
 }
 
@@ -76,6 +78,8 @@ function renamedPath(path: string, rename: Rename): string {
         return rename('node', part);
       case 'network':
         return rename('net', part);
+      case 'zones':
+        return rename('zone', part);
       case 'storage':
         return index === 3 ? rename('storage', part) : part;
       case 'custom-cpu-models':

@@ -1,6 +1,7 @@
 import { parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
 import { cardOptions } from '../guests/networks/network-card.ts';
-import { keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
+import { parseDiffLine, typePrefixOf } from '../guests/networks/network-changes.ts';
+import { keep, listOf, nameOf, type Rename, record, type Scrubber, text } from './scrubber.ts';
 
 /** Keeps numbers and lists of them, such as `9000` or `10 20-29`, and drops any other text. */
 const numbers = text((value) => (/^[\d\s,;-]*$/.test(value) ? value : undefined));
@@ -23,6 +24,40 @@ const ports = text((value, rename) =>
     .join(' '),
 );
 
+/** Keeps the options that limit the VLANs of an OVS port. */
+const ovsOptions = text((value) =>
+  value
+    .split(/\s+/)
+    .filter((option) => /^(?:(?:tag|trunks?)=[\d,[\]"'-]*|vlan_mode=[\w-]{1,16})$/.test(option))
+    .join(' '),
+);
+
+const CHANGED_VALUES: ReadonlyMap<string, Scrubber> = new Map([
+  ['iface', text((value, rename) => rename('net', value.split(' ')[0] ?? ''))],
+  ['bridge-ports', ports],
+  ['bridge-pvid', numbers],
+  ['bridge-vids', numbers],
+  ['bridge-vlan-aware', () => 'yes'],
+  ['bridge-vlan-protocol', text((value) => (/^802\.1(?:ad|q)$/i.test(value) ? value : undefined))],
+  ['mtu', numbers],
+  ['ovs-mtu', numbers],
+  ['ovs-options', ovsOptions],
+  ['ovs-ports', ports],
+]);
+
+/** Keeps the shape of a node's unapplied network changes, and the options that decide whether a card works. */
+export function anonymousChanges(lines: readonly string[], rename: Rename): readonly string[] {
+  return lines.flatMap((line) => {
+    if (line.startsWith('@@')) return '@@';
+    if (!/^[ +-]/.test(line) || /^(?:\+\+\+|---) /.test(line)) return [];
+    const { sign, keyword, value } = parseDiffLine(line);
+    const scrub = CHANGED_VALUES.get(keyword);
+    if (scrub) return `${sign}${keyword} ${scrub(value, rename) ?? ''}`;
+    const [prefix] = typePrefixOf(keyword) ?? [];
+    return `${sign}${prefix === undefined ? '' : `${prefix}-`}option`;
+  });
+}
+
 const bridge = record({
   ...keep('type', 'method'),
   active: numbers,
@@ -31,6 +66,8 @@ const bridge = record({
   bridge_vids: numbers,
   bridge_ports: ports,
   ovs_ports: ports,
+  ovs_options: ovsOptions,
+  ovs_tag: numbers,
   options: (lines) => tagOptions([lines].flat().map(String)),
   cidr: text((cidr, rename) => rename('subnet', subnetOf(cidr))),
 });

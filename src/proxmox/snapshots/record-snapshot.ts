@@ -15,6 +15,7 @@ import type { RecordedError, Snapshot } from './snapshot.ts';
 export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal): Promise<Snapshot> {
   const responses: Record<string, unknown> = {};
   const errors: Record<string, RecordedError> = {};
+  const changes: Record<string, readonly string[]> = {};
   const times: Record<string, string> = {};
   const recorder: ProxmoxReader = {
     async get(path, query, requestSignal) {
@@ -22,6 +23,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
         const response = await reader.get(path, query, requestSignal);
         // Keep the first response, because the inventory was built from it.
         responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
+        if (response.changes) changes[path] ??= response.changes;
         times[path] ??= new Date(response.proxmoxTime).toISOString();
         return response;
       } catch (error) {
@@ -38,7 +40,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
   // The failover check examines locked guests again.
   await Promise.all(guests.filter(({ lock }) => lock !== undefined).map(examineLocked));
   await readFailoverFacts(bind(recorder, signal), inventory);
-  return { times, responses, errors };
+  return { times, responses, errors, ...(Object.keys(changes).length > 0 && { changes }) };
 }
 
 function toRecordedError(error: OperatorError): RecordedError {

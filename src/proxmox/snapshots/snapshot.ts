@@ -52,6 +52,8 @@ const snapshotSchema = object(
   },
   {
     errors: record(recordedError),
+    /** The unapplied network changes that came with a response. */
+    changes: record(list(text())),
     /** The Proxmox time of each response, in RFC 3339. */
     times: record(text()),
     /** The BalancePolicy to plan with. */
@@ -72,13 +74,14 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     const message = `This is not a snapshot of a cluster: ${describeMismatch(snapshotSchema, json)}. Record one with \`cslb snapshot\`.`;
     throw new OperatorError('InvalidInput', message);
   }
-  const { responses, errors = {}, times = {}, policy } = json;
+  const { responses, errors = {}, changes = {}, times = {}, policy } = json;
   const assumed = new Set<string>();
 
   async function get(path: string) {
     const proxmoxTime = Date.parse(times[path] ?? '') || defaultTime;
     if (path === '/cluster/resources') return { data: resourcesOf(responses), proxmoxTime };
-    if (Object.hasOwn(responses, path)) return { data: responses[path], proxmoxTime };
+    if (Object.hasOwn(responses, path))
+      return { data: responses[path], proxmoxTime, ...(changes[path] && { changes: changes[path] }) };
     const error = errors[path];
     if (error) throw new ProxmoxError(error.code, error.message, { ...error, proxmoxTime });
     // A snapshot with HA groups but no HA rules comes from PVE 8, so report the rules path as not
@@ -138,7 +141,7 @@ const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
 
 /** Optional paths, which only make a plan more accurate. */
 const OPTIONAL_PATH =
-  /^\/(nodes\/[^/]+\/(network|capabilities|rrddata|storage|qemu$)|cluster\/(qemu|backup|sdn))\b/;
+  /^\/(nodes\/[^/]+\/(network|sdn|capabilities|rrddata|storage|qemu$)|cluster\/(qemu|backup|sdn))\b/;
 
 /** The paths that `examineGuest` reads. */
 const GUEST_PATH = /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/(config|migrate|status\/current)$/;

@@ -216,6 +216,13 @@ describe('Proxmox client: responses', () => {
     expect((await client().get('/cluster/resources')).data).to.deep.equal([{ name: 'web Ready: True [2J' }]);
   });
 
+  it("a node's unapplied network changes keep their lines, without control characters and credentials", async () => {
+    const changes = `@@ -1 +1 @@\n-\tmtu 1500\n+\tmtu 9000\u001b[2J\n+#${TOKEN.secret}\n`;
+    reply(200, 'OK', HEADERS, JSON.stringify({ data: [], changes }));
+    const response = await client().get('/nodes/pve1/network');
+    expect(response.changes).to.deep.equal(['@@ -1 +1 @@', '- mtu 1500', '+ mtu 9000 [2J', '+#[secret]']);
+  });
+
   it('a redirect is not followed: whoever it leads to would get the credentials', async () => {
     const asked = new Set<string | undefined>();
     answer = (response) => {
