@@ -1,6 +1,7 @@
 import { serviceOf } from './ha/service.ts';
 import type { Cluster } from './world/cluster.ts';
 import { demandedCores, type Guest, guestMemoryBytes, hostMemoryBytes } from './world/guest.ts';
+import type { HarmDone } from './world/harm.ts';
 import { nodeLoad, updateLoadAverage } from './world/load.ts';
 import { type Node, uptimeSeconds } from './world/node.ts';
 import type { Task } from './world/tasks/task.ts';
@@ -20,6 +21,8 @@ export interface ClusterView {
    * memory.
    */
   violations(): readonly string[];
+  /** Returns the harm that `addHarm` and `harmGuest` have done so far, oldest first. */
+  harms(): readonly HarmDone[];
   /** Calls the listener with every new task, before the task does anything. */
   onTask(listener: (task: TaskView) => void): void;
 }
@@ -50,6 +53,10 @@ export function createClusterView(cluster: Cluster, settle: () => void): Cluster
       settle();
       return cluster.violations;
     },
+    harms() {
+      settle();
+      return [...cluster.harm.done];
+    },
     onTask: (listener) => cluster.tasks.onStart((task) => listener(viewOfTask(task))),
   };
 }
@@ -65,6 +72,8 @@ function viewOfGuest(cluster: Cluster, guest: Guest) {
     node,
     status,
     lock,
+    /** The part of a VM that hangs, which its status does not show. */
+    ...(guest.hanging && { hanging: guest.hanging }),
     /** The guest's HA state. Undefined if HA does not manage the guest. */
     haState: serviceOf(cluster, guest)?.state,
     /** CPU usage, as a fraction of the guest's own CPUs. */

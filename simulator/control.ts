@@ -1,6 +1,8 @@
 import type { Accounts } from './access/accounts.ts';
 import type { Tickets } from './access/tickets.ts';
+import { type ClusterAccess, createClusterAccess } from './cluster-access.ts';
 import { enterState } from './ha/service.ts';
+import { createHarmControl } from './harm-control.ts';
 import type { Fault, Faults, RequestMatch } from './http/faults.ts';
 import { startPowerCycle, turnOff, turnOn } from './nodes/power.ts';
 import { constantDemand } from './scenario/demand.ts';
@@ -12,7 +14,7 @@ import { delay, type Process } from './world/engine/process.ts';
 import type { Guest } from './world/guest.ts';
 import { moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
 import { updateLoadAverage } from './world/load.ts';
-import type { Node, StartFault } from './world/node.ts';
+import type { StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
 import type { Task } from './world/tasks/task.ts';
 
@@ -33,35 +35,14 @@ export interface ControlDependencies {
 }
 
 export function createControl(dependencies: ControlDependencies) {
-  const { cluster, settle } = dependencies;
-  const access: ClusterAccess = {
-    cluster,
-    settle,
-    guestOf(vmid) {
-      settle();
-      const guest = cluster.guests.get(vmid);
-      if (!guest) throw new Error(`the simulated cluster has no guest ${vmid}`);
-      return guest;
-    },
-    nodeOf(name) {
-      settle();
-      return cluster.node(name);
-    },
-  };
+  const access = createClusterAccess(dependencies.cluster, dependencies.settle);
   return {
     ...createNodeControl(access, dependencies.setListening),
     ...createGuestControl(access),
+    ...createHarmControl(access),
     ...createClusterControl(access),
     ...createApiControl(dependencies),
   };
-}
-
-/** The cluster, with node and guest lookups that first advance the simulation. */
-interface ClusterAccess {
-  readonly cluster: Cluster;
-  readonly settle: () => void;
-  readonly nodeOf: (name: string) => Node;
-  readonly guestOf: (vmid: number) => Guest;
 }
 
 function createNodeControl(
@@ -152,14 +133,6 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
     },
     unlockGuest(vmid: number): void {
       guestOf(vmid).lock = undefined;
-    },
-    /** Starts a vzdump task, which locks the guest while it runs. Returns its UPID. */
-    backup(vmid: number, durationMs: number): string {
-      const guest = guestOf(vmid);
-      const node = cluster.node(guest.node);
-      return cluster.tasks.start({ node, type: 'vzdump', id: String(vmid), user: 'root@pam' }, (task) =>
-        backUp(cluster, task, guest, durationMs),
-      ).upid;
     },
     /** Sets a guest's load: `cpu` in busy cores, and `memory` in bytes as seen inside the guest. */
     setDemand(
@@ -275,15 +248,4 @@ function createApiControl({ cluster, accounts, tickets, faults }: ControlDepende
 function* waitFor(cluster: Cluster, task: Task, durationMs: number): Process {
   task.log.push(`started ${task.type} ${task.id}`);
   yield delay(cluster.timeline, durationMs);
-}
-
-function* backUp(cluster: Cluster, task: Task, guest: Guest, durationMs: number): Process {
-  task.log.push(`INFO: Starting Backup of VM ${guest.vmid} (${guest.type})`);
-  guest.lock = 'backup';
-  try {
-    yield delay(cluster.timeline, durationMs);
-  } finally {
-    guest.lock = undefined;
-  }
-  task.log.push(`INFO: Finished Backup of VM ${guest.vmid}`);
 }

@@ -6,6 +6,7 @@ import type { FaultSpecification, ScenarioEvent } from './scenario/event-documen
 export function applyEvent(control: Control, event: ScenarioEvent): void {
   applyToNodes(control, event);
   applyToGuests(control, event);
+  applyHarm(control, event);
   if (event.disarmHa) control.disarmHa(event.disarmHa === 'off' ? undefined : event.disarmHa);
   if (event.cephWarning !== undefined) {
     control.setCephWarning(event.cephWarning === 'none' ? undefined : event.cephWarning);
@@ -36,16 +37,29 @@ function applyToNodes(control: Control, event: ScenarioEvent): void {
 }
 
 function applyToGuests(control: Control, event: ScenarioEvent): void {
-  const { failNextMigration, lock, unlock, backup, haServiceState, demand } = event;
+  const { failNextMigration, lock, unlock, backup, backupJob, user, haServiceState, demand } = event;
   if (failNextMigration) {
     const { vmid, exitStatus, reason, leaves } = failNextMigration;
     control.failNextMigration(vmid, exitStatus, reason, leaves);
   }
   if (lock) control.lockGuest(lock.vmid, lock.lock);
   if (unlock !== undefined) control.unlockGuest(unlock);
-  if (backup) control.backup(backup.vmid, backup.durationMs);
+  if (backup) control.backup(backup.vmid, backup.durationMs, backup.mode);
+  if (backupJob) control.backupJob(backupJob.node, { ...backupJob, vmids: backupJob.guests });
+  if (user) control.actAsUser(user.vmid, user.action);
   if (haServiceState) control.setHaState(haServiceState.vmid, haServiceState.state);
   if (demand) control.setDemand(demand.vmid, { cpu: demand.cpu, memory: demand.memoryBytes });
+}
+
+function applyHarm(
+  control: Control,
+  { harm, harmGuest, endHarm, bootFault, repairNode }: ScenarioEvent,
+): void {
+  if (harm) control.addHarm(harm);
+  if (harmGuest) control.harmGuest(harmGuest.vmid, harmGuest.effect);
+  if (endHarm) control.endHarm();
+  if (bootFault) control.addBootFault(bootFault);
+  if (repairNode !== undefined) control.repairNode(repairNode);
 }
 
 function faultOf({ method, path, times, ...fault }: FaultSpecification): Fault {

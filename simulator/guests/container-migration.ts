@@ -1,6 +1,7 @@
 import { delay, type Process } from '../world/engine/process.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { isRunning } from '../world/tasks/task.ts';
+import { scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
   failWhenFull,
@@ -46,6 +47,7 @@ export function* migrateContainer(work: MigrationContext): Process {
   }
   guest.lock = 'migrate';
   let keepLock = true;
+  const harmOnSource = running ? takeHarmRule(cluster, guest, ['departure']) : undefined;
   const cleanup = ['start final cleanup', ...(running ? ['start container on source node'] : [])];
   try {
     log.line(`starting migration of CT ${guest.vmid} to node '${target.name}' (${target.ip})`);
@@ -53,13 +55,14 @@ export function* migrateContainer(work: MigrationContext): Process {
     yield* transferBytes(work, bytesToCopy(cluster, guest, target.name));
     yield delay(cluster.timeline, MOVE_MS);
     throwInjectedFailure(work, 'transfer');
-    if (!target.online) throw log.phaseOneFailure('lost connection to target', cleanup);
+    if (!target.online || harmOnSource) throw log.phaseOneFailure('lost connection to target', cleanup);
     moveGuest(cluster, guest, target.name);
     keepLock = false;
   } catch (error) {
     keepLock = !removesLock(error);
     // If the copy fails, restart the container on the source node.
     if (!keepLock && running && source.online) startGuest(cluster, guest);
+    if (harmOnSource) scheduleHarm(cluster, guest, harmOnSource);
     throw error;
   } finally {
     if (!keepLock || task.stopsGracefully) guest.lock = undefined;

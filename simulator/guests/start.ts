@@ -7,13 +7,14 @@ import { networkError } from '../world/network-cards.ts';
 import { type Node, nextPid } from '../world/node.ts';
 import { type Task, TaskFailure } from '../world/tasks/task.ts';
 import { localDevices, missingDevices } from './devices.ts';
+import { harmNewProcess } from './harm.ts';
 import { missingHardware, snippetError } from './missing-on-node.ts';
 import { missingVolume } from './volumes.ts';
 
 /** The output lines of a failed guest start. The last line becomes the start task's exit status. */
 export type StartFailure = readonly string[];
 
-const START_MS = 3_000;
+export const START_MS = 3_000;
 
 /**
  * Starts a `qmstart` or `vzstart` task, which fails if the guest is running or locked
@@ -54,6 +55,7 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
   guest.recoveredFrom = undefined;
   setStatus(cluster, guest, 'running');
   guest.pid = nextPid(node);
+  harmNewProcess(cluster, guest, 'Boot');
   return undefined;
 }
 

@@ -32,29 +32,36 @@ export function requestStop(
 function* stop(cluster: Cluster, task: Task, guest: Guest, { timeoutMs, force }: StopOptions): Process {
   if (guest.status === 'stopped') return;
   if (guest.lock !== undefined) throw new TaskFailure(`${kindOf(guest)} is locked (${guest.lock})`);
+  const shutdownMs = shutdownMsOf(guest);
   if (!force) {
     yield* shutDown(cluster, guest, timeoutMs);
-    if (guest.shutdownMs <= timeoutMs) return;
+    if (shutdownMs <= timeoutMs) return;
     throw new TaskFailure(
       guest.type === 'qemu' ? 'VM quit/powerdown failed - got timeout' : 'container did not stop',
     );
   }
-  yield delay(cluster.timeline, Math.min(guest.shutdownMs, timeoutMs));
-  if (guest.shutdownMs > timeoutMs && guest.type === 'qemu') {
+  yield delay(cluster.timeline, Math.min(shutdownMs, timeoutMs));
+  if (shutdownMs > timeoutMs && guest.type === 'qemu') {
     task.log.push('VM still running - terminating now with SIGTERM');
   }
   setStatus(cluster, guest, 'stopped');
 }
 
+/** A VM that hangs never reacts to a request to shut down. */
+function shutdownMsOf({ hanging, shutdownMs }: Guest): number {
+  return hanging === undefined ? shutdownMs : Number.POSITIVE_INFINITY;
+}
+
 /** Asks a guest to shut down, and waits for at most `timeoutMs`. */
 export function* shutDown(cluster: Cluster, guest: Guest, timeoutMs: number): Process {
+  const shutdownMs = shutdownMsOf(guest);
   const stopped = () => setStatus(cluster, guest, 'stopped');
-  if (guest.shutdownMs > timeoutMs) {
+  if (shutdownMs > timeoutMs) {
     yield delay(cluster.timeline, timeoutMs);
     // The timeout does not cancel the shutdown: the guest stops later and stays stopped.
-    cluster.timeline.after(guest.shutdownMs - timeoutMs, stopped);
+    if (Number.isFinite(shutdownMs)) cluster.timeline.after(shutdownMs - timeoutMs, stopped);
     return;
   }
-  yield delay(cluster.timeline, guest.shutdownMs);
+  yield delay(cluster.timeline, shutdownMs);
   stopped();
 }

@@ -4,6 +4,7 @@ import { cpuTypeOf, type Guest, hostMemoryBytes } from '../world/guest.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { type Node, nextPid } from '../world/node.ts';
+import { harmNewProcess, scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
   failWhenFull,
@@ -62,6 +63,8 @@ export function* migrateVm(work: MigrationContext): Process {
     throw error;
   } finally {
     if (!keepLock || task.stopsGracefully) guest.lock = undefined;
+    if (guest.node === target.name && guest.status !== 'stopped')
+      harmNewProcess(cluster, guest, 'LiveMigration');
   }
   log.finished();
 }
@@ -93,14 +96,17 @@ function* moveLive(work: MigrationContext, diskBytes: number): Process {
     log.line(`starting online/live migration on unix:/run/qemu-server/${guest.vmid}.migrate`);
     // From here on, an interrupted task is killed before it can clean up.
     task.slowToStop = true;
+    failIfHarmedOnSource(work);
     if (transfer.completed) throwInjectedFailure(work, 'transfer');
     while (!transfer.completed) {
       yield firstOf(transfer.completion, delay(cluster.timeline, PROGRESS_MS));
       throwInjectedFailure(work, 'transfer');
       failIfTargetOffline(work);
+      failIfQemuIsGone(work);
       log.line(progressLine(transfer.doneBytes(), memoryBytes + diskBytes, transfer.rate));
     }
     yield* converge(work, memoryBytes + diskBytes, transfer.rate);
+    failIfQemuIsGone(work);
     log.line('migration status: completed');
     if (options.withConntrackState) log.line('migrated 12 conntrack state entries');
     task.slowToStop = false;
@@ -140,6 +146,22 @@ function* converge(work: MigrationContext, totalBytes: number, bytesPerSecond: n
 
 function initialLimitMs({ config }: Guest): number {
   return Math.min(MAX_DOWNTIME_MS, 1_000 * Number(config.migrate_downtime ?? 0.1));
+}
+
+function failIfHarmedOnSource({ cluster, guest, log }: MigrationContext): void {
+  const rule = takeHarmRule(cluster, guest, ['departure']);
+  if (!rule) return;
+  scheduleHarm(cluster, guest, rule);
+  log.line('migration status error: failed');
+  throw log.liveFailure('aborting');
+}
+
+function failIfQemuIsGone({ guest, log }: MigrationContext): void {
+  if (guest.status !== 'stopped' && guest.hanging !== 'qemu') return;
+  const cause =
+    guest.status === 'stopped' ? 'not running' : "qmp command 'query-migrate' failed - got timeout";
+  log.line(`query migrate failed: VM ${guest.vmid} ${cause}`);
+  throw log.liveFailure('too many query migrate failures - aborting');
 }
 
 function failIfTargetOffline({ target, log }: MigrationContext): void {

@@ -1,10 +1,9 @@
 import { runStartTask } from '../guests/start.ts';
 import { startWorker } from '../guests/start-worker.ts';
-import { shutDown } from '../guests/stop.ts';
+import { requestStop, shutDown } from '../guests/stop.ts';
 import type { Cluster } from '../world/cluster.ts';
 import type { Process } from '../world/engine/process.ts';
 import type { Guest } from '../world/guest.ts';
-import { setStatus } from '../world/guest-changes.ts';
 import type { Node } from '../world/node.ts';
 import type { Service } from '../world/service.ts';
 import { isRunning, type Task, TaskFailure } from '../world/tasks/task.ts';
@@ -38,7 +37,8 @@ function act(cluster: Cluster, node: Node, guest: Guest, service: Service): void
       }
       return;
     case 'request_stop':
-      if (guest.status !== 'stopped') setStatus(cluster, guest, 'stopped');
+      if (guest.status !== 'stopped' && guest.lock === undefined && !isBusy(service))
+        stop(cluster, guest, service);
       return;
     case 'migrate':
     case 'relocate':
@@ -73,6 +73,11 @@ function start(cluster: Cluster, guest: Guest, service: Service): void {
     service.failedStarts = 0;
     service.failedNodes = [];
   });
+}
+
+function stop(cluster: Cluster, guest: Guest, service: Service): void {
+  const options = { timeoutMs: SHUTDOWN_MS, force: true };
+  service.worker = requestStop(cluster, guest, options, 'root@pam', HA_TASK_LOG_HEADER);
 }
 
 /** Moves a guest to its target. A container is shut down first, and the target's agent starts it again. */

@@ -1,8 +1,24 @@
 import type { Cluster } from '../world/cluster.ts';
-import type { Guest } from '../world/guest.ts';
+import { delay } from '../world/engine/process.ts';
+import { type Guest, kindOf } from '../world/guest.ts';
 import type { MoveRequest } from '../world/service.ts';
+import type { Task } from '../world/tasks/task.ts';
 import { availableNodes, checkMove } from './placement.ts';
 import { serviceOf } from './service.ts';
+
+const QUEUE_MS = 1_000;
+
+/** Starts a task that only sets the guest's requested HA state. The HA manager and agent act on it later. */
+export function requestHaState(cluster: Cluster, guest: Guest, action: 'start' | 'stop', user: string): Task {
+  const { vmid, service } = guest;
+  const node = cluster.node(guest.node);
+  return cluster.tasks.start({ node, type: `ha${action}`, id: String(vmid), user }, function* (task) {
+    task.log.push(`Requesting HA ${action} for ${kindOf(guest)} ${vmid}`);
+    yield delay(cluster.timeline, QUEUE_MS);
+    const state = action === 'start' ? 'started' : 'stopped';
+    if (service) service.resource = { ...service.resource, state };
+  });
+}
 
 /** Submits a move request, as `ha-manager migrate` does. The HA manager reads it in its next round. */
 export function requestMove({ ha }: Cluster, guest: Guest, target: string): void {

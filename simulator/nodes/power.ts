@@ -34,7 +34,11 @@ export function turnOn(cluster: Cluster, node: Node): void {
  * shutting down (docs/development/proxmox-api.md §14.1, §14.2).
  */
 export function startPowerCycle(cluster: Cluster, node: Node, command: PowerCommand): void {
-  node.powerCycle ??= runProcess(cyclePower(cluster, node, command), (error) => {
+  runPowerCycle(node, cyclePower(cluster, node, command));
+}
+
+function runPowerCycle(node: Node, cycle: Process): void {
+  node.powerCycle ??= runProcess(cycle, (error) => {
     node.powerCycle = undefined;
     if (error !== undefined) throw error;
   });
@@ -51,8 +55,11 @@ function* cyclePower(cluster: Cluster, node: Node, command: PowerCommand): Proce
   yield* stopHaAgent(cluster, node, command);
   yield delay(timeline, STOP_SERVICES_MS);
   losePower(cluster, node);
-  if (command === 'shutdown') return;
-  yield delay(timeline, node.bootTimeMs);
+  if (command === 'reboot') yield* bootLater(cluster, node);
+}
+
+function* bootLater(cluster: Cluster, node: Node): Process {
+  yield delay(cluster.timeline, node.bootTimeMs);
   if (!node.failsToBoot) boot(cluster, node);
 }
 
@@ -78,6 +85,26 @@ function boot(cluster: Cluster, node: Node): void {
   node.loadAverage = [0, 0, 0];
   node.loadTime = cluster.now();
   node.agentMode = 'active';
+  applyBootFault(cluster, node);
   cluster.setPower(node, true);
   requestStartAll(cluster, node);
+}
+
+/** Gives a booting node its new faults. Faults of earlier boots last until the node is repaired. */
+function applyBootFault(cluster: Cluster, node: Node): void {
+  const { nextBootFault: fault, boots } = node;
+  if (!fault) return;
+  node.nextBootFault = undefined;
+  node.bootFault = fault;
+  if (fault.failStarts) node.startFaults = [{ vmid: undefined, reason: undefined }];
+  if (fault.resetAfterMs === undefined) return;
+  cluster.timeline.after(fault.resetAfterMs, () => {
+    if (node.online && node.boots === boots && node.bootFault === fault) reset(cluster, node);
+  });
+}
+
+/** Resets the node as a kernel panic does: nothing is shut down, and the node boots again by itself. */
+function reset(cluster: Cluster, node: Node): void {
+  turnOff(cluster, node);
+  runPowerCycle(node, bootLater(cluster, node));
 }

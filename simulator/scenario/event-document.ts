@@ -1,4 +1,5 @@
-import { type Filled, or, record, value, type Written } from './field-types.ts';
+import { type Filled, list, or, record, unfilled, value, type Written } from './field-types.ts';
+import { BACKUP_MODE, BOOT_FAULT, HARM_EFFECT, HARM_RULE, USER_ACTION } from './harm-document.ts';
 import { ANY_TEXT, FLAG, KERNEL, NAME, OPTIONS, SIZE, TEXT, TIME, VMID } from './values.ts';
 
 /** Injects a fault into the next `times` matching requests. */
@@ -71,7 +72,19 @@ const FIELDS = record(
     lock: record({ vmid: VMID, lock: TEXT }, {}),
     unlock: VMID,
     /** Starts a vzdump task, which locks the guest while it runs. */
-    backup: record({ vmid: VMID, duration: TIME }, {}),
+    backup: record({ vmid: VMID, duration: TIME }, { mode: BACKUP_MODE }),
+    /** Starts a vzdump task without an ID, which saves one guest after another, each for `duration`. */
+    backupJob: record({ node: NAME, duration: TIME }, { guests: list(VMID, 1), mode: BACKUP_MODE }),
+    user: record({ vmid: VMID, action: USER_ACTION }, {}),
+    /** Adds a rule that harms guests some time after a migration or a start. */
+    harm: unfilled(HARM_RULE),
+    /** Harms a running guest at once. */
+    harmGuest: record({ vmid: VMID, effect: HARM_EFFECT }, {}),
+    /** Removes all rules that harm guests. */
+    endHarm: value({ const: true }),
+    bootFault: unfilled(BOOT_FAULT),
+    /** Ends the node's `bootFault` and `failStarts`. */
+    repairNode: NAME,
     demand: record(
       { vmid: VMID },
       { cpu: value({ type: 'number', minimum: 0, maximum: 8192 }), memory: SIZE },

@@ -1,7 +1,9 @@
 import { OperatorError } from '../../src/lib/errors.ts';
 import type { JudgeSpecification } from './document.ts';
 import type { EventDocument } from './event-document.ts';
+import { appliesTo } from './harm-document.ts';
 import type { Scenario } from './scenario.ts';
+import { TIME } from './values.ts';
 
 /**
  * Throws `InvalidInput` if a scenario refers to an undefined node, guest or other object, or defines one
@@ -86,42 +88,84 @@ function checkEvents(
   nodes: ReadonlySet<string>,
   vmids: ReadonlySet<number>,
 ): void {
-  for (const document of events) {
-    if (document.cephWarning !== undefined && !scenario.ceph) {
-      throw invalidScenario(`event at ${document.at}: the cluster has no ceph`);
-    }
-    const node =
-      document.nodeOffline ??
-      document.nodeOnline ??
-      document.reboot ??
-      document.failBoot ??
-      document.closeListener ??
-      document.openListener ??
-      document.allowStarts ??
-      (
-        document.maintenance ??
-        document.slowNode ??
-        document.freezeStatistics ??
-        document.failStarts ??
-        document.installKernel
-      )?.node;
-    if (node !== undefined && !nodes.has(node)) {
-      throw invalidScenario(`event at ${document.at}: there is no node '${node}'`);
-    }
-    const listener = document.closeListener ?? document.openListener;
-    if (listener !== undefined && scenario.listen !== 'perNode' && listener !== scenario.nodes[0]?.name) {
-      throw invalidScenario(
-        `event at ${document.at}: '${listener}' has no port of its own without listen: perNode`,
-      );
-    }
-    const { failNextMigration, failStarts, lock, backup, demand, haServiceState } = document;
-    const vmid =
-      document.unlock ??
-      (failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState)?.vmid;
-    if (vmid !== undefined && !vmids.has(vmid)) {
-      throw invalidScenario(`event at ${document.at}: there is no guest ${vmid}`);
-    }
+  for (const event of events) {
+    const problem =
+      unknownNode(event, nodes) ??
+      unknownGuest(event, vmids) ??
+      missingInCluster(event, scenario) ??
+      impossibleForGuest(event, scenario) ??
+      useOfDestroyedGuest(event, events);
+    if (problem !== undefined) throw invalidScenario(`event at ${event.at}: ${problem}`);
   }
+}
+
+function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string | undefined {
+  const node =
+    event.nodeOffline ??
+    event.nodeOnline ??
+    event.reboot ??
+    event.failBoot ??
+    event.closeListener ??
+    event.openListener ??
+    event.allowStarts ??
+    event.repairNode ??
+    (
+      event.maintenance ??
+      event.slowNode ??
+      event.freezeStatistics ??
+      event.failStarts ??
+      event.installKernel ??
+      event.backupJob ??
+      event.harm ??
+      event.bootFault
+    )?.node;
+  return node === undefined || nodes.has(node) ? undefined : `there is no node '${node}'`;
+}
+
+function guestsOf(event: EventDocument): readonly number[] {
+  const { failNextMigration, failStarts, lock, backup, demand, haServiceState, user, harm, harmGuest } =
+    event;
+  const action = failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState;
+  const vmid = event.unlock ?? (action ?? user ?? harm ?? harmGuest)?.vmid;
+  return event.backupJob?.guests ?? (vmid === undefined ? [] : [vmid]);
+}
+
+function unknownGuest(event: EventDocument, vmids: ReadonlySet<number>): string | undefined {
+  const unknown = guestsOf(event).find((vmid) => !vmids.has(vmid));
+  return unknown === undefined ? undefined : `there is no guest ${unknown}`;
+}
+
+function missingInCluster(event: EventDocument, scenario: Scenario): string | undefined {
+  const { cephWarning, bootFault } = event;
+  if ((cephWarning !== undefined || bootFault?.osdsDown) && !scenario.ceph) return 'the cluster has no ceph';
+  const bridge = bootFault?.missingBridge;
+  if (
+    bridge !== undefined &&
+    !scenario.networks.some(({ name, type }) => name === bridge && type !== 'vnet')
+  ) {
+    return `there is no bridge '${bridge}'`;
+  }
+  const listener = event.closeListener ?? event.openListener;
+  if (listener !== undefined && scenario.listen !== 'perNode' && listener !== scenario.nodes[0]?.name) {
+    return `'${listener}' has no port of its own without listen: perNode`;
+  }
+  return undefined;
+}
+
+function impossibleForGuest(event: EventDocument, { guests }: Scenario): string | undefined {
+  const change = event.user?.action ?? (event.harm ?? event.harmGuest)?.effect;
+  if (change === undefined) return undefined;
+  const guest = guests.find(({ vmid }) => guestsOf(event).includes(vmid));
+  if (guest === undefined || appliesTo(guest.type, change)) return undefined;
+  return `'${change}' is not possible for container ${guest.vmid}`;
+}
+
+function useOfDestroyedGuest(event: EventDocument, events: readonly EventDocument[]): string | undefined {
+  if (event.user?.action !== 'destroy') return undefined;
+  const { vmid } = event.user;
+  const isLater = ({ at }: EventDocument) => TIME.fill(at) > TIME.fill(event.at);
+  const later = events.find((each) => isLater(each) && guestsOf(each).includes(vmid));
+  return later && `guest ${vmid} is destroyed, but the event at ${later.at} needs it`;
 }
 
 function invalidScenario(problem: string): OperatorError {

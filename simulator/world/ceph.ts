@@ -11,19 +11,38 @@ export interface Ceph {
   nameOf(node: Pick<Node, 'name'>): string;
   /** The name of an injected health warning, if any. */
   warning: string | undefined;
-  /** Returns the offline nodes, whose OSDs and monitors are down. */
+  osdStateOf(node: Node): 'up' | 'down' | 'out';
+  /** Returns the nodes whose OSDs are down while replicas are missing because of that. */
   down(): readonly Node[];
   /** Whether replicas are missing or out of date. */
   isDegraded(): boolean;
 }
+
+/** Ceph's default for `mon_osd_down_out_interval`. */
+const MARK_OUT_MS = 600_000;
 
 export function createCeph(
   { pools, recoveryMs, monitors, metadataServers, nameSuffix = '' }: CephSpecification,
   nodes: readonly Node[],
   now: () => number,
 ): Ceph {
-  const down = () => nodes.filter(({ online }) => !online);
-  const isRecovering = ({ boots, bootTime }: Node) => boots > 0 && now() < bootTime + recoveryMs;
+  const osdStateOf = ({ online, bootFault, offlineSince }: Node) => {
+    if (!bootFault?.osdsDown) return online ? 'up' : 'down';
+    return now() < offlineSince + MARK_OUT_MS ? 'down' : 'out';
+  };
+  // Ceph replaces the replicas of OSDs that are out only if enough other hosts are left.
+  const canReplace = () => {
+    const hosts = nodes.filter((node) => osdStateOf(node) !== 'out').length;
+    return pools.every(({ size }) => size <= hosts);
+  };
+  const down = () =>
+    nodes.filter((node) => osdStateOf(node) === 'down' || (osdStateOf(node) === 'out' && !canReplace()));
+  const isRecovering = (node: Node) => {
+    const { boots, bootTime, offlineSince, osdsRepairedAt = 0 } = node;
+    const changedAt =
+      osdStateOf(node) === 'out' ? offlineSince + MARK_OUT_MS : Math.max(bootTime, osdsRepairedAt);
+    return boots > 0 && now() < changedAt + recoveryMs;
+  };
   return {
     pools,
     nodes,
@@ -31,6 +50,7 @@ export function createCeph(
     metadataServers: nodes.filter(({ name }) => metadataServers?.includes(name)),
     nameOf: ({ name }) => name + nameSuffix,
     warning: undefined,
+    osdStateOf,
     down,
     isDegraded: () => down().length > 0 || nodes.some(isRecovering),
   };

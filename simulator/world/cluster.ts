@@ -5,6 +5,7 @@ import { type Ceph, createCeph } from './ceph.ts';
 import { createTimeline, type Timeline } from './engine/timeline.ts';
 import { createGuest, type Guest } from './guest.ts';
 import type { Ha } from './ha.ts';
+import type { Harm } from './harm.ts';
 import { createNetwork, type Network } from './network.ts';
 import { createNode, type Node } from './node.ts';
 import { createOptions, type Options } from './options.ts';
@@ -31,6 +32,7 @@ export interface Cluster {
   readonly arrivals: Map<number, Arrival>;
   /** The failure to inject into each guest's next migration. The key is the VMID. */
   readonly injectedFailures: Map<number, InjectedFailure>;
+  readonly harm: Harm;
   /** One message for each invariant violation so far. */
   readonly violations: readonly string[];
   readonly corosync: Corosync;
@@ -120,6 +122,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     replication: createReplication(scenario.replication),
     arrivals: new Map(),
     injectedFailures: new Map(),
+    harm: { rules: [], done: [] },
     get violations() {
       return [...violations];
     },
@@ -136,7 +139,12 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     node,
     guestsOn: (name) => guestsByNode.get(name) ?? [],
     storagesOn: (name) => scenario.storages.filter(isOnNode(name)),
-    networksOn: (name) => scenario.networks.filter(isOnNode(name)),
+    networksOn: (name) =>
+      scenario.networks
+        .filter(isOnNode(name))
+        .map((each) =>
+          each.name === nodes.get(name)?.bootFault?.missingBridge ? { ...each, pending: true } : each,
+        ),
     onPower: (listener) => powerListeners.add(listener),
     setPower(changed, online) {
       changed.online = online;

@@ -31,4 +31,7 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
     guest.machine = machineOf(guest.config, node);
   }
   guest.status = status;
+  if (status === 'stopped') guest.hanging = undefined;
+  const isHalted = status === 'paused' || status === 'io-error' || guest.hanging !== undefined;
+  guest.haltedSince = isHalted ? (guest.haltedSince ?? cluster.now()) : undefined;
 }

@@ -8,7 +8,14 @@ import { createService, type Service } from './service.ts';
 export interface Guest
   extends Omit<GuestSpecification, 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config'> {
   node: string;
-  status: 'running' | 'stopped' | 'paused';
+  /** QEMU's run state for a VM. A container is only ever running or stopped. */
+  status: 'running' | 'stopped' | 'paused' | 'io-error';
+  /** The part of a VM that hangs, which its status does not show. */
+  hanging: 'kernel' | 'qemu' | undefined;
+  /** Since when a VM has done no work, because it hangs or is halted. */
+  haltedSince: number | undefined;
+  /** The node of the guest's latest process. */
+  lastRanOn: string;
   lock: string | undefined;
   config: Readonly<Record<string, string | number>>;
   /** The HA service. Undefined if HA does not manage the guest. */
@@ -45,7 +52,7 @@ export interface GuestStatistics {
    * been sampled twice.
    */
   readonly startTime: number;
-  readonly status: 'running' | 'stopped' | 'paused';
+  readonly status: Guest['status'];
   readonly uptimeSeconds: number;
   /** CPU usage, as a fraction of the guest's own CPUs. */
   readonly cpu: number;
@@ -66,6 +73,9 @@ export function createGuest(specification: GuestSpecification, node: Node, start
   const { ha, haState, ...traits } = specification;
   return {
     ...traits,
+    hanging: undefined,
+    haltedSince: specification.status === 'paused' ? start : undefined,
+    lastRanOn: specification.node,
     service: ha && createService(ha, haState, specification.node),
     startTime: start - specification.uptimeMs,
     historyStartTime: start - specification.uptimeMs,
@@ -115,6 +125,11 @@ export function countersOf(guest: Guest, uptime: number): Counters {
 /** Returns the guest's HA service ID, such as `vm:100` or `ct:200`. */
 export function serviceId({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
   return `${type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
+}
+
+/** Returns the path below /etc/pve that the guest's configuration has while the guest is on `node`. */
+export function configFileOf({ type, vmid }: Pick<Guest, 'type' | 'vmid'>, node: string): string {
+  return `nodes/${node}/${type === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
 }
 
 /** Returns a VM's CPU type, or undefined for a container. On ARM the default is `host`. */

@@ -1,3 +1,4 @@
+import type { BootFault } from '../scenario/harm-document.ts';
 import type { NodeSpecification } from '../scenario/scenario.ts';
 import type { RunningProcess } from './engine/process.ts';
 
@@ -32,6 +33,11 @@ export interface Node extends NodeSpecification {
   powerCycle: RunningProcess | undefined;
   /** Whether the node stays offline after its next reboot. */
   failsToBoot: boolean;
+  /** What is wrong with the node since its last boot. */
+  bootFault: BootFault | undefined;
+  nextBootFault: BootFault | undefined;
+  /** When OSDs that a boot had left down were last started again. */
+  osdsRepairedAt: number | undefined;
   /** The release of the kernel that runs. */
   kernel: string;
   installedKernels: readonly string[];
@@ -101,6 +107,9 @@ export function createNode(specification: NodeSpecification, number: number, sta
     boots: 0,
     powerCycle: undefined,
     failsToBoot: false,
+    bootFault: undefined,
+    nextBootFault: undefined,
+    osdsRepairedAt: undefined,
     kernel: profile.kernel,
     installedKernels: newKernel === undefined ? [profile.kernel] : [profile.kernel, newKernel],
     offlineSince: 0,

@@ -78,14 +78,20 @@ function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
 export function liveStatistics(cluster: Cluster, guest: Guest, granted: number): GuestStatistics {
   const elapsed = cluster.elapsedMs();
   const uptime = guest.status === 'stopped' ? 0 : uptimeSeconds(guest.startTime, cluster.now());
+  const workingSeconds = Math.min(uptime, uptimeSeconds(guest.startTime, guest.haltedSince ?? cluster.now()));
   return {
     node: guest.node,
     startTime: guest.startTime,
-    status: guest.status,
+    status: reportedStatus(guest),
     uptimeSeconds: uptime,
     cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
     memoryBytes: guestMemoryBytes(guest, elapsed),
     hostMemoryBytes: guest.type === 'qemu' ? hostMemoryBytes(guest, elapsed) : 0,
-    counters: countersOf(guest, uptime),
+    counters: countersOf(guest, workingSeconds),
   };
+}
+
+/** Proxmox knows only that a VM's process exists while its QEMU does not respond. */
+function reportedStatus({ status, hanging }: Guest): Guest['status'] {
+  return hanging === 'qemu' ? 'running' : status;
 }

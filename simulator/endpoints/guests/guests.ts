@@ -1,5 +1,5 @@
 import { serviceOf } from '../../ha/service.ts';
-import type { Guest } from '../../world/guest.ts';
+import { configFileOf, type Guest } from '../../world/guest.ts';
 import { nodeLoad } from '../../world/load.ts';
 import { liveStatistics } from '../../world/statistics.ts';
 import { serverError } from '../common/api-error.ts';
@@ -19,8 +19,7 @@ export function guestOf(call: Call, type: GuestType): Guest {
   const vmid = call.parameters.number('vmid') ?? 0;
   const guest = call.cluster.guests.get(vmid);
   if (guest && guest.type === type && guest.node === call.node.name) return guest;
-  const folder = type === 'qemu' ? 'qemu-server' : 'lxc';
-  throw serverError(`Configuration file 'nodes/${call.node.name}/${folder}/${vmid}.conf' does not exist`);
+  throw serverError(`Configuration file '${configFileOf({ type, vmid }, call.node.name)}' does not exist`);
 }
 
 function list(call: Call, type: GuestType) {
@@ -28,18 +27,26 @@ function list(call: Call, type: GuestType) {
   const guests = [...call.cluster.guestsOn(call.node.name)].filter(
     (guest) => guest.type === type && call.hasPrivilege(`/vms/${guest.vmid}`, 'VM.Audit'),
   );
-  return call.shuffle(guests.map((guest) => describe(call, guest, full)));
+  const entries = call.shuffle(guests.map((guest) => describe(call, guest, full)));
+  return full ? afterAskingQemu(guests, entries) : entries;
 }
 
 function current(call: Call, type: GuestType) {
   const guest = guestOf(call, type);
   const service = serviceOf(call.cluster, guest);
   const ha = service === undefined ? { managed: 0 } : { managed: 1, state: service.state };
-  return {
+  return afterAskingQemu([guest], {
     ...describe(call, guest, true),
     ha,
     agent: type === 'qemu' && guest.status !== 'stopped' ? 1 : undefined,
-  };
+  });
+}
+
+const QEMU_TIMEOUT_MS = 3_000;
+
+/** Delays a response if it has to wait for a QEMU that hangs. */
+function afterAskingQemu(guests: readonly Guest[], data: unknown): unknown {
+  return guests.some(({ hanging }) => hanging === 'qemu') ? { data, delayMs: QEMU_TIMEOUT_MS } : data;
 }
 
 /** Returns the guest's live statistics. `full` adds the details that QEMU reports. */

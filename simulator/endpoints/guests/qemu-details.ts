@@ -4,6 +4,7 @@ import type { Call } from '../common/route.ts';
 /** Returns the statistics that QEMU reports about a VM (docs/development/proxmox-api.md §4.6). */
 export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistics) {
   if (guest.status === 'stopped') return { qmpstatus: 'stopped' };
+  if (guest.hanging === 'qemu') return { qmpstatus: 'running' };
   const { netin, netout, diskread, diskwrite } = statistics.counters;
   const { qemu } = call.profile;
   return {
@@ -16,17 +17,20 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
     nics: { [`tap${guest.vmid}i0`]: { netin, netout } },
     balloon: guest.memoryBytes,
     freemem: guest.memoryBytes - statistics.memoryBytes,
-    ballooninfo: {
-      actual: guest.memoryBytes,
-      max_mem: guest.memoryBytes,
-      total_mem: guest.memoryBytes,
-      free_mem: guest.memoryBytes - statistics.memoryBytes,
-      last_update: Math.floor(call.cluster.now() / 1000),
-      major_page_faults: 900,
-      minor_page_faults: 8_800_000,
-      mem_swapped_in: 0,
-      mem_swapped_out: 0,
-    },
+    ballooninfo:
+      Number(guest.config.balloon) === 0
+        ? undefined
+        : {
+            actual: guest.memoryBytes,
+            max_mem: guest.memoryBytes,
+            total_mem: guest.memoryBytes,
+            free_mem: guest.memoryBytes - statistics.memoryBytes,
+            last_update: lastBalloonReport(guest, call.cluster.now()),
+            major_page_faults: 900,
+            minor_page_faults: 8_800_000,
+            mem_swapped_in: 0,
+            mem_swapped_out: 0,
+          },
     'proxmox-support': {
       'backup-max-workers': true,
       'pbs-dirty-bitmap': true,
@@ -37,6 +41,13 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
       'query-bitmap-info': true,
     },
   };
+}
+
+const BALLOON_POLL_SECONDS = 2;
+
+/** Returns when the VM's balloon driver last reported, in seconds. It reports only while the VM's kernel runs. */
+function lastBalloonReport({ haltedSince }: Guest, now: number): number {
+  return Math.floor((haltedSince ?? now) / 1000 / BALLOON_POLL_SECONDS) * BALLOON_POLL_SECONDS;
 }
 
 const OPERATION_BYTES = 16_384;

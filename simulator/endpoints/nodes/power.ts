@@ -1,18 +1,16 @@
 import { requestStart } from '../../guests/start.ts';
 import { requestStop } from '../../guests/stop.ts';
+import { requestHaState } from '../../ha/requests.ts';
 import { serviceOf } from '../../ha/service.ts';
 import { checkGuestShutdown, checkNodeShutdown } from '../../judge/power.ts';
 import { startPowerCycle } from '../../nodes/power.ts';
 import { requestStartAll, startupOf } from '../../nodes/startup.ts';
-import { delay } from '../../world/engine/process.ts';
-import { type Guest, kindOf } from '../../world/guest.ts';
 import { parameterError, permissionError, serverError } from '../common/api-error.ts';
 import { COUNT, FLAG, TEXT } from '../common/parameters.ts';
 import { type Call, post, type Route } from '../common/route.ts';
 import { GUEST_TYPES, type GuestType, guestOf } from '../guests/guests.ts';
 import { checkQuorum } from '../guests/migrate.ts';
 
-const QUEUE_MS = 1_000;
 const DEFAULT_TIMEOUT_SECONDS = 60;
 
 /**
@@ -51,7 +49,7 @@ function start(call: Call, type: GuestType): string {
     if (guest.status !== 'stopped') throw serverError(`CT ${guest.vmid} already running`);
     checkQuorum(call);
   }
-  if (serviceOf(cluster, guest)) return requestHaState(call, guest, 'start');
+  if (serviceOf(cluster, guest)) return requestHaState(cluster, guest, 'start', caller.id).upid;
   return requestStart(cluster, guest, caller.id).upid;
 }
 
@@ -63,24 +61,10 @@ function shutDown(call: Call, type: GuestType): string {
   if (guest.status === 'paused' && !force) throw serverError('VM is paused - cannot shutdown');
   if (type === 'lxc' && guest.status === 'stopped') throw serverError(`CT ${guest.vmid} not running`);
   checkGuestShutdown(cluster, guest);
-  if (serviceOf(cluster, guest)) return requestHaState(call, guest, 'stop');
+  if (serviceOf(cluster, guest)) return requestHaState(cluster, guest, 'stop', caller.id).upid;
   const configured = type === 'qemu' ? startupOf(guest).down : undefined;
   const seconds = parameters.number('timeout') ?? configured ?? DEFAULT_TIMEOUT_SECONDS;
   return requestStop(cluster, guest, { timeoutMs: seconds * 1000, force }, caller.id).upid;
-}
-
-/** Starts a task that only sets the guest's requested HA state. The HA manager and agent act on it later. */
-function requestHaState({ cluster, node, caller }: Call, guest: Guest, action: 'start' | 'stop'): string {
-  const { vmid, service } = guest;
-  return cluster.tasks.start(
-    { node, type: `ha${action}`, id: String(vmid), user: caller.id },
-    function* (task) {
-      task.log.push(`Requesting HA ${action} for ${kindOf(guest)} ${vmid}`);
-      yield delay(cluster.timeline, QUEUE_MS);
-      const state = action === 'start' ? 'started' : 'stopped';
-      if (service) service.resource = { ...service.resource, state };
-    },
-  ).upid;
 }
 
 function checkRootOnly({ caller, parameters }: Call): void {

@@ -12,16 +12,21 @@ interface HealthCheck {
 
 function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
   const down = ceph.down().length;
-  const osds = down * OSDS_PER_NODE;
+  const offline = ceph.nodes.filter(({ online }) => !online).length;
+  const hosts = countHosts(ceph, 'down');
+  const osds = hosts * OSDS_PER_NODE;
   const severity = 'HEALTH_WARN';
   return {
     ...(ceph.warning === undefined ? {} : { [ceph.warning]: { severity, message: 'simulated warning' } }),
-    ...(down === 0
+    ...(offline === 0
+      ? {}
+      : { MON_DOWN: { severity, message: `${offline}/${ceph.nodes.length} mons down` } }),
+    // OSDs that are out raise no check of their own.
+    ...(hosts === 0
       ? {}
       : {
-          MON_DOWN: { severity, message: `${down}/${ceph.nodes.length} mons down` },
           OSD_DOWN: { severity, message: `${osds} osds down` },
-          OSD_HOST_DOWN: { severity, message: `${down} host (${osds} osds) down` },
+          OSD_HOST_DOWN: { severity, message: `${hosts} host (${osds} osds) down` },
         }),
     ...(blockedPools(ceph, down).length === 0
       ? {}
@@ -30,11 +35,14 @@ function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
   };
 }
 
+function countHosts({ nodes, osdStateOf }: Ceph, state: ReturnType<Ceph['osdStateOf']>): number {
+  return nodes.filter((node) => osdStateOf(node) === state).length;
+}
+
 function status(call: Call) {
   const ceph = cephOf(call);
   const checks = Object.entries(healthChecks(ceph));
   const { down, nodes, pools } = ceph;
-  const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   const pgs = pools.length * PGS_PER_POOL;
   const blocked = blockedPools(ceph, down().length).length * PGS_PER_POOL;
   const states = {
@@ -60,8 +68,8 @@ function status(call: Call) {
     osdmap: {
       epoch: 100,
       num_osds: nodes.length * OSDS_PER_NODE,
-      num_up_osds: up.length * OSDS_PER_NODE,
-      num_in_osds: nodes.length * OSDS_PER_NODE,
+      num_up_osds: countHosts(ceph, 'up') * OSDS_PER_NODE,
+      num_in_osds: (nodes.length - countHosts(ceph, 'out')) * OSDS_PER_NODE,
       num_remapped_pgs: 0,
     },
     pgmap: {
@@ -90,10 +98,10 @@ function poolList(call: Call) {
 
 /** Returns the OSD tree in ExtJS format: a root that contains each node with its OSDs. */
 function osdTree(call: Call) {
-  const { nodes, nameOf } = cephOf(call);
-  const hosts = nodes.map(({ name, online }, index) => ({
+  const { nodes, nameOf, osdStateOf } = cephOf(call);
+  const hosts = nodes.map((node, index) => ({
     id: String(-2 - index),
-    name: nameOf({ name }),
+    name: nameOf(node),
     type: 'host',
     leaf: 0,
     children: Array.from({ length: OSDS_PER_NODE }, (_, disk) => {
@@ -102,9 +110,9 @@ function osdTree(call: Call) {
         id: String(id),
         name: `osd.${id}`,
         type: 'osd',
-        host: nameOf({ name }),
-        status: online ? 'up' : 'down',
-        in: 1,
+        host: nameOf(node),
+        status: osdStateOf(node) === 'up' ? 'up' : 'down',
+        in: osdStateOf(node) === 'out' ? 0 : 1,
         leaf: 1,
         device_class: 'ssd',
         total_space: OSD_BYTES,

@@ -1,0 +1,22 @@
+import type { HarmEffect, HarmRuleSpecification } from '../scenario/harm-document.ts';
+
+/** The rules that harm guests, and the harm that has been done. */
+export interface Harm {
+  rules: readonly HarmRule[];
+  /** The harm so far, oldest first. */
+  readonly done: HarmDone[];
+}
+
+export interface HarmRule extends HarmRuleSpecification {
+  /** How often each node had booted when the rule was added, by the node's name. */
+  readonly bootsBefore: ReadonlyMap<string, number>;
+  timesApplied: number;
+}
+
+export interface HarmDone {
+  readonly vmid: number;
+  readonly node: string;
+  readonly effect: HarmEffect;
+  /** The simulated time, in milliseconds since the epoch. */
+  readonly time: number;
+}
