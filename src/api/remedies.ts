@@ -1,22 +1,3 @@
-import type { NodeMaintenanceSpec } from './generated/node-maintenance.ts';
-
-/** The fields with which a NodeMaintenance gets past guests that cannot leave. */
-export type RemedySettings = Pick<
-  NodeMaintenanceSpec,
-  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove'
->;
-
-/** The remedies that are a setting of the maintenance itself, and what they set. */
-export const SETTING_REMEDIES = {
-  RestartContainers: { migration: { containers: 'Restart' } },
-  UseReplicas: { migration: { replicatedDisks: true } },
-  CopyLocalDisks: { migration: { localDisks: true } },
-  ShutDownGuests: { guestsThatCannotMove: 'Shutdown' },
-  ShutDownHaGuests: { haGuestsThatCannotMove: 'Shutdown' },
-} as const satisfies Readonly<Record<string, RemedySettings>>;
-
-export type SettingRemedy = keyof typeof SETTING_REMEDIES;
-
 /** What removes a blocker of a maintenance, as a sentence. Previews list their blockers in this order. */
 export const REMEDIES = {
   ReadAgain: 'What happens there is unknown until it can be read.',
@@ -36,17 +17,19 @@ export const REMEDIES = {
   ShutDownGuests: 'Set `guestsThatCannotMove: Shutdown` in the maintenance.',
   ShutDownHaGuests: 'Set `haGuestsThatCannotMove: Shutdown` in the maintenance.',
   Wait: 'The maintenance waits until this has passed.',
-} as const satisfies Readonly<Record<SettingRemedy, string> & Record<string, string>>;
+} as const satisfies Readonly<Record<string, string>>;
 
 export type Remedy = keyof typeof REMEDIES;
+
+/** The remedies that are a setting of the maintenance itself. */
+export type SettingRemedy = Extract<
+  Remedy,
+  'RestartContainers' | 'UseReplicas' | 'CopyLocalDisks' | 'ShutDownGuests' | 'ShutDownHaGuests'
+>;
 
 /** Returns the advice for a remedy. One that a newer operator has written is returned unchanged. */
 export function adviceFor(remedy: string): string {
   return new Map<string, string>(Object.entries(REMEDIES)).get(remedy) ?? `${remedy}.`;
-}
-
-export function isSettingRemedy(remedy: string): remedy is SettingRemedy {
-  return Object.hasOwn(SETTING_REMEDIES, remedy);
 }
 
 /** Whether a blocker stays until a person acts. */

@@ -4,6 +4,7 @@ import type { BalancePolicyStatus, MigrationEntry, MigrationState } from '../api
 import type { Condition } from '../api/generated/condition.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { PveClusterStatus } from '../api/generated/pve-cluster.ts';
+import type { BlockKind } from '../balancing/model/block.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
@@ -129,10 +130,12 @@ export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
     labels: ['reason'],
     read: ({ plan }) =>
       plan &&
-      [...Object.keys(BLOCK_REASONS), ...RETIRED_REASONS].map((reason) => ({
-        labels: { reason },
-        value: plan.blocked?.find((entry) => entry.reason === reason)?.count ?? 0,
-      })),
+      [...Object.keys(BLOCK_REASONS satisfies Record<BlockKind, string>), ...RETIRED_REASONS].map(
+        (reason) => ({
+          labels: { reason },
+          value: plan.blocked?.find((entry) => entry.reason === reason)?.count ?? 0,
+        }),
+      ),
   },
   pve_cslb_migrations_in_flight: {
     help: 'How many migrations of the policy are in flight, by state.',

@@ -1,23 +1,15 @@
-import type { Allowance, Hold, Movability } from '../balancing/diagnostics/movability.ts';
+import type { Movability } from '../balancing/diagnostics/movability.ts';
+import { ALL_PERMISSIONS, type MovePermission, PERMISSIONS } from '../balancing/model/permissions.ts';
+import type { StayGroup } from '../balancing/model/reason-row.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 
-/** How a user grants each allowance. */
-export type AllowanceTerms = Readonly<Record<Allowance, string>>;
+/** Says how a user grants a permission. */
+export type PermissionTerms = (permission: MovePermission) => string;
 
-export const POLICY_ALLOWANCES: AllowanceTerms = {
-  Restart: '`migration.containers: Restart`',
-  LocalDisks: '`migration.localDisks: true`',
-  Replicas: '`migration.replicatedDisks: true`',
-};
-
-const COSTS: AllowanceTerms = {
-  Restart: 'a restart per move',
-  LocalDisks: 'a copy of the disks per move',
-  Replicas: 'a sync of the replica per move',
-};
+export const policyTermOf: PermissionTerms = (permission) => `\`${PERMISSIONS[permission].field}\``;
 
 /** What follows the number of guests, for one guest and for several. */
-const HOLD_PHRASES: Readonly<Record<Hold, readonly [string, string]>> = {
+const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
   Unexamined: ['was not examined', 'were not examined'],
   Excluded: ['is excluded', 'are excluded'],
   Devices: ['uses devices', 'use devices'],
@@ -36,8 +28,8 @@ const HOLD_PHRASES: Readonly<Record<Hold, readonly [string, string]>> = {
 /** A newer operator may store a reason that this version does not know. */
 const OTHER_PHRASES = ['stays for another reason', 'stay for other reasons'] as const;
 
-/** At most this fraction of the guests is few. */
-const FEW = 1 / 3;
+/** If no more than this fraction can move, the summary is shown first. */
+const FEW_MOVABLE_FRACTION = 1 / 3;
 
 export interface MovabilitySummary {
   /** Whether so few guests can move that a user should learn this first. */
@@ -54,15 +46,15 @@ export interface MovabilitySummary {
  */
 export function summarizeMovability(
   movability: Movability | undefined,
-  terms = POLICY_ALLOWANCES,
+  terms = policyTermOf,
 ): MovabilitySummary | undefined {
   if (movability === undefined || movability.guests === 0) return undefined;
   const { guests, movable, others } = movability;
-  const only = (hold: Hold) => others.find(({ reasons }) => reasons[0] === hold)?.count ?? 0;
+  const only = (group: StayGroup) => others.find(({ reasons }) => reasons[0] === group)?.count ?? 0;
   const unknown = only('Unexamined');
   // Guests that were not examined may all be able to move, and a user knows about the excluded ones.
   const wanted = guests - only('Excluded');
-  const isFew = wanted > 0 && movable + unknown <= wanted * FEW;
+  const isFew = wanted > 0 && movable + unknown <= wanted * FEW_MOVABLE_FRACTION;
   const phrases = others.map((group, position) => {
     const earlier = others.slice(0, position).flatMap(({ reasons }) => reasons);
     return describeGroup(group, terms, earlier);
@@ -87,20 +79,23 @@ function describeCount(movable: number, unknown: number, isFew: boolean): string
 /** @param earlier The reasons of the groups before this one. A cost is stated once. */
 function describeGroup(
   { reasons, count }: Movability['others'][number],
-  terms: AllowanceTerms,
+  terms: PermissionTerms,
   earlier: readonly string[],
 ): string {
-  const needed = reasons.filter((reason): reason is Allowance => Object.hasOwn(COSTS, reason));
+  const needed = ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
   if (needed.length === 0) {
-    const [one, several] = new Map(Object.entries(HOLD_PHRASES)).get(reasons[0] ?? '') ?? OTHER_PHRASES;
+    const [one, several] = new Map(Object.entries(GROUP_PHRASES)).get(reasons[0] ?? '') ?? OTHER_PHRASES;
     return `${count} ${count === 1 ? one : several}`;
   }
   return present([
-    needed.includes('Restart') ? countOf(count, 'container') : countOf(count, 'guest'),
+    needed.includes('RestartContainers') ? countOf(count, 'container') : countOf(count, 'guest'),
     count === 1 ? 'needs' : 'need',
     needed.length < reasons.length && 'at least',
     needed
-      .map((each) => (earlier.includes(each) ? terms[each] : `${terms[each]} (${COSTS[each]})`))
+      .map((each) => {
+        const { storedAs, costPerMove } = PERMISSIONS[each];
+        return earlier.includes(storedAs) ? terms(each) : `${terms(each)} (${costPerMove})`;
+      })
       .join(' and '),
   ]).join(' ');
 }

@@ -1,4 +1,4 @@
-import type { GuestBlock } from '../model/block.ts';
+import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
 import { examined, type Guest } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
 import type { GuestExamination } from '../model/guest-examination.ts';
@@ -26,8 +26,12 @@ export function guestBlock(guest: Guest, index: ClusterIndex): GuestBlock | unde
 /** Like `guestBlock` for a running guest, but ignores what passes by itself, such as a lock or a cooldown. */
 export function lastingBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   if (isExcludedNode(guest.node, index.settings.exclusions)) return { kind: 'NodeExcluded' };
-  const own = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index);
+  const own = (each: Guest) => exclusionBlock(each, index) ?? setUpBlock(each, index, unlessMomentary);
   return own(guest) ?? companionBlock(guest, index, own);
+}
+
+function unlessMomentary(block: GuestBlock | undefined): GuestBlock | undefined {
+  return block && traitsOfGuestBlock(block).group !== 'Momentary' ? block : undefined;
 }
 
 /** Returns why the guest itself may not migrate, ignoring the guests that HA would move along with it. */
@@ -60,17 +64,25 @@ function passingBlock(guest: Guest): GuestBlock | undefined {
   return cooldownUntil === undefined ? undefined : { kind: 'CoolingDown', until: cooldownUntil };
 }
 
-/** Returns the block that follows from how the guest, HA and the policy are set up. */
-function setUpBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+/**
+ * Returns the block that follows from how the guest, HA and the policy are set up.
+ *
+ * @param counted Drops the blocks that do not count, so that they hide no other block.
+ */
+function setUpBlock(
+  guest: Guest,
+  index: ClusterIndex,
+  counted = (block: GuestBlock | undefined) => block,
+): GuestBlock | undefined {
   const { status, ha, examination } = guest;
   const { settings } = index;
   if (guest.type === 'lxc' && status !== 'stopped' && settings.containers === 'Never')
     return { kind: 'ContainerNeedsRestart', ban: termsOf(settings).containersNever };
   return (
-    keptTogether(guest, index) ??
-    (ha && haBlock(ha, status, index)) ??
-    (examination && examinationBlock(examination, guest, index)) ??
-    tieBlockEverywhere(guest, index)
+    counted(keptTogether(guest, index)) ??
+    counted(ha && haBlock(ha, status, index)) ??
+    counted(examination && examinationBlock(examination, guest, index)) ??
+    counted(tieBlockEverywhere(guest, index))
   );
 }
 

@@ -144,7 +144,13 @@ function examinedBlock(
     // Accept a storage that the Proxmox user cannot see if PVE has listed the VM's allowed nodes. That list
     // already takes all storages into account.
     if (storage === undefined && guest.type === 'qemu' && allowedNodes !== undefined) continue;
-    return { kind: 'StorageUnavailable', volume, visible: storage !== undefined };
+    const isInactive = storage?.inactiveNodes?.includes(name) === true;
+    return {
+      kind: 'StorageUnavailable',
+      volume,
+      visible: storage !== undefined,
+      ...(isInactive && { isInactive }),
+    };
   }
   const reasons = refusals.find(({ node }) => node === name)?.reasons ?? [];
   if (reasons.length > 0) return { kind: 'TargetNotAllowed', reasons };

@@ -4,7 +4,7 @@ import type { StrategyName } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
-import { type AllowanceTerms, POLICY_ALLOWANCES } from '../../presentation/movability-summary.ts';
+import { type PermissionTerms, policyTermOf } from '../../presentation/movability-summary.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
 import { CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
@@ -112,11 +112,8 @@ export async function readPolicyOptions(
 }
 
 /** A configuration file has a setting only for restarts, but can name a policy. */
-const CONFIG_FILE_ALLOWANCES: AllowanceTerms = {
-  Restart: '`containers: restart`',
-  LocalDisks: `a policy with ${POLICY_ALLOWANCES.LocalDisks}`,
-  Replicas: `a policy with ${POLICY_ALLOWANCES.Replicas}`,
-};
+const configFileTermOf: PermissionTerms = (permission) =>
+  permission === 'RestartContainers' ? '`containers: restart`' : `a policy with ${policyTermOf(permission)}`;
 
 /**
  * Gives the cluster the policy that the command follows.
@@ -131,7 +128,7 @@ export function withPolicy(
   const given = options.policy ?? configuredPolicy;
   if (given) rejectMisspelledExclusions(cluster.inventory.cluster, given.spec.exclusions);
   const policy = withFlags(given ?? cluster.policy, options);
-  return { ...cluster, policy, ...(configuredPolicy && { allowanceTerms: CONFIG_FILE_ALLOWANCES }) };
+  return { ...cluster, policy, ...(configuredPolicy && { allowanceTerms: configFileTermOf }) };
 }
 
 export function withFlags(policy: BalancePolicy, { strategy, proxlbTags }: PolicyOptions): BalancePolicy {

@@ -15,7 +15,7 @@ import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { balanceSettings } from '../../policy/settings.ts';
-import type { AllowanceTerms } from '../../presentation/movability-summary.ts';
+import type { PermissionTerms } from '../../presentation/movability-summary.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -70,7 +70,7 @@ export interface LoadedCluster {
   /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
   /** How the user allows restarts and copies, if not in a BalancePolicy. */
-  readonly allowanceTerms?: AllowanceTerms;
+  readonly allowanceTerms?: PermissionTerms;
   /** Is called often while a plan is searched for. */
   readonly onSearching?: () => void;
 }

@@ -1,8 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { traitsOfGuestBlock } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import { ALL_PERMISSIONS, withoutPermissions } from '../../balancing/model/permissions.ts';
 import { targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending } from '../../lib/collections.ts';
@@ -10,8 +12,7 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type WaitReason } from '../state/obstacles.ts';
-import { BLOCK_NATURES } from './block-natures.ts';
-import { allowsShutdown, NO_PERMISSIONS } from './guest-fate.ts';
+import { allowsShutdown } from './guest-fate.ts';
 import type { KubernetesShutdown } from './kubernetes-shutdown.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
 
@@ -77,11 +78,11 @@ export async function decideDrain(question: DrainQuestion, source: DrainSource):
 
 /** The permissions that a drain does without if their guests take the room that others need. */
 const WAIVERS: readonly Partial<PlanSettings>[] = [
-  { localDisks: false },
-  { containers: 'Never' },
-  { localDisks: false, replicatedDisks: false },
-  { localDisks: false, containers: 'Never' },
-  NO_PERMISSIONS,
+  withoutPermissions({}, ['CopyLocalDisks']),
+  withoutPermissions({}, ['RestartContainers']),
+  withoutPermissions({}, ['CopyLocalDisks', 'UseReplicas']),
+  withoutPermissions({}, ['CopyLocalDisks', 'RestartContainers']),
+  { ...withoutPermissions({}, ALL_PERMISSIONS), ignoredTies: [] },
 ];
 
 /**
@@ -136,7 +137,7 @@ async function withExamined(
   const index = indexCluster(cluster, settings);
   const needed = unexamined.filter(({ kubernetesNode: _, ...guest }) => {
     const block = guestBlock(guest, index);
-    return block === undefined || !['Passing', 'Excluded'].includes(BLOCK_NATURES[block.kind]);
+    return block === undefined || !['Passing', 'Excluded'].includes(traitsOfGuestBlock(block).nature);
   });
   // Examine the guests concurrently. Doing it sequentially would exceed the reconcile timeout.
   const examinations = await Promise.all(

@@ -1,15 +1,22 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { type Remedy, SETTING_REMEDIES, type SettingRemedy } from '../../api/remedies.ts';
+import type { Remedy } from '../../api/remedies.ts';
+import {
+  type Horizon,
+  type Mobility,
+  mobilityOf,
+  mobilityWith,
+  permissionsToMove,
+} from '../../balancing/constraints/mobility.ts';
 import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
+import { isAboutCapacity } from '../../balancing/model/block.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
-import type { BalanceSettings, SkippedGuest } from '../../balancing/model/plan.ts';
+import { ALL_PERMISSIONS, withoutPermissions } from '../../balancing/model/permissions.ts';
+import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
-import { BLOCK_NATURES } from './block-natures.ts';
-import { type Mobility, mobilityOf } from './mobility.ts';
 
 /** What becomes of a guest that the drain's plan does not move. */
 export interface Fate {
@@ -33,28 +40,7 @@ export interface FateScope {
   readonly spec: NodeMaintenanceSpec;
   readonly haOnReboot: HaOnReboot;
   readonly index: ClusterIndex;
-  /** The same with `NO_PERMISSIONS`. */
-  readonly unpermitted: ClusterIndex;
 }
-
-/** The settings under which only guests move that need no permission. */
-export const NO_PERMISSIONS = {
-  containers: 'Never',
-  localDisks: false,
-  replicatedDisks: false,
-  ignoredTies: [],
-} as const satisfies Partial<BalanceSettings>;
-
-type Permission = Extract<SettingRemedy, 'RestartContainers' | 'UseReplicas' | 'CopyLocalDisks'>;
-
-/** The combinations of permissions that may free a guest, the cheapest first. */
-const COMBINATIONS: readonly (readonly Permission[])[] = [
-  ['RestartContainers'],
-  ['UseReplicas'],
-  ['RestartContainers', 'UseReplicas'],
-  ['CopyLocalDisks'],
-  ['RestartContainers', 'CopyLocalDisks'],
-];
 
 const NO_ROOM_FOR_HA = { block: 'NoRoom', reason: 'no node that HA allows has room for its memory' } as const;
 
@@ -78,9 +64,8 @@ export function fateOf(
   skipped: Pick<SkippedGuest, 'block' | 'reason'>,
   scope: FateScope,
 ): Fate {
-  const { nodesThatMayBeOff = [] } = scope.spec;
-  const mobility = mobilityOf(guest, scope.index, nodesThatMayBeOff);
-  const lacksRoom = BLOCK_NATURES[skipped.block] === 'Capacity';
+  const mobility = mobilityOf(guest, scope.index, horizonOf(scope));
+  const lacksRoom = isAboutCapacity(skipped.block);
   const bound = (stay: Stay): Fate => ({
     kind:
       guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
@@ -90,8 +75,7 @@ export function fateOf(
   const withoutRoom = (): Fate => {
     const stay = lackOfRoom(guest, lacksRoom ? skipped : mobility);
     // A guest that only a permission has made movable would be shut down without that permission.
-    if (mobilityOf(guest, scope.unpermitted, nodesThatMayBeOff).nature !== 'Lasting')
-      return { kind: 'Stays', stay };
+    if (!movesOnlyByPermission(guest, scope)) return { kind: 'Stays', stay };
     return bound({ ...stay, remedies: cheapShutdown(guest, scope) ?? stay.remedies });
   };
   switch (mobility.nature) {
@@ -113,6 +97,16 @@ export function fateOf(
       return { kind: 'LeftToHa', stay: lackOfRoom(guest, NO_ROOM_FOR_HA) };
     }
   }
+}
+
+function horizonOf({ spec: { nodesThatMayBeOff = [] } }: FateScope): Horizon {
+  return { kind: 'Now', nodesThatMayBeOff };
+}
+
+/** Whether the guest would be bound to its node without the maintenance's permissions and ignored ties. */
+function movesOnlyByPermission(guest: Guest, scope: FateScope): boolean {
+  const settings = { ...withoutPermissions(scope.index.settings, ALL_PERMISSIONS), ignoredTies: [] };
+  return mobilityOf(guest, { ...scope.index, settings }, horizonOf(scope)).nature === 'Lasting';
 }
 
 function stayFor(remedies: readonly Remedy[], phrase: string): Stay {
@@ -138,18 +132,14 @@ function haStay({ reason }: Mobility, remedy: Remedy): Stay {
  */
 function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay {
   const { index, spec } = scope;
-  const grantedWith = (permissions: readonly Permission[]) => {
-    const granted = permissions.map((each) => SETTING_REMEDIES[each].migration);
-    const settings: BalanceSettings = Object.assign({}, index.settings, ...granted);
-    return mobilityOf(guest, { ...index, settings }, spec.nodesThatMayBeOff ?? []);
-  };
-  const needed = COMBINATIONS.find((each) => grantedWith(each).nature !== 'Lasting');
-  if (needed === undefined) {
-    const bond = grantedWith(['RestartContainers', 'CopyLocalDisks']).reason;
-    return stayFor(rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'], bond);
-  }
+  const { needed, mobility } = permissionsToMove(guest, index, horizonOf(scope));
+  if (needed === undefined || needed.length === 0)
+    return stayFor(
+      rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'],
+      mobility.reason,
+    );
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
-  const diskReason = () => grantedWith(['RestartContainers']).reason;
+  const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope)).reason;
   if (shutdown) return stayFor(shutdown, diskReason());
   // A guest is listed under each of its remedies, so its phrase has to explain both.
   return stayFor(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);

@@ -1,6 +1,7 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
+import { mayHaMoveTo } from '../../balancing/constraints/mobility.ts';
 import { availableMemoryBytes } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
@@ -11,8 +12,7 @@ import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { haErrorCommands, type NodeSurvey, type WaitReason } from '../state/obstacles.ts';
-import { type FateScope, fateOf, NO_PERMISSIONS, type Stay } from './guest-fate.ts';
-import { mayHaMoveTo } from './mobility.ts';
+import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
 import { afterMoves } from './projected-cluster.ts';
 
 export interface DrainQuestion {
@@ -78,7 +78,6 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     spec,
     haOnReboot: survey.impact.haOnReboot,
     index: indexCluster(drained, settings),
-    unpermitted: indexCluster(drained, { ...settings, ...NO_PERMISSIONS }),
   };
   const takeRoom = roomForHa(question.node, scope.index);
   const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);

@@ -1,3 +1,4 @@
+import { withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
 import {
   type Cluster,
@@ -72,14 +73,4 @@ function movedTo(guest: Guest, target: string): Guest {
       examination: { ...examination, allowedNodes: swapped(examination.allowedNodes) },
     }),
   };
-}
-
-/** Drops what Proxmox has said about HA rules, which holds only for the cluster as it is. Our own rules remain. */
-export function withoutHaRefusals(guest: Guest): Guest {
-  const examination = examined(guest);
-  const lifted = examination?.refusals.filter(({ isOnlyByHa }) => isOnlyByHa).map(({ node }) => node) ?? [];
-  if (examination === undefined || lifted.length === 0) return guest;
-  const refusals = examination.refusals.filter(({ isOnlyByHa }) => !isOnlyByHa);
-  const allowedNodes = examination.allowedNodes && [...examination.allowedNodes, ...lifted];
-  return { ...guest, examination: { ...examination, refusals, allowedNodes } };
 }

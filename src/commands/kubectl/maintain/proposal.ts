@@ -1,20 +1,26 @@
-import type { PreviewedGuest, PreviewStatus } from '../../../api/generated/node-maintenance.ts';
+import type {
+  NodeMaintenanceSpec,
+  PreviewedGuest,
+  PreviewStatus,
+} from '../../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import {
-  isSettingRemedy,
-  needsPerson,
-  type RemedySettings,
-  SETTING_REMEDIES,
-  type SettingRemedy,
-} from '../../../api/remedies.ts';
+import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
+import { isPermission, type MovePermission, PERMISSIONS } from '../../../balancing/model/permissions.ts';
 import { countOf } from '../../../lib/text/listing.ts';
 import type { NewSpec } from './session.ts';
+
+/** The fields with which a NodeMaintenance gets past guests that cannot leave. */
+type RemedySettings = Pick<
+  NodeMaintenanceSpec,
+  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove'
+>;
 
 /** Finds the settings that a cluster needs for a maintenance, and says what they cost. */
 
 interface SettingTraits {
   /** The setting as it is written in a manifest. */
   readonly field: string;
+  readonly sets: RemedySettings;
   /** The flag that accepts its downtime. A setting without one causes none. */
   readonly consent?: 'restart-containers' | 'shut-down-guests' | 'shut-down-ha-guests';
   readonly noun: string;
@@ -24,26 +30,27 @@ interface SettingTraits {
 
 export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
   RestartContainers: {
-    field: 'migration.containers: Restart',
+    ...settingOf('RestartContainers'),
     consent: 'restart-containers',
     noun: 'container',
     cost: 'down for a stop and a start at every move, often under a minute',
     affects: ({ outcome }) => outcome === 'Restart',
   },
   UseReplicas: {
-    field: 'migration.replicatedDisks: true',
+    ...settingOf('UseReplicas'),
     noun: 'guest',
     cost: 'no downtime for VMs; only the changes since the last replication are sent',
     affects: ({ via }) => via === 'Replica',
   },
   CopyLocalDisks: {
-    field: 'migration.localDisks: true',
+    ...settingOf('CopyLocalDisks'),
     noun: 'guest',
     cost: 'the copy can take hours; VMs keep running, but containers are down meanwhile',
     affects: ({ via }) => via === 'Copy',
   },
   ShutDownGuests: {
     field: 'guestsThatCannotMove: Shutdown',
+    sets: { guestsThatCannotMove: 'Shutdown' },
     consent: 'shut-down-guests',
     noun: 'guest',
     cost: 'down while the node reboots, and 5 minutes longer without onboot',
@@ -51,12 +58,22 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
   },
   ShutDownHaGuests: {
     field: 'haGuestsThatCannotMove: Shutdown',
+    sets: { haGuestsThatCannotMove: 'Shutdown' },
     consent: 'shut-down-ha-guests',
     noun: 'HA guest',
     cost: 'down while the node reboots, until HA starts them again',
     affects: ({ outcome, via }) => outcome === 'Shutdown' && via === 'HA',
   },
 };
+
+function settingOf(permission: MovePermission): Pick<SettingTraits, 'field' | 'sets'> {
+  const { field, granted } = PERMISSIONS[permission];
+  return { field, sets: { migration: granted } };
+}
+
+function isSettingRemedy(remedy: string): remedy is SettingRemedy {
+  return Object.hasOwn(SETTINGS, remedy);
+}
 
 export const ALL_SETTINGS = Object.keys(SETTINGS).filter(isSettingRemedy);
 
@@ -123,7 +140,7 @@ function optionsFor(
   if (isSettingRemedy(remedy)) return [remedy];
   if (remedy === 'LetHaMigrate') return accepted.filter((setting) => setting === 'ShutDownHaGuests');
   // Guests that need a permission to move can be shut down instead, which leaves their room to the others.
-  const movers = usedBy(preview).filter((setting) => 'migration' in SETTING_REMEDIES[setting]);
+  const movers = usedBy(preview).filter(isPermission);
   return remedy === 'FreeCapacity' && rebootsNodes(spec.action) && movers.length > 0
     ? ['ShutDownGuests']
     : [];
@@ -153,7 +170,7 @@ function usedBy({ guests }: PreviewStatus): readonly SettingRemedy[] {
 
 function settingsOf(remedies: readonly SettingRemedy[]): RemedySettings {
   const parts: readonly RemedySettings[] = ALL_SETTINGS.filter((each) => remedies.includes(each)).map(
-    (each) => SETTING_REMEDIES[each],
+    (each) => SETTINGS[each].sets,
   );
   const migrations = parts.flatMap(({ migration }) => migration ?? []);
   return Object.assign(

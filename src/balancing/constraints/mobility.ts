@@ -1,0 +1,210 @@
+import { minBy, partition } from '../../lib/collections.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import {
+  type BlockKind,
+  describeGuestBlock,
+  describeTargetBlock,
+  type GuestBlock,
+  type TargetBlock,
+  traitsOfGuestBlock,
+  traitsOfTargetBlock,
+} from '../model/block.ts';
+import { type ClusterNode, examined, type Guest, type OnlineNode } from '../model/cluster.ts';
+import { isDrained, isExcludedNode } from '../model/exclusions.ts';
+import {
+  ALL_PERMISSIONS,
+  type MovePermission,
+  PERMISSION_SETS,
+  withPermissions,
+} from '../model/permissions.ts';
+import type { BlockTraits } from '../model/reason-row.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { companionsOf, examinationBlock, guestBlock, lastingBlock } from './guest-block.ts';
+import { ownTargetBlock, persistentTargetBlock, targetBlock } from './target-block.ts';
+
+/** Whether a guest can leave its node, judged by all other nodes. A plan names only the best one. */
+export interface Mobility {
+  /** `Free` means that some node would take the guest. */
+  readonly nature: BlockTraits['nature'] | 'Free';
+  /** The group of what keeps the guest. Absent if the guest is free. */
+  readonly group?: BlockTraits['group'];
+  /** What keeps the guest, as a phrase. Empty if it is free. */
+  readonly reason: string;
+  /** The guest's own block, or else the block on the most promising target. */
+  readonly block?: BlockKind;
+}
+
+/**
+ * The time that a question about mobility concerns.
+ * - `Now`: everything counts. `nodesThatMayBeOff` has the patterns of the nodes that are not worth waiting for.
+ * - `InGeneral`: momentary blocks do not count, such as a lock, a cooldown or a lack of free memory.
+ */
+export type Horizon =
+  | { readonly kind: 'Now'; readonly nodesThatMayBeOff: readonly string[] }
+  | { readonly kind: 'InGeneral' };
+
+const FREE: Mobility = { nature: 'Free', reason: '' };
+
+/** The natures of targets, the most promising first. A guest is bound only if it is bound on every target. */
+const PROSPECTS: readonly Mobility['nature'][] = ['Free', 'Passing', 'Capacity', 'LeftToHa', 'Lasting'];
+
+/** Answers whether a guest can move, for a maintenance and for the summary of what can move. */
+export function mobilityOf(
+  { kubernetesNode: _, ...guest }: Guest,
+  index: ClusterIndex,
+  horizon: Horizon,
+): Mobility {
+  const own = ownBlockWithin(guest, index, horizon);
+  if (own === undefined) return bestTarget(guest, index, horizon);
+  const blocked = blockedBy(own, guest, index);
+  if (own.kind === 'MovesWithOthers') return { ...blocked, nature: natureOfGroup(guest, index, horizon) };
+  if (blocked.nature !== 'LeftToHa') return blocked;
+  // HA cannot move a guest that is bound to its node either.
+  const bond = guest.examination && examinationBlock(guest.examination, guest, index);
+  if (bond) return blockedBy(bond, guest, index);
+  const best = bestTarget(guest, index, horizon);
+  return best.nature === 'Free' ? blocked : best;
+}
+
+/** Returns the guest's mobility as it would be with further permissions. */
+export function mobilityWith(
+  permissions: readonly MovePermission[],
+  guest: Guest,
+  index: ClusterIndex,
+  horizon: Horizon,
+): Mobility {
+  return mobilityOf(guest, { ...index, settings: withPermissions(index.settings, permissions) }, horizon);
+}
+
+/**
+ * Finds the cheapest permissions after which nothing is known to bind the guest, and the guest's mobility with them.
+ * If no permissions suffice, `needed` is undefined, and `mobility` says what binds the guest even with all of them.
+ */
+export function permissionsToMove(
+  guest: Guest,
+  index: ClusterIndex,
+  horizon: Horizon,
+): { readonly needed: readonly MovePermission[] | undefined; readonly mobility: Mobility } {
+  const present = mobilityOf(guest, index, horizon);
+  if (!isKnownToBeBound(present)) return { needed: [], mobility: present };
+  const withAll = mobilityWith(ALL_PERMISSIONS, guest, index, horizon);
+  if (isKnownToBeBound(withAll)) return { needed: undefined, mobility: withAll };
+  for (const needed of PERMISSION_SETS) {
+    const mobility = mobilityWith(needed, guest, index, horizon);
+    if (!isKnownToBeBound(mobility)) return { needed, mobility };
+  }
+  return { needed: ALL_PERMISSIONS, mobility: withAll };
+}
+
+function isKnownToBeBound({ nature, group }: Mobility): boolean {
+  return nature === 'Lasting' && group !== 'Unexamined';
+}
+
+function ownBlockWithin(guest: Guest, index: ClusterIndex, { kind }: Horizon): GuestBlock | undefined {
+  return kind === 'Now' ? guestBlock(guest, index) : lastingBlock(guest, index);
+}
+
+function blockedBy(block: GuestBlock, guest: Guest, index: ClusterIndex): Mobility {
+  const { nature, group } = traitsOfGuestBlock(block);
+  return {
+    nature,
+    group: group === 'Ties' ? groupOfTies(guest, index) : group,
+    reason: describeGuestBlock(block),
+    block: block.kind,
+  };
+}
+
+/** A block names only the first tie, but the guest's group depends on all of them. */
+function groupOfTies(guest: Guest, { settings }: ClusterIndex): BlockTraits['group'] {
+  const ties = examined(guest)?.ties?.filter(({ kind }) => !settings.ignoredTies?.includes(kind)) ?? [];
+  if (ties.length === 0) return 'Ties';
+  const known = ties.filter(({ harm }) => harm !== 'Unread');
+  if (known.length === 0) return 'Unexamined';
+  return known.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';
+}
+
+/** A guest that HA keeps together with others stays as long as the one that cannot leave. */
+function natureOfGroup(guest: Guest, index: ClusterIndex, horizon: Horizon): BlockTraits['nature'] {
+  const natures = companionsOf(guest, index)
+    .flatMap((each) => ownBlockWithin(each, index, horizon) ?? [])
+    .filter(({ kind }) => kind !== 'MovesWithOthers')
+    .map((block) => traitsOfGuestBlock(block).nature);
+  return (['Excluded', 'Lasting'] as const).find((each) => natures.includes(each)) ?? 'Passing';
+}
+
+function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobility {
+  const others = index.nodes.filter(({ name }) => name !== guest.node);
+  const [excluded, allowed] = partition(others, ({ name }) =>
+    isExcludedNode(name, index.settings.exclusions),
+  );
+  const companions = companionsOf(guest, index);
+  const found: Mobility[] = [];
+  for (const node of allowed) {
+    if (!isCandidate(node, index, horizon)) continue;
+    const block = blockOn(node, { guest, companions }, index, horizon);
+    if (block === undefined) return FREE;
+    found.push(mobilityTo(guest, node, block, index));
+  }
+  const nature = excluded.length > 0 ? 'Excluded' : 'Passing';
+  return (
+    minBy(found, (each) => PROSPECTS.indexOf(each.nature)) ?? {
+      nature,
+      group: 'NoTarget',
+      reason: 'no other node may take it',
+    }
+  );
+}
+
+function isCandidate({ name, availability }: ClusterNode, index: ClusterIndex, horizon: Horizon): boolean {
+  if (horizon.kind === 'InGeneral')
+    return availability === 'Online' && !isDrained(name, index.settings.placement);
+  // Waiting cannot make a target of a node that stays off.
+  return availability !== 'Offline' || !matchesAnyGlob(horizon.nodesThatMayBeOff, name);
+}
+
+function blockOn(
+  node: ClusterNode,
+  { guest, companions }: { readonly guest: Guest; readonly companions: readonly Guest[] },
+  index: ClusterIndex,
+  horizon: Horizon,
+): TargetBlock | undefined {
+  const persistent =
+    node.availability === 'Online' ? persistentTargetBlock(guest, node, index, companions) : undefined;
+  if (horizon.kind === 'Now') return persistent ?? targetBlock(guest, node, index, companions);
+  return persistent && traitsOfTargetBlock(persistent).group !== 'Momentary' ? persistent : undefined;
+}
+
+function mobilityTo(guest: Guest, node: ClusterNode, block: TargetBlock, index: ClusterIndex): Mobility {
+  const { nature, group } = traitsOfTargetBlock(block);
+  const isClosedToHa =
+    nature === 'LeftToHa' && node.availability === 'Online' && !mayHaMoveTo(guest, node, index);
+  return {
+    nature: isClosedToHa ? 'Lasting' : nature,
+    group: group === 'Ties' ? groupOfTies(guest, index) : group,
+    reason: describeTargetBlock(block, node.name),
+    block: block.kind,
+  };
+}
+
+/** Whether HA's strict rules allow the guest on the node, and the guest can run there. */
+export function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex): boolean {
+  const isAllowed = index.rulesOf(guest.vmid).every((rule) => {
+    if (rule.kind === 'NodeAffinity') {
+      const isListed = rule.nodes.some(({ name }) => name === node.name);
+      return !rule.strict || isListed === (rule.affinity === 'Positive');
+    }
+    const isPartnerThere = (vmid: number) => vmid !== guest.vmid && index.isOnOrMigratingTo(vmid, node.name);
+    return rule.affinity === 'Positive' || !rule.vmids.some(isPartnerThere);
+  });
+  return isAllowed && ownTargetBlock(withoutHaRefusals(guest), node, index) === undefined;
+}
+
+/** Drops what Proxmox has said about HA rules, which holds only for the cluster as it is. Our own rules remain. */
+export function withoutHaRefusals(guest: Guest): Guest {
+  const examination = examined(guest);
+  const lifted = examination?.refusals.filter(({ isOnlyByHa }) => isOnlyByHa).map(({ node }) => node) ?? [];
+  if (examination === undefined || lifted.length === 0) return guest;
+  const refusals = examination.refusals.filter(({ isOnlyByHa }) => !isOnlyByHa);
+  const allowedNodes = examination.allowedNodes && [...examination.allowedNodes, ...lifted];
+  return { ...guest, examination: { ...examination, refusals, allowedNodes } };
+}

@@ -1,0 +1,68 @@
+import type { BalanceSettings } from './plan.ts';
+
+type PermissionSettings = Partial<Pick<BalanceSettings, 'containers' | 'localDisks' | 'replicatedDisks'>>;
+
+interface PermissionTraits {
+  /** The name under which `status.movability` stores the permission. */
+  readonly storedAs: string;
+  /** The permission as it is written in a manifest. */
+  readonly field: string;
+  /** The fields that grant it. They are the same in `spec.migration` and in the planner's settings. */
+  readonly granted: PermissionSettings;
+  readonly withheld: PermissionSettings;
+  /** What the permission costs, as a phrase. */
+  readonly costPerMove: string;
+}
+
+/** The settings that let more guests move, at a price. The cheapest comes first. */
+export const PERMISSIONS = {
+  RestartContainers: {
+    storedAs: 'Restart',
+    field: 'migration.containers: Restart',
+    granted: { containers: 'Restart' },
+    withheld: { containers: 'Never' },
+    costPerMove: 'a restart per move',
+  },
+  UseReplicas: {
+    storedAs: 'Replicas',
+    field: 'migration.replicatedDisks: true',
+    granted: { replicatedDisks: true },
+    withheld: { replicatedDisks: false },
+    costPerMove: 'a sync of the replica per move',
+  },
+  CopyLocalDisks: {
+    storedAs: 'LocalDisks',
+    field: 'migration.localDisks: true',
+    granted: { localDisks: true },
+    withheld: { localDisks: false },
+    costPerMove: 'a copy of the disks per move',
+  },
+} as const satisfies Readonly<Record<string, PermissionTraits>>;
+
+export type MovePermission = keyof typeof PERMISSIONS;
+
+export function isPermission(name: string): name is MovePermission {
+  return Object.hasOwn(PERMISSIONS, name);
+}
+
+export const ALL_PERMISSIONS: readonly MovePermission[] = Object.keys(PERMISSIONS).filter(isPermission);
+
+/** Every set of permissions but the empty one. A permission costs more than all the cheaper ones together. */
+export const PERMISSION_SETS: readonly (readonly MovePermission[])[] = Array.from(
+  { length: 2 ** ALL_PERMISSIONS.length - 1 },
+  (_, position) => ALL_PERMISSIONS.filter((_each, bit) => (position + 1) & (1 << bit)),
+);
+
+export function withPermissions<Settings extends PermissionSettings>(
+  settings: Settings,
+  permissions: readonly MovePermission[],
+): Settings {
+  return Object.assign({}, settings, ...permissions.map((each) => PERMISSIONS[each].granted));
+}
+
+export function withoutPermissions<Settings extends PermissionSettings>(
+  settings: Settings,
+  permissions: readonly MovePermission[],
+): Settings {
+  return Object.assign({}, settings, ...permissions.map((each) => PERMISSIONS[each].withheld));
+}

@@ -1,0 +1,307 @@
+import { unique } from '../../lib/collections.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import type { UnavailableNode } from './cluster.ts';
+import type { GuestVolume } from './guest-examination.ts';
+import { describeLack, type NetworkLack } from './network-defect.ts';
+
+import { reason, reasonTable } from './reason-row.ts';
+
+/**
+ * One row for each reason why a guest cannot migrate, with its nature, its group and its message. Guests in the same
+ * situation get the same message, so that reports can group them.
+ */
+
+/** A tie can rule out one target, or all of them. */
+const TIED_TO_NODE = reason(
+  'Lasting',
+  'Ties',
+  ({ detail, setting }: { detail: string; setting: string; isUncertain?: boolean }) =>
+    `${detail} (${setting} allows the move)`,
+);
+
+/** The reasons that rule out every target. */
+export const GUEST_REASONS = reasonTable({
+  Template: reason('Passing', 'Momentary', () => 'is a template'),
+  NodeExcluded: reason('Excluded', 'Excluded', () => 'its node is excluded by the policy'),
+  NodeUnavailable: reason(
+    'Passing',
+    'Momentary',
+    ({ availability }: { availability: keyof typeof UNAVAILABLE }) => UNAVAILABLE[availability],
+  ),
+  NotRunning: reason('Passing', 'Momentary', ({ status }: { status: string }) => `not running but ${status}`),
+  Excluded: reason('Excluded', 'Excluded', ({ by }: { by: string }) => `excluded by ${by}`),
+  Locked: reason('Passing', 'Momentary', ({ lock }: { lock: string }) => `locked (${lock})`),
+  BusyWithTask: reason('Passing', 'Momentary', ({ task }: { task: string }) => `busy with a task (${task})`),
+  CoolingDown: reason('Passing', 'Momentary', ({ until }: { until: string }) => `in cooldown until ${until}`),
+  HardToMigrate: reason(
+    'Passing',
+    'Momentary',
+    ({ until }: { until: string }) =>
+      `its migration did not converge or paused a VM for too long, so it does not move for balance until ${until}`,
+  ),
+  Settling: reason(
+    'Passing',
+    'Momentary',
+    () => 'just migrated or started, and its statistics do not show it yet',
+  ),
+  /** `why` is a phrase that follows the name of the Kubernetes node. */
+  KubernetesNode: reason(
+    'Passing',
+    'Momentary',
+    ({ name, why }: { name: string; why: string }) => `its Kubernetes node ${name} ${why}`,
+  ),
+  ContainerNeedsRestart: reason(
+    'Lasting',
+    'Permission',
+    ({ ban }: { ban: string }) => `it is a container and would have to restart, which ${ban}`,
+  ),
+  HaHeld: reason('Passing', 'Rules', ({ why }: { why: string }) => `managed by Proxmox HA, and ${why}`),
+  HaRebalancing: reason(
+    'LeftToHa',
+    'Rules',
+    ({ takesPart }: { takesPart: boolean }) =>
+      `managed by Proxmox HA, which balances its guests itself ('ha-auto-rebalance')${takesPart ? '' : ', although not this one'}`,
+  ),
+  HaUnclear: reason(
+    'Passing',
+    'Unexamined',
+    ({ fault }: { fault: string }) => `managed by Proxmox HA, but ${fault}`,
+  ),
+  HaState: reason(
+    'Passing',
+    'Momentary',
+    ({ state }: { state: string | undefined }) =>
+      state === undefined
+        ? 'managed by Proxmox HA, which does not know it yet'
+        : `its HA state is '${state}'`,
+    // HA leaves every other state by itself.
+    ({ state }) => (state === 'error' ? { nature: 'Passing', group: 'Rules' } : undefined),
+  ),
+  /** `most` is the maximum number of guests that may move along. It is set only if there are too many. */
+  MovesWithOthers: reason(
+    'Lasting',
+    'Rules',
+    ({ others, most }: { others: readonly string[]; most?: number }) =>
+      `Proxmox HA would move ${abbreviateList(others)} along with it${most === undefined ? '' : `, and a migration has ${most} companions at most`}`,
+  ),
+  /** Proxmox HA would move the `others` to the node that the guest leaves. */
+  OthersFollow: reason(
+    'Lasting',
+    'Rules',
+    ({ others }: { others: readonly number[] }) =>
+      `Proxmox HA would then move ${guestList(others)} to its node`,
+  ),
+  /** Moving the guest would break a required rule that is currently satisfied. */
+  KeptTogether: reason(
+    'Lasting',
+    'Rules',
+    ({ rule }: { rule: string }) => `rule '${rule}' of the policy keeps it with others on its node`,
+  ),
+  RefusedByProxmox: reason(
+    'Passing',
+    'Unexamined',
+    ({ detail }: { detail: string }) => `Proxmox refuses: ${detail}`,
+  ),
+  NotExamined: reason(
+    'Passing',
+    'Unexamined',
+    ({ detail }: { detail: string }) => `it could not be read: ${detail}`,
+  ),
+  Passthrough: reason(
+    'Lasting',
+    'Devices',
+    ({ devices }: { devices: readonly string[] }) =>
+      `it uses devices of its node: ${abbreviateList(devices)}`,
+  ),
+  TiedToNode: TIED_TO_NODE,
+  LocalImage: reason(
+    'Lasting',
+    'Volumes',
+    ({ volume }: { volume: GuestVolume }) =>
+      `its ${describeVolume(volume)} is local to its node, and Proxmox cannot copy it`,
+  ),
+  FixedDisk: reason(
+    'Lasting',
+    'Volumes',
+    ({ volume }: { volume: GuestVolume }) =>
+      `Proxmox does not copy its ${describeVolume(volume)}, which is ${volume.fixed === 'LinkedClone' ? 'a linked clone' : 'a disk of another VMID'}`,
+  ),
+  /** `isReplicated` is set if the guest's replication targets have all of its local disks. */
+  LocalDisk: reason(
+    'Lasting',
+    'Permission',
+    ({ volumes, isReplicated }: { volumes: readonly GuestVolume[]; isReplicated?: true }) =>
+      isReplicated
+        ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
+        : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`,
+  ),
+});
+
+/** The message for each state of an unavailable node. `Missing` means that the node is not in the cluster. */
+const UNAVAILABLE: Readonly<Record<UnavailableNode['availability'] | 'Missing', string>> = {
+  Missing: 'its node is not in the cluster',
+  Offline: 'its node is offline',
+  Maintenance: 'its node is in maintenance',
+  Unknown: 'the load of its node is not known',
+};
+
+/** The reasons that rule out one target. */
+export const TARGET_REASONS = reasonTable({
+  TargetUnavailable: reason('Passing', 'Momentary', ({ why }: { why: string }, target) => `${target} ${why}`),
+  /** Proxmox HA would also move the `others` to the target, from other nodes. */
+  MovesWithOthers: reason(
+    'Lasting',
+    'Rules',
+    ({ others }: { others: readonly number[] }, target) =>
+      `Proxmox HA would bring ${guestList(others)} to ${target} as well`,
+  ),
+  HaNodeAffinity: reason(
+    'LeftToHa',
+    'Rules',
+    ({ rule }: { rule: string }, target) => `its HA rule '${rule}' does not allow ${target}`,
+  ),
+  HaResourceAffinity: reason(
+    'Lasting',
+    'Rules',
+    ({ rule, partner }: { rule: string; partner: number }, target) =>
+      `its HA rule '${rule}' keeps it apart from guest ${partner} on ${target}`,
+  ),
+  PinnedElsewhere: reason(
+    'Lasting',
+    'Rules',
+    ({ rule }: { rule: string }, target) => `rule '${rule}' of the policy does not allow ${target}`,
+  ),
+  /**
+   * `domain` is the failure domain of the guest `partner`. It is absent if the rule separates guests by node.
+   */
+  KeptApart: reason(
+    'Lasting',
+    'Rules',
+    ({ rule, partner, domain }: { rule: string; partner: number; domain?: string }, target) =>
+      `rule '${rule}' of the policy keeps it apart from guest ${partner} ${domain === undefined ? `on ${target}` : `in ${domain}`}`,
+  ),
+  /** `there` is the node or domain that would have too many of the rule's guests. */
+  LessEven: reason(
+    'Lasting',
+    'Rules',
+    ({ rule, there }: { rule: string; there: string }) =>
+      `rule '${rule}' of the policy spreads guests evenly, and ${there} has enough of them`,
+  ),
+  /** The rule spreads guests across failure domains, and the target belongs to no domain. */
+  InNoDomain: reason(
+    'Lasting',
+    'Rules',
+    ({ rule }: { rule: string }, target) =>
+      `rule '${rule}' of the policy is across domains, and ${target} is in none`,
+  ),
+  FurtherApart: reason(
+    'Lasting',
+    'Rules',
+    ({ rule }: { rule: string }, target) =>
+      `rule '${rule}' of the policy keeps it together with guests that are not on ${target}`,
+  ),
+  RuleUncertain: reason(
+    'Passing',
+    'Unexamined',
+    ({ rule, partner }: { rule: string; partner: number }, target) =>
+      `guest ${partner} cannot be read, so it is unknown whether rule '${rule}' of the policy allows ${target}`,
+  ),
+  NotReplicated: reason('Lasting', 'NoTarget', (_: object, target) => `it is not replicated to ${target}`),
+  /** `isInactive` is set if the target has the storage, but cannot reach it at the moment. */
+  StorageUnavailable: reason(
+    'Lasting',
+    'NoTarget',
+    (
+      { volume: { storage, key }, visible }: { volume: GuestVolume; visible: boolean; isInactive?: true },
+      target,
+    ) =>
+      `storage ${storage} of its ${key} is ${visible ? `not available on ${target}` : 'disabled, or the user lacks Datastore.Audit on it'}`,
+    ({ visible, isInactive }) => {
+      if (!visible) return { nature: 'Passing', group: 'Unexamined' };
+      return isInactive && { nature: 'Passing', group: 'Momentary' };
+    },
+  ),
+  TargetNotAllowed: reason(
+    'Lasting',
+    'NoTarget',
+    ({ reasons }: { reasons: readonly string[] }, target) =>
+      `Proxmox does not allow ${target}: ${abbreviateList(reasons)}`,
+  ),
+  LocalSnapshot: reason(
+    'Lasting',
+    'Volumes',
+    ({ volume }: { volume: GuestVolume }) =>
+      `it has a snapshot of its ${describeVolume(volume)}, which is on local storage`,
+  ),
+  CpuIncompatible: reason(
+    'Lasting',
+    'NoTarget',
+    ({ why }: { why: string }, target) => `it may not run on the CPU of ${target}: ${why}`,
+  ),
+  QemuTooOld: reason(
+    'Lasting',
+    'NoTarget',
+    ({ machine, newest }: { machine: string; newest: string }, target) =>
+      `its machine version ${machine} is newer than the QEMU of ${target} (${newest})`,
+  ),
+  TooFewCpus: reason(
+    'Lasting',
+    'NoTarget',
+    (_: object, target) => `it has more vCPUs than ${target} has CPUs`,
+  ),
+  TooLittleMemory: reason(
+    'Lasting',
+    'NoTarget',
+    (_: object, target) => `it is configured with more memory than ${target} has`,
+  ),
+  /**
+   * `what` names the hardware, such as `CPU 12` or `NUMA node 1`. `unknown` is set if Proxmox does not report
+   * whether the target has it.
+   */
+  HardwareMissing: reason(
+    'Lasting',
+    'NoTarget',
+    ({ what, unknown }: { what: string; unknown?: true }, target) =>
+      unknown
+        ? `it needs ${what}, and no Pin says that ${target} has them`
+        : `${target} lacks ${what}, which it needs`,
+  ),
+  TiedToNode: TIED_TO_NODE,
+  NetworkMissing: reason(
+    'Lasting',
+    'NoTarget',
+    (lack: NetworkLack, target) => `${target} lacks ${describeLack(lack)}, which it needs`,
+  ),
+  /** `isReserved` is set if the guest would fit only by using the target's memory reserve. */
+  NoRoom: reason(
+    'Capacity',
+    'Momentary',
+    ({ isReserved }: { isReserved?: true }, target) =>
+      `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`,
+  ),
+  /** The target's running guests would be configured with more memory or CPUs than the policy allows. */
+  Overcommitted: reason(
+    'Capacity',
+    'Momentary',
+    ({ resource }: { resource?: 'cpu' }, target) =>
+      `the guests of ${target} would be configured with too ${resource === 'cpu' ? 'many CPUs' : 'much memory'}`,
+  ),
+  StorageFull: reason(
+    'Capacity',
+    'Momentary',
+    ({ storage }: { storage: string }, target) =>
+      `storage ${storage} of ${target} has no space for its disks`,
+  ),
+  /** The guest would return to a node that it left less than a day ago. */
+  LeftLately: reason('Passing', 'Momentary', (_: object, target) => `it left ${target} less than a day ago`),
+  /** The move would only shift the imbalance to another node. */
+  NoGain: reason('Passing', 'Momentary', () => 'the load would be no more even on any target'),
+});
+
+function guestList(vmids: readonly number[]): string {
+  return abbreviateList(vmids.map((vmid) => `guest ${vmid}`));
+}
+
+function describeVolume({ key, volume }: GuestVolume): string {
+  return key === volume ? volume : `${key} (${volume})`;
+}
