@@ -424,7 +424,7 @@ spec:
                 conditions:
                   description: The conditions Ready, Reconciling, Stalled, Complete and GuestsDisplaced.
                   type: array
-                  maxItems: 5
+                  maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:

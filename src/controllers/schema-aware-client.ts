@@ -1,10 +1,13 @@
+import { CONDITION_TYPES } from '../api/conditions.ts';
 import type { Condition } from '../api/generated/condition.ts';
 import { fitToSchema } from '../api/validation/fit.ts';
+import type { StructuralSchema } from '../api/validation/structural-schema.ts';
 import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { statusEquals, statusOf } from '../kubernetes/runtime/status-writer.ts';
+import { ascending } from '../lib/collections.ts';
 import { OperatorError } from '../lib/errors.ts';
 import { type Fields, fieldsOf } from '../lib/fields.ts';
 import { OLDER_CRD, type ServedSchemas } from './served-schemas.ts';
@@ -41,7 +44,7 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
 
   function storable({ kind }: ResourceKind, status: object): object {
     const schema = schemas.statusOf(kind);
-    const fit = schema ? fitToSchema(schema, status) : status;
+    const fit = schema ? fitToSchema(schema, withOldestTypesFirst(status, schema)) : status;
     const stored = fieldsOf(fit);
     const wanted: Fields = { ...status };
     const lost = REQUIRED_STATUS_FIELDS[kind]?.find((name) => sizeOf(stored[name]) < sizeOf(wanted[name]));
@@ -89,6 +92,15 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
       }
     },
   };
+}
+
+/** Orders the conditions so that a CRD that cannot hold all of them loses the newest types. */
+function withOldestTypesFirst(status: object, { properties }: StructuralSchema): object {
+  const { conditions } = fieldsOf(status);
+  const maxItems = properties?.conditions?.maxItems ?? Number.POSITIVE_INFINITY;
+  if (!Array.isArray(conditions) || conditions.length <= maxItems) return status;
+  const rankOf = ({ type }: Condition) => CONDITION_TYPES.findIndex((each) => each === type);
+  return { ...status, conditions: conditions.toSorted(ascending(rankOf)) };
 }
 
 function sizeOf(value: unknown): number {

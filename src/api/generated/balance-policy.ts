@@ -553,7 +553,7 @@ export interface BalancePolicyStatus {
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 480 KiB.
+   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 576 KiB.
    */
   readonly history?: readonly HistoryEntry[];
   /**

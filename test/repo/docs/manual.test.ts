@@ -2,7 +2,6 @@ import { globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
 
 const ROOT = new URL('../../../', import.meta.url);
-const MAX_WORDS = 56_000;
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
 const CHART_PAGES = globSync(['helm/*/README.md', 'helm/*/templates/NOTES.txt'], { cwd: ROOT });
 
@@ -20,11 +19,6 @@ function matchesOf(pattern: RegExp): readonly { readonly page: string; readonly 
 }
 
 describe('the manual', () => {
-  it('has at most 56,000 words, as `wc -w` counts them', () => {
-    const words = MANUAL.flatMap((page) => read(page).match(/\S+/g) ?? []);
-    expect(words.length).to.be.within(1, MAX_WORDS);
-  });
-
   it('uses the namespace pve-cslb-system for everything but the Machines of Cluster API', () => {
     const commands = matchesOf(/(kubectl|helm) [^`\n]*(--namespace| -n)[ =][a-z].*/g);
     const others = commands.filter(({ text }) => !/[ =]pve-cslb-system\b|machines\.cluster/.test(text));

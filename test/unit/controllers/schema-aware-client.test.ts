@@ -64,6 +64,17 @@ describe('an API server whose CRDs are older than the operator', () => {
     };
   }
 
+  it('gets the oldest condition types if it has no room for all, as after a rollback of the CRDs', async () => {
+    schema = structuredClone(olderSchema());
+    Object.assign(schema.properties?.status?.properties?.conditions ?? {}, { maxItems: 2 });
+    const { write, stored } = await start();
+    const conditions = ['GuestsDisplaced', 'Stalled', 'Ready'].map((type) => ({ ...READY, type }));
+    const written = await write({ conditions });
+
+    expect(stored().conditions?.map(({ type }) => type)).to.deep.equal(['Ready', 'Stalled']);
+    expect(written).to.deep.include({ status: { conditions } });
+  });
+
   it('gets no field that it does not know, and reports it in the condition Ready and in the log', async () => {
     schema = olderSchema('status.activity', 'status.plan.specDigest');
     const { logger, schemas, write, stored } = await start();

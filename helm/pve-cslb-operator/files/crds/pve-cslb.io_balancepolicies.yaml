@@ -983,7 +983,7 @@ spec:
                     The conditions Ready, Reconciling, Stalled, Balanced, DataComplete, Drained (with
                     `drainNodes`), SurvivesNodeLoss (with `failures`) and GuestsDisplaced.
                   type: array
-                  maxItems: 8
+                  maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -1495,7 +1495,7 @@ spec:
                 history:
                   description: >-
                     Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total.
-                    The oldest are dropped if the status exceeds 480 KiB.
+                    The oldest are dropped if the status exceeds 576 KiB.
                   type: array
                   maxItems: 200
                   x-kubernetes-list-type: atomic

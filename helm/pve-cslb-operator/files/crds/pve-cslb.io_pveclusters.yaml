@@ -255,7 +255,7 @@ spec:
                     The conditions Ready, Reconciling, Stalled, Reachable, Authorized, Quorate and
                     IdentityProven.
                   type: array
-                  maxItems: 8
+                  maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
