@@ -116,7 +116,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
     },
     /**
      * Makes guest starts fail on the node. If `vmid` is set, only that guest fails. `reason` is the error
-     * message; the default message reports a missing network bridge. Running guests are not affected.
+     * message; by default a VM lacks a bridge, and a container a mount point. Running guests are not affected.
      */
     failStarts(node: string, { vmid, reason }: Partial<StartFault> = {}): void {
       const broken = nodeOf(node);

@@ -11,6 +11,7 @@ import {
   throwInjectedFailure,
   transferBytes,
 } from './migration.ts';
+import { formatSize } from './migration-log.ts';
 import { runStartTask, startGuest } from './start.ts';
 import { shutDown } from './stop.ts';
 import {
@@ -24,6 +25,7 @@ import {
 
 const MOVE_MS = 1_000;
 const POLL_MS = 100;
+const COPY_BLOCK_BYTES = 4_096;
 
 /**
  * `vzmigrate` (docs/development/proxmox-api.md §6.3): a running container is shut down, moved and started
@@ -42,7 +44,7 @@ export function* migrateContainer(work: MigrationContext): Process {
   checkContainer(work);
   if (running) {
     log.line(`shutdown CT ${guest.vmid}`);
-    yield* shutDown(cluster, guest, options.shutdownTimeoutMs);
+    yield* shutDown(cluster, task, guest, options.shutdownTimeoutMs);
     if (guest.status !== 'stopped') throw log.aborted('container did not stop');
   }
   guest.lock = 'migrate';
@@ -53,6 +55,7 @@ export function* migrateContainer(work: MigrationContext): Process {
     log.line(`starting migration of CT ${guest.vmid} to node '${target.name}' (${target.ip})`);
     checkVolumes(work, cleanup);
     yield* transferBytes(work, bytesToCopy(cluster, guest, target.name));
+    logCopiedVolumes(work);
     yield delay(cluster.timeline, MOVE_MS);
     throwInjectedFailure(work, 'transfer');
     if (!target.online || harmOnSource) throw log.phaseOneFailure('lost connection to target', cleanup);
@@ -104,6 +107,18 @@ function checkVolumes(work: MigrationContext, cleanup: readonly string[]): void 
   for (const problem of problems) log.line(problem);
   if (problems.length > 0) throw log.phaseOneFailure("can't migrate CT - check log", cleanup);
   failWhenFull(work, cleanup);
+}
+
+function logCopiedVolumes({ cluster, guest, target, log }: MigrationContext): void {
+  if (bytesToCopy(cluster, guest, target.name) === 0) return;
+  for (const { volumeId, sizeBytes } of localDisks(cluster, guest)) {
+    const blocks = Math.ceil(sizeBytes / COPY_BLOCK_BYTES);
+    log.line(`successfully imported '${volumeId}'`);
+    log.line(`${blocks}+0 records in`);
+    log.line(`${blocks}+0 records out`);
+    log.line(`${sizeBytes} bytes (${formatSize(sizeBytes)}) copied`);
+    log.line(`volume '${volumeId}' is '${volumeId}' on the target`);
+  }
 }
 
 // Starts the container on the target node. If the start fails, the container remains there, stopped.

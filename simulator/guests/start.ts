@@ -94,6 +94,7 @@ function missingDevice(cluster: Cluster, guest: Guest): string | undefined {
 export function startFailure(cluster: Cluster, guest: Guest, node: Node): StartFailure | undefined {
   const fault = node.startFaults.find(({ vmid }) => vmid === undefined || vmid === guest.vmid);
   if (fault?.reason !== undefined) return [fault.reason];
+  if (fault && guest.type === 'lxc') return containerWithoutMount(guest);
   const hookscript = snippetError(cluster, guest, node.name, 'hookscript');
   if (hookscript !== undefined) return [hookscript];
   const network = fault ? "bridge 'vmbr9' does not exist" : networkError(cluster, guest, node.name);
@@ -117,6 +118,16 @@ function vmWithoutNetwork({ vmid }: Guest, fault: string): StartFailure {
     fault,
     `kvm: -netdev type=tap,id=net0,ifname=tap${vmid}i0,script=${script}: network script ${script} failed with status 512`,
   );
+}
+
+/** A mount point whose path is missing fails like this. No line names the cause. */
+function containerWithoutMount({ vmid }: Guest): StartFailure {
+  return [
+    'run_buffer: 571 Script exited with status 2',
+    `lxc_init: 845 Failed to run lxc.hook.pre-start for container "${vmid}"`,
+    `__lxc_start: 2039 Failed to initialize container "${vmid}"`,
+    `startup for container '${vmid}' failed`,
+  ];
 }
 
 function containerWithoutNetwork({ vmid }: Guest): StartFailure {

@@ -88,8 +88,8 @@ function move(cluster: Cluster, guest: Guest, service: Service): void {
     service.worker = migrate(cluster, guest, target);
     return;
   }
-  service.worker = runForAgent(cluster, guest, 'vzshutdown', function* () {
-    yield* shutDown(cluster, guest, SHUTDOWN_MS);
+  service.worker = runForAgent(cluster, guest, 'vzshutdown', function* (task) {
+    yield* shutDown(cluster, task, guest, SHUTDOWN_MS);
     if (guest.status !== 'stopped') throw new TaskFailure('container did not stop');
     service.worker = migrate(cluster, guest, target);
   });

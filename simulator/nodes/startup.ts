@@ -69,7 +69,7 @@ function* startAll(cluster: Cluster, node: Node, task: Task, { user, force, vmid
     const tasks: Task[] = [];
     for (const guest of group) {
       if (vmids && !vmids.includes(guest.vmid)) continue;
-      if ((!force && Number(guest.config.onboot ?? 1) !== 1) || guest.status !== 'stopped') continue;
+      if ((!force && Number(guest.config.onboot ?? 0) !== 1) || guest.status !== 'stopped') continue;
       task.log.push(`Starting ${kindOf(guest)} ${guest.vmid}`);
       tasks.push(requestStart(cluster, guest, user));
       const seconds = startupOf(guest).up ?? (guest.type === 'qemu' ? DEFAULT_START_DELAY_SECONDS : 0);

@@ -1,16 +1,28 @@
+import type { StorageSpecification } from './document.ts';
 import type { Disk } from './guest-document.ts';
 
 export type DiskSpecification = ReturnType<typeof volumesOf>[number];
 
+/** The storages that keep each volume as a file, in a folder named after its guest. */
+const FILE_STORAGE_TYPES = ['dir', 'nfs', 'cifs'];
+
 /** Assigns each disk a configuration key and a volume ID, following PVE's naming conventions. */
-export function volumesOf(disks: readonly Disk[], type: 'qemu' | 'lxc', vmid: number) {
+export function volumesOf(
+  disks: readonly Disk[],
+  type: 'qemu' | 'lxc',
+  vmid: number,
+  storages: readonly StorageSpecification[],
+) {
   const taken = new Set(disks.map((disk) => disk.slot));
   return disks.map(({ volume, ...disk }, index) => {
     const { kind, storage } = disk;
     const slot = disk.slot ?? slotsOf(kind, type).find((each) => !taken.has(each)) ?? `unused${index}`;
     taken.add(slot);
-    const name = volume ?? (kind === 'cloudinit' ? `vm-${vmid}-cloudinit` : `vm-${vmid}-disk-${index}`);
-    return { ...disk, slot, volumeId: `${storage}:${name}` };
+    const name = kind === 'cloudinit' ? `vm-${vmid}-cloudinit` : `vm-${vmid}-disk-${index}`;
+    const isFile = storages.some((each) => each.name === storage && FILE_STORAGE_TYPES.includes(each.type));
+    // A raw file cannot hold snapshots.
+    const file = `${vmid}/${name}.${type === 'qemu' && disk.snapshots.length > 0 ? 'qcow2' : 'raw'}`;
+    return { ...disk, slot, volumeId: `${storage}:${volume ?? (isFile ? file : name)}` };
   });
 }
 

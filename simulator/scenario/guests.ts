@@ -15,7 +15,7 @@ export function expandGuests(
   const storage = (storages.find((each) => each.shared) ?? storages[0])?.name;
   const disks = storage === undefined ? [] : [{ storage, size: '32Gi' }];
   const members = guestGroups.flatMap((group) => membersOf(group, random));
-  return [...guests, ...members].map((guest) => guestOf({ disks, ...guest }, options));
+  return [...guests, ...members].map((guest) => guestOf({ disks, ...guest }, options, storages));
 }
 
 function membersOf(group: GuestGroupDocument, random: () => number): GuestDocument[] {
@@ -44,7 +44,7 @@ function membersOf(group: GuestGroupDocument, random: () => number): GuestDocume
   });
 }
 
-function guestOf(document: GuestDocument, options: OptionsDocument) {
+function guestOf(document: GuestDocument, options: OptionsDocument, storages: FilledScenario['storages']) {
   const { cpuType, demand, ...guest } = GUEST.fill(document);
   const { cpus, memoryBytes, type, vmid, ha, haState } = guest;
   return {
@@ -54,7 +54,7 @@ function guestOf(document: GuestDocument, options: OptionsDocument) {
     cpuDemand: demand.cpu ?? constantDemand(0.1 * cpus),
     memoryDemand: demand.memory ?? constantDemand(Math.round(memoryBytes / 2)),
     tags: storedTags(guest.tags, options),
-    disks: volumesOf(guest.disks ?? [], type, vmid),
+    disks: volumesOf(guest.disks ?? [], type, vmid, storages),
     /** The HA configuration. Undefined if HA does not manage the guest. */
     ha: ha ?? (haState === undefined ? undefined : resourceInState(haState)),
     haState: haState ?? (ha?.state === 'stopped' ? 'stopped' : 'started'),

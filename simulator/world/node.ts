@@ -55,7 +55,7 @@ export interface Node extends NodeSpecification {
 export interface StartFault {
   /** The affected guest, or undefined for all guests. */
   readonly vmid: number | undefined;
-  /** The error message of the failed start. The default message reports a missing network bridge. */
+  /** The error message of the failed start. By default a VM lacks a bridge, and a container a mount. */
   readonly reason: string | undefined;
 }
 

@@ -17,7 +17,6 @@ function config(call: Call, type: GuestType) {
   const content = {
     ...(type === 'qemu' ? vmConfig(guest, call.node.architecture) : containerConfig(guest)),
     ...disks(guest),
-    onboot: 1,
     ...configuredOptions(guest),
     ...(guest.template ? { template: 1 } : {}),
     ...lockAndTags(guest),
