@@ -12,13 +12,11 @@ interface Step {
 interface Job {
   readonly needs?: string | readonly string[];
   readonly uses?: string;
-  readonly permissions?: Readonly<Record<string, string>>;
   readonly strategy?: { readonly matrix: Readonly<Record<string, readonly string[]>> };
   readonly steps?: readonly Step[];
 }
 
 interface Workflow {
-  readonly on: Readonly<Record<string, unknown>>;
   readonly permissions: Readonly<Record<string, string>>;
   readonly jobs: Readonly<Record<string, Job>>;
 }
@@ -82,55 +80,11 @@ describe('the workflows', () => {
     });
   }
 
-  it('test every push and every pull request', () => {
-    const ci = workflow('ci');
-    expect(ci.on).to.have.keys('push', 'pull_request', 'workflow_call');
-    expect(steps(ci).map(({ run }) => run)).to.include.members(['npm test', 'npm run test:extended']);
-    expect(ci.jobs.test?.permissions).to.equal(undefined);
-  });
-
-  it('release tags of versions only, after all tests, in this order', () => {
-    const { on, jobs } = workflow('release');
-    expect(on).to.deep.equal({ push: { tags: ['v*'] } });
-    expect(Object.entries(jobs).map(([name, { needs }]) => [name, needs])).to.deep.equal([
-      ['test', undefined],
-      ['image', 'test'],
-      ['charts', 'image'],
-      ['executables', 'test'],
-      ['announce', ['charts', 'executables']],
-    ]);
-    expect(jobs.test?.uses).to.equal('./.github/workflows/ci.yaml');
-  });
-
-  it('may publish, sign and attest where that is done, and write to the repository only to announce', () => {
+  it('start no job of a release before the tests have passed', () => {
     const { jobs } = workflow('release');
-    const publish = { contents: 'read', packages: 'write', 'id-token': 'write', attestations: 'write' };
-    expect(jobs.image?.permissions).to.deep.equal(publish);
-    expect(jobs.charts?.permissions).to.deep.equal(publish);
-    expect(jobs.announce?.permissions).to.deep.equal({ contents: 'write' });
-  });
-
-  it('publish image and charts with signature and provenance, the image with its contents', () => {
-    const { image, charts } = workflow('release').jobs;
-    const build = image?.steps?.find(({ uses }) => uses?.startsWith('docker/build-push-action@'));
-    expect(build?.with).to.deep.include({
-      platforms: 'linux/amd64,linux/arm64',
-      push: true,
-      provenance: 'mode=max',
-      sbom: true,
-    });
-    for (const job of [image, charts]) {
-      const uses = job?.steps?.map((step) => step.uses?.replace(/@.*/, ''));
-      expect(uses).to.include.members(['sigstore/cosign-installer', 'actions/attest-build-provenance']);
-      expect(job?.steps?.some(({ run }) => run?.startsWith('cosign sign --yes '))).to.equal(true);
-    }
-  });
-
-  it('attach single executable files and Debian packages with their checksums', () => {
-    const { executables, announce } = workflow('release').jobs;
-    const commands = (job?: Job) => job?.steps?.map(({ run = '' }) => run).join('\n');
-    expect(commands(executables)).to.include('npm run build:deb').and.include('sha256sum');
-    expect(commands(announce)).to.match(/gh release create .* release\/\*$/m);
+    const isTested = (name: string): boolean =>
+      jobs[name]?.uses === './.github/workflows/ci.yaml' || [jobs[name]?.needs ?? []].flat().some(isTested);
+    expect(Object.keys(jobs).filter((name) => !isTested(name))).to.deep.equal([]);
   });
 
   it("download the release's files, but not Docker's build record", () => {

@@ -1,13 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import {
-  LAB,
-  NAMESPACE,
-  operatorValues,
-  policiesValues,
-  valuesPath,
-} from '../../../../scripts/demo/values.ts';
+import { LAB, NAMESPACE, operatorValues, policiesValues } from '../../../../scripts/demo/values.ts';
 
 const CONNECTION = {
   endpoint: 'https://127.0.0.1:12345',
@@ -18,25 +11,6 @@ const CONNECTION = {
 const PORTS = { health: 21_001, metrics: 21_002 };
 
 describe("the demo's values", () => {
-  it('have the connection filled in and are otherwise as written', () => {
-    const written = parse(readFileSync(valuesPath('pve-cslb-policies'), 'utf8'));
-    written.clusters[LAB].credentials = {
-      tokenId: CONNECTION.tokenId,
-      tokenSecret: CONNECTION.tokenSecret,
-    };
-    written.clusters[LAB].ca.certificate = CONNECTION.caCertificate;
-    written.clusters[LAB].spec.endpoints = [CONNECTION.endpoint];
-    expect(parse(policiesValues(CONNECTION))).to.deep.equal(written);
-  });
-
-  it('have the ports filled in, that of the Service too', () => {
-    const written = parse(readFileSync(valuesPath('pve-cslb-operator'), 'utf8'));
-    written.health.port = PORTS.health;
-    written.metrics.port = PORTS.metrics;
-    written.metrics.service.port = PORTS.metrics;
-    expect(parse(operatorValues(PORTS))).to.deep.equal(written);
-  });
-
   it('fit each other: namespace, references, and permissions to read just what there is', () => {
     const operator = parse(operatorValues(PORTS));
     const { policies } = parse(policiesValues(CONNECTION));

@@ -17,6 +17,19 @@ function fault(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(code), { code, ...(code === 'EHOSTUNREACH' ? { syscall: 'connect' } : {}) });
 }
 
+/**
+ * Lets both endpoints respond to any number of migration requests, and returns a list that grows by the endpoint of
+ * each. A mock for a single request would hide a repetition, because `post` reports the refusal as an outcome.
+ */
+function recordPosts(respond: (post: nock.Interceptor) => nock.Scope): readonly string[] {
+  const receivers: string[] = [];
+  for (const endpoint of [FIRST, SECOND]) {
+    const post = nock(endpoint).persist().post(`/api2/json${MIGRATE}`).optionally();
+    respond(post).on('request', () => receivers.push(endpoint));
+  }
+  return receivers;
+}
+
 nock.restore();
 
 describe('Proxmox client: retries', () => {
@@ -128,21 +141,33 @@ describe('Proxmox client: retries', () => {
     });
   }
 
-  for (const code of ['ECONNRESET', 'ETIMEDOUT', 'EPIPE', 'ECONNREFUSED']) {
+  for (const code of ['ECONNRESET', 'ETIMEDOUT', 'EPIPE']) {
     it(`never repeats a POST: ${code}`, async () => {
-      nock(FIRST).post(`/api2/json${MIGRATE}`).replyWithError(fault(code));
+      const receivers = recordPosts((post) => post.replyWithError(fault(code)));
 
-      const outcome = await testClient([FIRST]).post(MIGRATE, { target: 'pve2', online: 1 });
+      const outcome = await testClient([FIRST, SECOND]).post(MIGRATE, { target: 'pve2', online: 1 });
 
       expect(outcome.kind).to.equal('Unknown');
+      expect(receivers).to.deep.equal([FIRST]);
     });
   }
 
+  it('never repeats a POST to an endpoint that refused the connection', async () => {
+    const receivers = recordPosts((post) => post.replyWithError(fault('ECONNREFUSED')));
+
+    const outcome = await testClient([FIRST]).post(MIGRATE, { target: 'pve2', online: 1 });
+
+    expect(outcome.kind).to.equal('Unknown');
+    expect(receivers).to.deep.equal([FIRST]);
+  });
+
   for (const status of [408, 429, 500, 502, 503, 504, 595, 596, 599]) {
     it(`never repeats a POST: status ${status}`, async () => {
-      nock(FIRST).post(`/api2/json${MIGRATE}`).reply(status, '', HEADERS);
+      const receivers = recordPosts((post) => post.reply(status, '', HEADERS));
 
       await testClient([FIRST, SECOND]).post(MIGRATE, { target: 'pve2', online: 1 });
+
+      expect(receivers).to.deep.equal([FIRST]);
     });
   }
 
