@@ -20,7 +20,7 @@ const USER = 'root@pam';
 
 /**
  * Starts a `vzdump` task, which saves one guest after another and locks only the guest that it is saving
- * (docs/development/proxmox-api.md §6.3). The ID is empty unless the backup was requested for a single guest.
+ * (docs/development/proxmox-api.md §6.5). The ID is empty unless the backup was requested for a single guest.
  */
 export function startBackup(cluster: Cluster, backup: Backup, id: string): Task {
   return cluster.tasks.start({ node: backup.node, type: 'vzdump', id, user: USER }, (task) =>

@@ -259,7 +259,7 @@ describe('the operator that reboots the host of a Kubernetes node', () => {
     const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'web' } };
     await create({ ...budget, spec: { minAvailable: 1, selector } });
 
-    const config = { hostpci0: '0000:01:00.0' };
+    const config = { hostpci0: '0000:01:00.0', onboot: 1 };
     const bound = { vmid: VMID, type: 'qemu', node: 'pve2', cpus: 2, memory: '2Gi', config } as const;
     const demand = { cpu: 0.1, memory: '1Gi' } as const;
     const judge = { mayStop: [VMID] };

@@ -39,7 +39,7 @@ describe('the maintenance of a simulated cluster', () => {
         type: 'qemu',
         config: { hostpci0: '0000:01:00.0', onboot: 0, startup: 'order=2' },
       },
-      { ...BOUND, vmid: 901, type: 'qemu', config: { hostpci0: '0000:02:00.0' } },
+      { ...BOUND, vmid: 901, type: 'qemu', config: { hostpci0: '0000:02:00.0', onboot: 1 } },
       { ...BOUND, vmid: 902, type: 'lxc', config: { onboot: 0, startup: 'order=1' } },
     ];
     const others = guests.filter(({ vmid }) => vmid % 100 < 3);

@@ -44,6 +44,7 @@ function guest(node: string, vmid: number): GuestDocument {
     node,
     cpus: 4,
     memory: '8Gi',
+    config: { onboot: 1 },
     demand: { cpu: 0.5 + (vmid % 5) / 10, memory: `${4 + (vmid % 4)}Gi` },
   };
 }

@@ -20,6 +20,7 @@ function guests(release: Release): GuestDocument[] {
       ha: { ...ha, ...(release === '9.2' ? { autoRebalance: false } : {}), state: 'started' },
       disks: SHARED,
       config: {
+        onboot: 1,
         balloon: 4096,
         serial0: 'socket',
         ide2: 'none,media=cdrom',
@@ -72,6 +73,7 @@ function guests(release: Release): GuestDocument[] {
         machine: 'q35',
         bios: 'ovmf',
         cpulimit: '6',
+        onboot: 1,
       },
     },
     {
@@ -114,7 +116,7 @@ function guests(release: Release): GuestDocument[] {
       tags: ['infra'],
       ha: { state: 'started' },
       disks: SHARED,
-      config: { features: 'nesting=1' },
+      config: { features: 'nesting=1', onboot: 1 },
     },
     {
       vmid: 201,

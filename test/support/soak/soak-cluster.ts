@@ -73,7 +73,10 @@ export function soakCluster(
     ],
     pools: [{ name: 'prod' }, { name: 'prod/db' }],
     ha: rulesOf(release, strategy),
-    guests: [...loadedGuests(random), ...heldBack(release)],
+    guests: [...loadedGuests(random), ...heldBack(release)].map((guest) => ({
+      ...guest,
+      config: { onboot: 1, ...guest.config },
+    })),
   };
 }
 

@@ -194,22 +194,51 @@ describe('a simulated container migration', () => {
     expect(textOf(task)).to.match(/starting migration of CT 200 to node 'pve2'/);
   });
 
-  it('aborts when it does not stop in time; it may stop later and stays stopped', () => {
+  function withShutdownOf(shutdown: string) {
     const guests = (labScenario().guests ?? []).map((guest) =>
-      guest.vmid === 200 ? { ...guest, shutdown: '60s' } : guest,
+      guest.vmid === 200 ? { ...guest, shutdown } : guest,
     );
     const cluster = createWorld({ guests });
-    const task = migrate(cluster, 200, 'pve2', { shutdownTimeoutMs: 20_000 });
-    const guest = guestOf(cluster, 200);
-    wait(cluster, 30);
+    return { cluster, task: migrate(cluster, 200, 'pve2'), guest: guestOf(cluster, 200) };
+  }
+
+  it('logs a shutdown that outlasts the timeout of 180 s, and succeeds if it ends within 365 s', () => {
+    const { cluster, task, guest } = withShutdownOf('365s');
+    wait(cluster, 380);
+    expect([task.exitStatus, guest.status, guest.node]).to.deep.equal(['OK', 'running', 'pve2']);
+    expect(task.log).to.include("command 'lxc-stop -n 200 --nokill --timeout 180' failed: exit code 1");
+  });
+
+  it('aborts after 365 s of shutdown, and the container that stops later stays stopped', () => {
+    const { cluster, task, guest } = withShutdownOf('385s');
+    wait(cluster, 370);
     expect([task.exitStatus, guest.status, guest.node]).to.deep.equal([
       'migration aborted',
       'running',
       'pve1',
     ]);
-    expect(textOf(task)).to.include('container did not stop');
+    expect(textOf(task)).to.include('migration aborted (duration 00:06:06): container did not stop');
     wait(cluster, 60);
     expect([guest.status, guest.node]).to.deep.equal(['stopped', 'pve1']);
+  });
+
+  it("copies a volume of a directory storage as a file in the container's folder", () => {
+    const disks = [{ storage: 'local', size: '128Mi' }];
+    const cluster = createWorld({
+      storages: [{ name: 'local', type: 'dir', content: 'rootdir' }],
+      guests: [{ vmid: 106, type: 'lxc', node: 'pve1', cpus: 1, memory: '1Gi', disks }],
+    });
+    const task = migrate(cluster, 106, 'pve2');
+    wait(cluster, 30);
+    expect(textOf(task)).to.include("successfully imported 'local:106/vm-106-disk-0.raw'");
+  });
+
+  it('names no cause if the container fails to start on its target', () => {
+    const cluster = createWorld();
+    cluster.node('pve2').startFaults = [{ vmid: undefined, reason: undefined }];
+    const task = migrate(cluster, 200, 'pve2');
+    wait(cluster, 30);
+    expect(textOf(task)).to.include('Failed to run lxc.hook.pre-start').and.not.include('network');
   });
 
   it('of a stopped one only moves it', () => {

@@ -29,10 +29,10 @@ function states(cluster: Cluster): unknown[] {
 describe('a simulated node that reboots', () => {
   it('responds while it stops its guests, is off for its boot time, and starts those with onboot', () => {
     const cluster = world([
-      { ...VM, vmid: 100, shutdown: '30s' },
-      { ...VM, vmid: 101, config: { onboot: 0 } },
-      { ...VM, vmid: 102, status: 'stopped' },
-      { ...VM, vmid: 900, template: true },
+      { ...VM, vmid: 100, shutdown: '30s', config: { onboot: 1 } },
+      { ...VM, vmid: 101 },
+      { ...VM, vmid: 102, status: 'stopped', config: { onboot: 1 } },
+      { ...VM, vmid: 900, template: true, config: { onboot: 1 } },
     ]);
     const node = cluster.node('pve1');
     const { bootTime } = node;
@@ -62,9 +62,9 @@ describe('a simulated node that reboots', () => {
 
   it('starts guests in their order, waiting after each as long as it says, and stops them the other way round', () => {
     const cluster = world([
-      { ...VM, vmid: 100 },
-      { ...VM, vmid: 101, config: { startup: 'order=2' } },
-      { ...VM, vmid: 102, config: { startup: '1,up=20,down=5' }, shutdown: '10m' },
+      { ...VM, vmid: 100, config: { onboot: 1 } },
+      { ...VM, vmid: 101, config: { onboot: 1, startup: 'order=2' } },
+      { ...VM, vmid: 102, config: { onboot: 1, startup: '1,up=20,down=5' }, shutdown: '10m' },
     ]);
     startPowerCycle(cluster, cluster.node('pve1'), 'reboot');
     wait(cluster, 240);
