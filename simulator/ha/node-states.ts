@@ -1,5 +1,6 @@
 import type { Cluster } from '../world/cluster.ts';
 import type { Node } from '../world/node.ts';
+import type { Service } from '../world/service.ts';
 import { isEvacuating } from './agent-shutdown.ts';
 import { activeGuests, enterState } from './service.ts';
 
@@ -45,7 +46,11 @@ function releaseServices(cluster: Cluster, node: Node): void {
 function servicesOn(cluster: Cluster, node: Node) {
   return activeGuests(cluster)
     .map(({ service }) => service)
-    .filter(
-      (service) => service.node === node.name && !['stopped', 'error', 'freeze'].includes(service.state),
-    );
+    .filter((service) => service.node === node.name && isRecovered(service, node));
+}
+
+/** HA recovers a stopped guest too, unless the guest is disabled or its node is in maintenance. */
+function isRecovered({ state, resource }: Service, node: Node): boolean {
+  if (state === 'stopped') return resource.state !== 'disabled' && !isEvacuating(node);
+  return state !== 'error' && state !== 'freeze';
 }

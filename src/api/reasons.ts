@@ -21,7 +21,7 @@ export const REASONS = {
   RoomForFailures: 'The cluster survives the losses in `placement.failures`.',
   NoRoomForFailures: 'Some guests would fit nowhere after a loss in `placement.failures`.',
   GuestsStayDown:
-    'Nothing restarts the guests of a lost node: HA is disarmed, or no guest can start elsewhere.',
+    'Nothing restarts the guests of a lost node: HA is disarmed, the node serves their storage, or no guest can start elsewhere.',
   SearchCutShort: 'The search timed out without a result.',
   OutsideWindow: 'Nothing starts because no window is open.',
   AwaitingApproval: 'A plan is waiting for approval.',
@@ -86,6 +86,9 @@ export const MAINTENANCE_REASONS = {
   HaBusy: 'Proxmox HA is moving, starting or recovering guests.',
   CephUnhealthy: 'Ceph is degraded, cannot spare the node, or is unreadable.',
   NodeBusy: 'A reboot would interrupt a task, such as a backup or migration.',
+  UpgradeUnfinished: 'Packages of the node are half installed, so it might not boot.',
+  ServesStorage: 'The node serves a storage that running guests use.',
+  NodeDegraded: 'A rebooted node has reset itself, or takes no guests. No further node starts.',
   NodeFailed: 'A drain or reboot failed or timed out. Other nodes wait until that node recovers.',
 } as const;
 

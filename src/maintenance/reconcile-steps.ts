@@ -18,6 +18,7 @@ import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
+import { watchRebootedNodes } from './reboot/watch-nodes.ts';
 import { findCandidates } from './state/candidates.ts';
 import { needsHold } from './state/hold.ts';
 import {
@@ -29,6 +30,7 @@ import {
 } from './state/maintenance-context.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './state/maintenance-step.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
+import { whyDefective, withoutWatch } from './state/node-defects.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './state/reboot-lock.ts';
@@ -70,6 +72,7 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         const inventory = await migrations.readInventory(context.signal, context.ended);
         await recoverFromLock(context, inventory);
         await reportDisplacedGuests(context, inventory);
+        await watchRebootedNodes(context, inventory);
         seen = { ...seen, inventory };
         break;
       }
@@ -197,10 +200,14 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   context.memory.departures = [];
   context.memory.mayLock = await context.proxmox.mayLockReboots(context.signal);
   const candidates = await findCandidates(context, inventory);
-  await record.store((status) => ({ ...status, nodes: candidates.nodes }));
+  const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
+  await record.store((status) => ({
+    ...status,
+    nodes: isOver ? candidates.nodes.map(withoutWatch) : candidates.nodes,
+  }));
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
-  let first = unfinished ?? candidates.why;
+  let first = unfinished ?? candidates.why ?? whyDefective(record.object);
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
     const { step, facts } = decision;
@@ -223,6 +230,9 @@ const NODE_SPECIFIC_REASONS: readonly WaitReason['reason'][] = [
   'HaTakesBack',
   'NodeBusy',
   'CephUnhealthy',
+  'UpgradeUnfinished',
+  'ServesStorage',
+  'NodeDegraded',
 ];
 
 /** Returns the requeue delay for a wait. It is longer while suspended or outside the windows. */
@@ -311,7 +321,13 @@ async function reboot(
     return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
   const postponed = drainWait
     ? { why: drainWait.why, requeueMs: REBOOT_POLL_MS }
-    : await requestReboot(context, { node, inventory, shutDown: facts.shutDown, lockTime });
+    : await requestReboot(context, {
+        node,
+        inventory,
+        shutDown: facts.shutDown,
+        networkNotes: facts.networkNotes ?? [],
+        lockTime,
+      });
   if (!postponed) return await report(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
   const { why, requeueMs } = postponed;
   const entry = inState(node, node.state, context.clock.now(), { why });

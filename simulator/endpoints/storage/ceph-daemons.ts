@@ -34,6 +34,17 @@ function metadataServers(call: Call) {
   }));
 }
 
+/** Lists the managers, which run beside the monitors. The first one that is up is active. */
+function managers(call: Call) {
+  const ceph = cephOf(call);
+  const active = ceph.monitors.find(({ online }) => online);
+  return ceph.monitors.map((node) => ({
+    name: ceph.nameOf(node),
+    host: node.name,
+    state: node === active ? 'active' : node.online ? 'standby' : 'stopped',
+  }));
+}
+
 function metadata(call: Call) {
   const byId = (daemons: readonly { name: string; host: string }[]) =>
     Object.fromEntries(daemons.map(({ name, host }) => [`${name}@${host}`, { name, hostname: host }]));
@@ -68,6 +79,7 @@ function commandSafety(call: Call) {
 export const cephDaemonRoutes: readonly Route[] = [
   get('/cluster/ceph/metadata', metadata, AUDIT_CEPH),
   get('/nodes/{node}/ceph/mon', monitors, AUDIT_CEPH),
+  get('/nodes/{node}/ceph/mgr', managers, AUDIT_CEPH),
   get('/nodes/{node}/ceph/mds', metadataServers, AUDIT_CEPH),
   get('/nodes/{node}/ceph/cmd-safety', commandSafety, {
     permission: AUDIT,

@@ -133,6 +133,18 @@ export interface NodeMaintenanceSpec {
    */
   readonly nodesThatMayBeOff?: readonly string[];
   /**
+   * Names or patterns of nodes that may be worse after their reboot than before. The maintenance goes on although such a node lacks a storage, a network or a Ceph daemon, resets itself, or fails to start guests.
+   *
+   * Items: A node name or pattern.
+   */
+  readonly nodesThatMayBeDegraded?: readonly string[];
+  /**
+   * Names or patterns of storages that may go down with the node that serves them. Guests that use such a storage hang or fail during that node's reboot.
+   *
+   * Items: A storage name or pattern.
+   */
+  readonly storagesThatMayBeOff?: readonly string[];
+  /**
    * Ceph health checks that do not block reboots, such as `SLOW_OPS`. Missing replicas always block them.
    *
    * Items: The name of a health check.
@@ -362,6 +374,31 @@ export interface MaintainedNode {
    * The newest installed kernel at the reboot. The node does not reboot for it again.
    */
   readonly kernelInstalled?: string;
+  /**
+   * From when on a reset or a failed migration counts as a new defect, by Proxmox's clock. Present from the node's boot until the maintenance is complete.
+   */
+  readonly watchTime?: string;
+  /**
+   * What has gone wrong on the node since its reboot. No other node starts until the `pve-cslb.io/retry-nodes` annotation clears it, or `spec.nodesThatMayBeDegraded` accepts it.
+   */
+  readonly defect?: {
+    /**
+     * Reset means that the node booted without shutting down. StartsFail means that a migrating guest did not start there, and MigrationsFail that several migrations to it failed. These two also end once a guest starts on the node.
+     */
+    readonly kind: 'Reset' | 'StartsFail' | 'MigrationsFail';
+    /**
+     * When the defect showed, by Proxmox's clock.
+     */
+    readonly time: string;
+    /**
+     * The guest that did not start.
+     */
+    readonly vmid?: number;
+  };
+  /**
+   * True if the node returned without a network or a Ceph daemon, and `spec.nodesThatMayBeDegraded` accepted that.
+   */
+  readonly isDegraded?: boolean;
 }
 /**
  * A guest that has to leave.
@@ -499,6 +536,24 @@ export interface RebootIntent {
    * Items: The name of a network interface.
    */
   readonly interfaces?: readonly string[];
+  /**
+   * The bridges that must be active again after the reboot.
+   *
+   * Items: The name of a bridge.
+   */
+  readonly bridges?: readonly string[];
+  /**
+   * The SDN zones that must be available again after the reboot.
+   *
+   * Items: The name of a zone.
+   */
+  readonly zones?: readonly string[];
+  /**
+   * The Ceph daemons that must run again after the reboot.
+   *
+   * Items: The name of a daemon, such as `osd.3`.
+   */
+  readonly cephDaemons?: readonly string[];
   /**
    * The VMIDs of guests that the reboot shuts down. The operator starts them afterwards, unless a user has stopped them.
    *

@@ -44,10 +44,16 @@ export const MAINTENANCE_LIMITS = {
   'preview.guests[].name': 32,
   'preview.notes': 16,
   'preview.notes[].message': 300,
+  'reboot.bridges': 64,
+  'reboot.bridges[]': 32,
+  'reboot.cephDaemons': 128,
+  'reboot.cephDaemons[]': 72,
   'reboot.guests': 256,
   'reboot.interfaces': 32,
   'reboot.interfaces[]': 32,
   'reboot.storages': 128,
+  'reboot.zones': 32,
+  'reboot.zones[]': 16,
 } as const;
 
 /** The most entries, the most characters or the highest value of a PveCluster's status fields. */

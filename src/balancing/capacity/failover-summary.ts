@@ -13,6 +13,7 @@ const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   LocalImage: 'with a local image or directory',
   Passthrough: 'with devices of their node',
   KeptApart: 'kept apart by a rule',
+  LostStorage: 'on the lost storage',
 };
 
 /** Summarizes the failover check: what happens, to how many guests, and what to do. */

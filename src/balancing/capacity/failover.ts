@@ -6,6 +6,7 @@ import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findUnknowns } from './doubts.ts';
+import { withLostStorage } from './lost-storage.ts';
 import { type FailoverModel, runningOn } from './model/failover-model.ts';
 import { isPair, type Loss } from './model/loss.ts';
 import { type LossPlacement, type LossVerdict, type UnplacedGuest, worstAnswer } from './model/verdict.ts';
@@ -108,26 +109,30 @@ export function stopsCluster({ problems }: Pick<LossVerdict, 'problems'>): boole
 }
 
 /**
- * Returns the worst verdict. A loss that stops the cluster ranks worst, followed by the loss whose unplaced
- * guests need the most memory.
+ * Returns the worst verdict. A loss that stops the cluster ranks worst, followed by one that takes a
+ * storage with it, and then by the loss whose unplaced guests need the most memory.
  */
 function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
   const missing = ({ unplaced }: LossVerdict) => sumBy(unplaced, ({ guest }) => requiredMemoryBytes(guest));
+  const losesStorage = ({ problems }: LossVerdict) => problems.some(({ cause }) => cause === 'Storage');
   const answer = worstAnswer(verdicts);
   return verdicts
     .filter((each) => answer !== 'Yes' && each.answer === answer)
     .sort(
       (one, other) =>
         Number(stopsCluster(other)) - Number(stopsCluster(one)) ||
+        Number(losesStorage(other)) - Number(losesStorage(one)) ||
         missing(other) - missing(one) ||
         other.guests - one.guests,
     )[0];
 }
 
-function lossVerdict(model: FailoverModel, placement: LossPlacement, hasMobileGuest: boolean): LossVerdict {
+function lossVerdict(model: FailoverModel, searched: LossPlacement, hasMobileGuest: boolean): LossVerdict {
+  const { placement, problems: storageProblems } = withLostStorage(model, searched);
   const { loss, waiting } = placement;
   const found = [
     ...outageProblems(loss, model.cluster.failoverFacts),
+    ...storageProblems,
     ...overfullProblems(model, loss),
     ...findUnknowns(model, placement),
     ...placementProblems(model, placement),

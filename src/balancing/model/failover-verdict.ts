@@ -9,12 +9,19 @@ export interface FailoverProblem extends Pick<OutageFinding, 'affectedPart'> {
   /**
    * The category of the problem. Besides `Quorum` and `Ceph`, it can be:
    *
+   * - `Storage`: a lost node serves a storage that guests use;
    * - `Placement`: some guests fit on no node;
    * - `NoRestart`: guests stay down regardless of capacity;
    * - `Data`: something could not be read;
    * - `Search`: the placement search was inconclusive.
    */
-  readonly cause: Extract<OutageSubject, 'Quorum' | 'Ceph'> | 'Placement' | 'NoRestart' | 'Data' | 'Search';
+  readonly cause:
+    | Extract<OutageSubject, 'Quorum' | 'Ceph'>
+    | 'Storage'
+    | 'Placement'
+    | 'NoRestart'
+    | 'Data'
+    | 'Search';
   /** A clause that completes "If pve1 is lost, ...", without the final period. */
   readonly message: string;
   /** The cheapest known fix, as an imperative in lower case without a period. */

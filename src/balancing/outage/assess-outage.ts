@@ -9,6 +9,14 @@ export interface ClusterServices {
   readonly quorum: Reading<Quorum>;
   /** The Ceph state. Its value is undefined if the nodes are known to run no Ceph. */
   readonly ceph: Reading<CephState | undefined>;
+  /** The nodes that serve a storage, or might. Only the failover check reads them, and omits an empty list. */
+  readonly servedStorages?: readonly ServedStorages[];
+}
+
+/** The names of the storages whose server is a node of the cluster, such as an NFS export of that node. */
+export interface ServedStorages {
+  readonly node: string;
+  readonly storages: Reading<readonly string[]>;
 }
 
 /** The input of an outage assessment. */

@@ -27,6 +27,7 @@ import type { ExplainedCheck } from './explained-check.ts';
 const DOWN_REASONS: Readonly<Record<WaitingGuest['why'], string>> = {
   ...BOUND_REASONS,
   KeptApart: 'a rule keeps it apart from guests on all other nodes',
+  LostStorage: 'its storage is served by the lost node',
 };
 
 /** Checking every two-node failure in a large cluster yields thousands of rows. */

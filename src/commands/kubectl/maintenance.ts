@@ -32,6 +32,11 @@ const REBOOT_OPTIONS = {
   ...MIGRATION_OPTIONS,
   'shut-down-guests': { help: 'accept that guests that cannot move go down with their node' },
   'shut-down-ha-guests': { help: 'accept the same for guests that Proxmox HA manages' },
+  'storage-may-be-off': {
+    value: 'NAME',
+    many: true,
+    help: 'accept that this storage goes down with the node that serves it',
+  },
   return: { help: 'move guests back to their node after its reboot' },
   ...COMMON_OPTIONS,
 } as const;
@@ -97,7 +102,14 @@ async function maintain(
   return await withKubernetes(values, io, async (kubernetes) => {
     const namespace = values.namespace ?? (await findNamespace(kubernetes));
     const clusterRef = { name: await findCluster(kubernetes.client, namespace, values.cluster) };
-    const spec = { clusterRef, nodes, action, ...(values.return && ({ afterwards: 'Return' } as const)) };
+    const storagesThatMayBeOff = values['storage-may-be-off'];
+    const spec = {
+      clusterRef,
+      nodes,
+      action,
+      ...(storagesThatMayBeOff && { storagesThatMayBeOff }),
+      ...(values.return && ({ afterwards: 'Return' } as const)),
+    };
     const stop = io.stopSignal();
     const session = { ...kubernetes, namespace, stop };
     try {

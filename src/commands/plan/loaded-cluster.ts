@@ -21,8 +21,10 @@ import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readInventoryOnce } from '../../proxmox/loads/node-history.ts';
 import { readFailoverFacts } from '../../proxmox/nodes/failover-facts.ts';
+import { type FitnessQuestion, type NodeFitness, readFitness } from '../../proxmox/nodes/node-fitness.ts';
 import { readOnbootGuests } from '../../proxmox/nodes/restart.ts';
 import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impact.ts';
+import { readServedStorages } from '../../proxmox/nodes/storage-servers.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
 import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../../proxmox/responses/reader.ts';
@@ -80,6 +82,8 @@ interface RebootFacts {
   readonly haOnReboot: HaOnReboot;
   /** Undefined if a snapshot lacks them. */
   readonly permissions: Permissions | undefined;
+  /** Reads what on the node itself makes its reboot harmful. */
+  fitness(node: string, scope: FitnessQuestion['scope']): Promise<NodeFitness>;
   /** Reads which stopped guests the node's boot would start. */
   wouldStart(node: string): Promise<readonly Guest[]>;
 }
@@ -130,7 +134,9 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
       (guest.type === 'lxc' ||
         reader.has(guestPath(guest, 'migrate')) ||
         reader.wasLocked(guestPath(guest, 'migrate'))),
-    failoverFacts: hasFailoverFacts ? reads.failoverFacts : async () => assumeFailoverFacts(inventory),
+    failoverFacts: hasFailoverFacts
+      ? reads.failoverFacts
+      : () => assumeFailoverFacts(inventory, bind(reader, NEVER_ABORTED)),
     assumed() {
       const paths = reader.assumed().join(', ');
       return paths === '' ? undefined : `Not in the snapshot and assumed to be harmless: ${paths}.`;
@@ -139,10 +145,14 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
 }
 
 /** Returns the failover facts for a snapshot of an earlier release, which did not record them. */
-function assumeFailoverFacts({
-  cluster: { nodes },
-  quorate,
-}: Inventory): Awaited<ReturnType<LoadedCluster['failoverFacts']>> {
+async function assumeFailoverFacts(
+  inventory: Inventory,
+  reader: BoundReader,
+): ReturnType<LoadedCluster['failoverFacts']> {
+  const {
+    cluster: { nodes },
+    quorate,
+  } = inventory;
   const members = nodes.map(({ name, availability }) => ({
     node: name,
     votes: 1,
@@ -153,6 +163,11 @@ function assumeFailoverFacts({
       quorum: { kind: 'Read', value: { members, qdevice: undefined, ...(!quorate && { isLost: true }) } },
       ceph: { kind: 'Read', value: undefined },
       seesAllGuests: true,
+      servedStorages: await readServedStorages(
+        reader,
+        inventory,
+        nodes.map(({ name }) => name),
+      ),
     },
     assumption: 'This ignores Ceph, a QDevice and hidden guests, which the snapshot lacks: record it again.',
   };
@@ -175,18 +190,25 @@ function readsOf(inventory: Inventory, given: ProxmoxReader, signal: AbortSignal
     inventory,
     signal,
     failoverFacts: async () => ({ facts: await readFailoverFacts(bound, inventory) }),
-    rebootFacts: () => readRebootFacts(bound, inventory.cluster),
+    rebootFacts: () => readRebootFacts(bound, inventory),
     ...createExaminer(given, inventory.cluster, signal),
   };
 }
 
-async function readRebootFacts(reader: BoundReader, { guests }: Cluster): Promise<RebootFacts> {
+async function readRebootFacts(reader: BoundReader, inventory: Inventory): Promise<RebootFacts> {
+  const { guests } = inventory.cluster;
   const [options, granted] = await Promise.all([
     reader.read(datacenterOptions, '/cluster/options'),
     unlessError(readPermissions(reader), 'InvalidInput'),
   ]);
+  const haOnReboot = haOnRebootOf(options.data);
+  const known = new Map<string, Promise<NodeFitness>>();
   return {
-    haOnReboot: haOnRebootOf(options.data),
+    haOnReboot,
+    fitness: (node, scope) =>
+      getOrCreate(known, `${node} ${scope}`, () =>
+        readFitness(reader, { node, inventory, haOnReboot, scope }),
+      ),
     permissions: granted,
     async wouldStart(node) {
       const stopped = guests.filter((guest) => guest.node === node && startsOnlyByOnboot(guest));

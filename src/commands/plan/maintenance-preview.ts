@@ -155,12 +155,14 @@ async function surveyOf(
   { action }: NodeMaintenanceSpec,
   cluster: LoadedCluster,
 ): Promise<NodeSurvey> {
-  const [{ quorum, ceph, seesAllGuests }, { haOnReboot, wouldStart }] = await Promise.all([
+  const [{ quorum, ceph, seesAllGuests }, { haOnReboot, wouldStart, fitness }] = await Promise.all([
     failoverFactsOf(cluster),
     cluster.rebootFacts(),
   ]);
   return {
     impact: { quorum, ceph, haOnReboot, tasks: [], oldTasks: [] },
+    fitness: await fitness(node, rebootsNodes(action) ? 'All' : 'Storages'),
+    degradedNodes: [],
     seesAllGuests,
     wouldStart: rebootsNodes(action) ? await wouldStart(node) : [],
     othersNodes: [],

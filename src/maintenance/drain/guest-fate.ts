@@ -17,16 +17,14 @@ import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
+import { lostTarget } from './failed-targets.ts';
 
 /** What becomes of a guest that the drain's plan does not move. */
-export interface Fate {
-  /**
-   * - `ShutDown`: it may go down with its node. `stay` applies if something else forbids that.
-   * - `LeftToHa`: HA moves it while the node shuts down. `stay` applies if no node has room for it.
-   */
-  readonly kind: 'ShutDown' | 'LeftToHa' | 'Stays';
-  readonly stay: Stay;
-}
+export type Fate =
+  /** With `ShutDown`, the guest may go down with its node. `stay` then applies if something else forbids that. */
+  | { readonly kind: 'ShutDown' | 'Stays'; readonly stay: Stay }
+  /** HA moves the guest while the node shuts down, provided that `checkHaEvacuation` agrees. */
+  | { readonly kind: 'LeftToHa' };
 
 /** Why a guest keeps its node from being drained. */
 export interface Stay {
@@ -40,9 +38,9 @@ export interface FateScope {
   readonly spec: NodeMaintenanceSpec;
   readonly haOnReboot: HaOnReboot;
   readonly index: ClusterIndex;
+  /** The nodes that the maintenance's own reboots have made worse. */
+  readonly degradedNodes: readonly string[];
 }
-
-const NO_ROOM_FOR_HA = { block: 'NoRoom', reason: 'no node that HA allows has room for its memory' } as const;
 
 /** Whether the spec lets any guest that cannot move go down with its node. */
 export function allowsShutdown({
@@ -66,6 +64,12 @@ export function fateOf(
 ): Fate {
   const mobility = mobilityOf(guest, scope.index, horizonOf(scope));
   const lacksRoom = isAboutCapacity(skipped.block);
+  const lacksTarget = lacksRoom || mobility.nature === 'Lasting' || mobility.nature === 'Capacity';
+  const lost = lacksTarget ? lostTarget(guest, scope.index, scope.degradedNodes) : undefined;
+  if (lost !== undefined) {
+    const phrase = `${lost} cannot take it since its reboot, and neither can another node: repair ${lost}`;
+    return { kind: 'Stays', stay: { reason: 'NodeDegraded', phrase, remedies: ['ActOnGuests'] } };
+  }
   const bound = (stay: Stay): Fate => ({
     kind:
       guest.status === 'running' && mayShutDown(guest, scope.spec, scope.haOnReboot) ? 'ShutDown' : 'Stays',
@@ -94,7 +98,7 @@ export function fateOf(
     case 'LeftToHa': {
       if (!rebootsNodes(scope.spec.action)) return bound(haStay(mobility, 'UseHaMaintenance'));
       if (scope.haOnReboot !== 'Migrate') return bound(haStay(mobility, 'LetHaMigrate'));
-      return { kind: 'LeftToHa', stay: lackOfRoom(guest, NO_ROOM_FOR_HA) };
+      return { kind: 'LeftToHa' };
     }
   }
 }

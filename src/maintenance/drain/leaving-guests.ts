@@ -1,18 +1,16 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
-import { mayHaMoveTo } from '../../balancing/constraints/mobility.ts';
-import { availableMemoryBytes } from '../../balancing/constraints/target-block.ts';
-import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
-import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
-import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import { haErrorCommands, type NodeSurvey, type WaitReason } from '../state/obstacles.ts';
 import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
+import { checkHaEvacuation } from './ha-evacuation.ts';
 import { afterMoves } from './projected-cluster.ts';
 
 export interface DrainQuestion {
@@ -78,8 +76,9 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     spec,
     haOnReboot: survey.impact.haOnReboot,
     index: indexCluster(drained, settings),
+    degradedNodes: survey.degradedNodes,
   };
-  const takeRoom = roomForHa(question.node, scope.index);
+  const whyNotByHa = checkHaEvacuation(question.node, scope.index);
   const skipped = indexBy(plan.skipped, ({ vmid }) => vmid);
   const unexplained = {
     block: 'TargetUnavailable',
@@ -87,10 +86,11 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   } as const;
   for (const guest of unplanned) {
     const { vmid, name } = guest;
-    const { kind, stay } = fateOf(guest, skipped.get(vmid) ?? unexplained, scope);
-    const why = waitReasonOf(guest, stay, question, cluster);
-    if (kind === 'ShutDown') bound.push({ guest, why });
-    else if (kind === 'LeftToHa' && takeRoom(guest)) leftToHa.push(guest);
+    const fate = fateOf(guest, skipped.get(vmid) ?? unexplained, scope);
+    const stay = fate.kind === 'LeftToHa' ? whyNotByHa(guest) : fate.stay;
+    const why = stay && waitReasonOf(guest, stay, question, cluster);
+    if (!why) leftToHa.push(guest);
+    else if (fate.kind === 'ShutDown') bound.push({ guest, why });
     else stuck.push({ vmid, name, why });
   }
   return { stuck, bound, leftToHa };
@@ -138,19 +138,4 @@ function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefin
   const isBackupRunning = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
   if (isBackupRunning || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
   return `it has no running task, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
-}
-
-/** Returns a function that reserves memory for a guest on a node to which HA may move it, if there is one. */
-function roomForHa(source: string, index: ClusterIndex): (guest: Guest) => boolean {
-  const freeBytes = new Map(
-    onlineNodes(index)
-      .filter(({ name }) => name !== source)
-      .map((node) => [node, availableMemoryBytes(node, index, NO_PLACEMENT)]),
-  );
-  return (guest) => {
-    const bytes = requiredMemoryBytes(guest);
-    const target = [...freeBytes].find(([node, free]) => free >= bytes && mayHaMoveTo(guest, node, index));
-    if (target) freeBytes.set(target[0], target[1] - bytes);
-    return target !== undefined;
-  };
 }

@@ -22,7 +22,9 @@ import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from '../state/maintenance-context.ts';
+import { withDefects } from '../state/node-defects.ts';
 import { activeNode } from '../state/node-entries.ts';
+import { movesAsMany, repeatedTargets, withClosedNodes } from './failed-targets.ts';
 import {
   drainSettings,
   inheritedSpec,
@@ -117,9 +119,26 @@ export function knownDisplacements({ migrations }: MaintenanceContext): readonly
 
 /**
  * Plans without starting or storing anything. A guest may migrate again immediately, even to a node that it has
- * just left. Cooldowns apply only after failed migrations.
+ * just left. Cooldowns apply only after failed migrations, and a guest is sent to the node where it has failed
+ * only if the other nodes cannot take it.
  */
 export async function planFor(
+  context: MaintenanceContext,
+  settings: PlanSettings,
+  inventory: Inventory,
+): Promise<LivePlan> {
+  const cluster = withDefects(inventory.cluster, context.record.status.nodes);
+  const first = await planWithHistory(context, settings, { ...inventory, cluster });
+  const repeated = repeatedTargets(first.plan, context.migrations.record.status);
+  if (repeated.length === 0) return first;
+  const second = await planWithHistory(context, settings, {
+    ...inventory,
+    cluster: withClosedNodes(cluster, repeated),
+  });
+  return movesAsMany(second.plan, first.plan) ? second : first;
+}
+
+async function planWithHistory(
   context: MaintenanceContext,
   settings: PlanSettings,
   inventory: Inventory,

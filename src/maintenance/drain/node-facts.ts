@@ -12,11 +12,14 @@ import { foreignMigrations } from '../../migrations/record/in-flight.ts';
 import { heldNodes } from '../../physical-cluster/held-nodes.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { isDue, isOffline } from '../state/candidates.ts';
+import { describeNetworkChanges, fitnessScope } from '../state/fitness.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
+import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 import { readForeignLock } from '../state/reboot-lock.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
@@ -76,6 +79,8 @@ function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: Mainta
 /** The facts about a node, with its drain plan if one was made. */
 export interface NodeReading extends PreRebootFacts, Pick<DrainDecision, 'targets'> {
   readonly drain?: LivePlan;
+  /** The notes about network changes that the node's boot activates. */
+  readonly networkNotes?: readonly string[];
 }
 
 /** Collects the facts that decide the next step of a node that is still up. */
@@ -92,7 +97,10 @@ export async function readPreRebootFacts(
     isWanted: true,
     unreadable: undefined,
     // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
-    pause: isKeptEmpty ? undefined : whyPaused(object, context.clock.now(), requiredWindowMs(object, node)),
+    pause: isKeptEmpty
+      ? undefined
+      : (whyDefective(object, node.name) ??
+        whyPaused(object, context.clock.now(), requiredWindowMs(object, node))),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
     notes: [],
@@ -161,8 +169,15 @@ export async function surveyNode(
     hasNoQDevice: qdevice === 'None',
   });
   const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
+  const scope = fitnessScope(action, state);
   return {
     impact,
+    fitness: scope
+      ? await proxmox.readFitness({ node, inventory, haOnReboot: impact.haOnReboot, scope }, signal)
+      : FIT_NODE,
+    degradedNodes: (record.status.nodes ?? [])
+      .filter(({ isDegraded, defect }) => isDegraded ?? defect)
+      .map(({ name }) => name),
     missingPrivileges: rebootsNodes(action)
       ? await proxmox.missingPowerPrivileges(signal, guestsThatCannotMove === 'Shutdown')
       : [],
@@ -207,6 +222,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
   return {
     ...decision,
     obstacle: decision.obstacles[0],
+    networkNotes: describeNetworkChanges(node, survey.fitness),
     // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
     isBackupRunning: impact.tasks.some(
       (task) => task.startsWith('vzdump') && !impact.oldTasks.some(({ name }) => name === task),

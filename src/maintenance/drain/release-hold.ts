@@ -32,7 +32,7 @@ import { unlockCommands } from '../state/foreign-lock.ts';
 import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
-import { retryCommand } from '../status/maintenance-conditions.ts';
+import { retryCommand } from '../state/retry-command.ts';
 import { allowsShutdown } from './guest-fate.ts';
 import { stalledFirst, toWaitReason } from './kubernetes-shutdown.ts';
 

@@ -12,6 +12,7 @@ import { knownDisplacements, policySpecOf } from '../drain/maintenance-migration
 import { surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { whyDefective } from '../state/node-defects.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
 
@@ -73,7 +74,10 @@ async function previewOrFailure(
       context.signal,
       (signal) => readTurns({ ...context, signal }, waiting, inventory),
     );
-    return summarizePreview(turns, why ? [why] : []);
+    return summarizePreview(
+      turns,
+      [why, whyDefective(context.record.object)].filter((each) => each !== undefined),
+    );
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;
     const blockers = [{ remedy: 'ReadAgain', message: `The preview failed: ${error.message}` }];

@@ -11,8 +11,10 @@ import { withoutCordons } from '../drain/release-hold.ts';
 import { bootedOldKernel } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
+import { mayBeDegraded, withoutDefect } from '../state/node-defects.ts';
 import { activeNode, awaitsGuests, inState, nodeIn, withNode } from '../state/node-entries.ts';
-import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
+import { readLosses } from './baseline.ts';
+import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped } from './restart-guests.ts';
 
 /**
@@ -55,7 +57,12 @@ export async function recoveryOf(
     guests.toStart.length > 0 &&
     (await context.proxmox.missingPowerPrivileges(context.signal, true)).length > 0;
   if (isForbidden) return undefined;
-  if ((await readLostInterfaces(context, reboot)).length > 0) return undefined;
+  // A node that has booted late resumes despite losses, so that its guests start and its message names the losses.
+  const mayHaveLosses =
+    guests.toStart.length > 0 ||
+    failed.watchTime === undefined ||
+    mayBeDegraded(context.record.object.spec, failed.name);
+  if (!mayHaveLosses && (await readLosses(context, reboot, inventory.cluster)).length > 0) return undefined;
   context.logger.info(
     { node: failed.name, sinceRequestMs },
     'A failed node is back; resuming its maintenance',
@@ -92,7 +99,7 @@ export async function retryIfRequested({ record, clock }: MaintenanceContext): P
       ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],
-      ...(status.nodes && { nodes: status.nodes.map(withoutKernels) }),
+      ...(status.nodes && { nodes: status.nodes.map(withoutKernels).map(withoutDefect) }),
     };
     if (!failed) return handled;
     if (status.reboot?.node !== failed.name) return withNode(handled, inState(failed, 'Waiting', now));

@@ -1,15 +1,20 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS } from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
-import { AWAITS_GUESTS, inState } from '../state/node-entries.ts';
+import { mayBeDegraded } from '../state/node-defects.ts';
+import { AWAITS_GUESTS, entryOf, inState } from '../state/node-entries.ts';
 import { recoverFromLock } from '../state/reboot-lock.ts';
 import { advance, failNode, report } from '../status/report.ts';
-import { readLostInterfaces, readRebooting, readSettling } from './reboot-progress.ts';
+import { readLosses } from './baseline.ts';
+import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
+import { watchRebootedNodes } from './watch-nodes.ts';
 
 /** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
 export async function followReboot(context: MaintenanceContext, node: MaintainedNode): Promise<number> {
@@ -26,14 +31,30 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
     );
   }
   const inventory = await proxmox.readInventory(signal, context.ended);
+  await watchRebootedNodes(context, inventory);
+  return await followSettling(context, entryOf(record.status, node.name) ?? node, inventory);
+}
+
+async function followSettling(
+  context: MaintenanceContext,
+  stored: MaintainedNode,
+  inventory: Inventory,
+): Promise<number> {
+  const { record, clock } = context;
+  const { spec } = record.object;
+  const { reboot } = record.status;
+  // A node that had failed before its boot gets here without the step `Booted`.
+  let node = stored.watchTime === undefined ? await asBooted(context, stored) : stored;
   let facts = readSettling(context, node, reboot, inventory);
   if (facts.missing.length + facts.unfinished.length === 0 && reboot) {
     const { toStart, unfinished } = await readStopped(context, reboot, inventory);
-    const lost = await readLostInterfaces(context, reboot);
-    facts = { ...facts, toStart, unfinished: [...unfinished, ...lost] };
+    const losses = await readLosses(context, reboot, inventory.cluster);
+    const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
+    if (isAccepted) node = { ...node, isDegraded: true };
+    facts = { ...facts, toStart, unfinished, losses: isAccepted ? [] : losses };
   }
   const step = whileSettling(node, facts, clock.now());
-  const isOff = isAllowedOffline(record.object.spec, node.name, inventory);
+  const isOff = isAllowedOffline(spec, node.name, inventory);
   return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step);
 }
 
@@ -73,7 +94,8 @@ async function executeStep(
     }
     case 'Booted': {
       context.memory.timedOutNode = undefined;
-      const booted = inState(await withKernelAfter(context, node), 'Settling', now);
+      context.memory.bridgeNames = undefined;
+      const booted = inState(await asBooted(context, node), 'Settling', now);
       return await advance(context, booted, `${name} has booted.`);
     }
     case 'StartGuests':
@@ -82,7 +104,10 @@ async function executeStep(
     case 'Finish': {
       const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
       const { kernelAfter } = done;
-      const notes = bootedOldKernel(done) ? [describeOldKernel(done)] : [];
+      const notes = present([
+        bootedOldKernel(done) && describeOldKernel(done),
+        done.isDegraded && 'It lacks a network or a Ceph daemon, which spec.nodesThatMayBeDegraded accepts.',
+      ]);
       const state = record.status.away?.length ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
       const finished = inState(done, state, now, { notes });
@@ -96,10 +121,17 @@ async function executeStep(
     case 'Fail':
       return await failNode(context, node, step.why);
     case 'Follow': {
-      const entry = inState(node, node.state, now, { notes: step.notes ?? [] });
+      // While the node is down, its entry keeps the notes of the request.
+      const entry = step.notes ? inState(node, node.state, now, { notes: step.notes }) : node;
       return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }
+}
+
+/** Returns the entry of a node that has just been seen to run again. From now on, it is watched for defects. */
+async function asBooted(context: MaintenanceContext, node: MaintainedNode): Promise<MaintainedNode> {
+  const watchTime = formatTime(await context.proxmox.readTime(context.signal));
+  return { ...(await withKernelAfter(context, node)), watchTime };
 }
 
 /** Returns the entry with the kernel that the node runs now. It is unchanged if the node does not respond. */

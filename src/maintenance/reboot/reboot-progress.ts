@@ -6,6 +6,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PowerState, RebootingFacts, SettlingFacts } from '../state/next-step.ts';
+import { mayBeDegraded } from '../state/node-defects.ts';
 
 /** Reads a node's progress since its reboot request. */
 
@@ -54,7 +55,8 @@ export function readSettling(
   const node = cluster.nodes.find((each) => each.name === name);
   // A node that an admin has put into HA maintenance mode counts as back in service.
   const isBack = node?.availability === 'Online' || (node?.availability === 'Maintenance' && node.byRequest);
-  const inactive = (reboot?.storages ?? []).filter((storage) => {
+  const required = mayBeDegraded(context.record.object.spec, name) ? [] : (reboot?.storages ?? []);
+  const inactive = required.filter((storage) => {
     const known = cluster.storages.find((each) => each.name === storage);
     if (!known || known.nodes.includes(name)) return false;
     // Ignore a shared storage that is down on all nodes, such as a backup server that is off at night.
@@ -74,25 +76,8 @@ export function readSettling(
     ]),
     unfinished: hasJustBooted ? ['It has been up for less than 5 minutes.'] : [],
     toStart: [],
+    losses: [],
     sinceRequestMs,
     rebootTimeoutMs: timeoutOf(context.record.object.spec, 'reboot'),
   };
-}
-
-/**
- * Reports the network interfaces that are missing since the reboot. A new kernel may have renamed them.
- * Rebooting further nodes would then cut off the guests' network on those nodes too.
- */
-export async function readLostInterfaces(
-  { proxmox, signal }: MaintenanceContext,
-  { node, interfaces = [] }: RebootIntent,
-): Promise<readonly string[]> {
-  if (interfaces.length === 0) return [];
-  const found = await ifNodeResponds(proxmox.readInterfaces(node, signal));
-  if (!found) return [`The network interfaces of ${node} could not be read.`];
-  const lost = interfaces.filter((name) => found.missing.includes(name));
-  if (lost.length === 0) return [];
-  return [
-    `${node} has no network interface ${abbreviateList(lost)} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
-  ];
 }

@@ -1,5 +1,4 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
-import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
@@ -11,10 +10,12 @@ import { drainKubernetesNodes } from '../drain/kubernetes-drain.ts';
 import { readPreRebootFacts } from '../drain/node-facts.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
+import { withoutDefect, withoutWatch } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { holdLock, WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { storeRefusal } from '../status/report.ts';
+import { readBaseline } from './baseline.ts';
 import { nextSlot } from './reboot-slot.ts';
 
 /** The request timeout. It is long because the node's daemon queues requests. */
@@ -40,6 +41,8 @@ interface RebootRequest {
   readonly inventory: Inventory;
   /** The guests that the reboot may shut down. */
   readonly shutDown: readonly number[];
+  /** The network changes that the boot activates, which the reboot's Event and the node's entry name. */
+  readonly networkNotes: readonly string[];
   /** When the reboot lock was last written, by Proxmox's clock. Undefined without the privilege for it. */
   readonly lockTime: number | undefined;
 }
@@ -74,7 +77,8 @@ export async function requestReboot(
   const { clock, record } = context;
   const { node, shutDown } = request;
   const { name } = node;
-  const { entry, devices } = await readBaseline(context, request);
+  const entry = await withKernelsBefore(context, node);
+  const baseline = await readBaseline(context, name, request.inventory.cluster);
   const turn = await awaitTurn(context, request);
   if ('why' in turn) return turn;
   const before = record.status.reboot;
@@ -84,10 +88,12 @@ export async function requestReboot(
       identity: context.identity,
       intentTime: formatTime(turn.proxmoxTime),
       requests: before?.node === name ? before.requests + 1 : 1,
-      ...devices,
+      ...baseline,
       ...(shutDown.length > 0 && { guests: shutDown }),
     },
-    entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now()),
+    entry: inState({ ...entry, rebootTime: formatTime(clock.now()) }, 'Rebooting', clock.now(), {
+      notes: request.networkNotes,
+    }),
     deadline: turn.deadline,
   });
   return why && { why, requeueMs: why.reason === 'ClusterHeld' ? WAITING_POLL_MS : REBOOT_POLL_MS };
@@ -125,27 +131,22 @@ async function awaitTurn(
   }
 }
 
-/** Reads the node's kernels, storages and network interfaces, for comparison after the reboot. */
-async function readBaseline(
+/** Returns the node's entry with its present kernels, and without what its last reboot has left there. */
+async function withKernelsBefore(
   { proxmox, signal, record }: MaintenanceContext,
-  { node, inventory }: RebootRequest,
-) {
+  node: MaintainedNode,
+): Promise<MaintainedNode> {
   const { onlyIf = 'KernelOutdated' } = record.object.spec;
   const reading = proxmox.readKernels(node.name, signal);
   // The kernel versions are required only if the reboot is for a new kernel.
   const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeResponds(reading);
-  const interfaces = (await proxmox.readInterfaces(node.name, signal)).present
-    .filter((each) => each.length <= MAINTENANCE_LIMITS['reboot.interfaces[]'])
-    .slice(0, MAINTENANCE_LIMITS['reboot.interfaces']);
-  const storages = inventory.cluster.storages
-    .filter(({ nodes }) => nodes.includes(node.name))
-    .map(({ name }) => name)
-    .slice(0, MAINTENANCE_LIMITS['reboot.storages']);
-  const { kernelBefore: _, kernelInstalled: __, kernelAfter: ___, ...entry } = node;
-  return {
-    entry: { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) },
-    devices: { storages, ...(interfaces.length > 0 && { interfaces }) },
-  };
+  const {
+    kernelBefore: _,
+    kernelInstalled: __,
+    kernelAfter: ___,
+    ...entry
+  } = withoutWatch(withoutDefect(node));
+  return { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) };
 }
 
 /** Sends the reboot request at most once. Returns the reason if it was not sent. */
@@ -188,8 +189,12 @@ async function send(
   });
   switch (response.kind) {
     case 'Accepted': {
-      const what = describeReboot(name, shutDown, inventory.cluster);
-      announce.reached(name, 'Rebooting', lockTime === undefined ? `${what} ${WITHOUT_LOCK}` : what);
+      const sentences = [
+        describeReboot(name, shutDown, inventory.cluster),
+        ...request.networkNotes,
+        lockTime === undefined && WITHOUT_LOCK,
+      ];
+      announce.reached(name, 'Rebooting', present(sentences).join(' '));
       return undefined;
     }
     case 'Refused':
@@ -222,6 +227,7 @@ async function send(
  * - the inventory was read after the intent was recorded, and the cluster has quorum;
  * - the node still needs the reboot and is still drained;
  * - nothing blocks the shutdown, such as a risk to quorum, Ceph or Kubernetes;
+ * - the boot activates no network change that has not been named;
  * - only the guests in `status.reboot.guests` are shut down;
  * - the Kubernetes nodes among those guests are still cordoned and empty.
  */
@@ -249,6 +255,7 @@ async function preflight(
   const step = nextStep(node, facts, context.clock.now());
   if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
+  if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changed;
   return (await drainKubernetesNodes(context, facts.targets))?.why;
 }
 

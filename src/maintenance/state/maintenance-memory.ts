@@ -52,6 +52,8 @@ export interface MaintenanceMemory {
   leaving?: readonly LeavingGuest[];
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
+  /** The names that the bridges of the drained node may have, until a node boots. */
+  bridgeNames?: { readonly node: string; readonly names: readonly string[] } | undefined;
   /** The cached kernel versions by node. Reading them is slow, because Proxmox scans all packages. */
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }

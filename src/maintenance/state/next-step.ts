@@ -23,7 +23,7 @@ export type NodeStep =
   /** The operator requests the node's reboot. */
   | { readonly kind: 'Reboot' }
   | { readonly kind: 'Fail'; readonly why: WaitReason }
-  /** The maintenance is suspended, or its window closes too soon. Policies may use the node again. */
+  /** The maintenance has to pause (see `PreRebootFacts.pause`). Policies may use the node again. */
   | { readonly kind: 'GiveBack'; readonly why: WaitReason }
   /** The maintenance no longer needs the node. */
   | { readonly kind: 'Release' };
@@ -53,7 +53,7 @@ export interface PreRebootFacts {
   readonly action: MaintenanceAction;
   /** Whether the spec selects the node and the node needs the action. */
   readonly isWanted: boolean;
-  /** Set if the maintenance is suspended, or no window is open for long enough. */
+  /** Set if the maintenance is suspended, no window is open for long enough, or a rebooted node has a defect. */
   readonly pause: WaitReason | undefined;
   /** Set if the node's guests and obstacles could not be read. */
   readonly unreadable: WaitReason | undefined;
@@ -100,6 +100,8 @@ export interface SettlingFacts extends RebootTimes {
    * uptime, and its guests have to start.
    */
   readonly unfinished: readonly string[];
+  /** Messages about what worked on the node before its reboot, and is not known to work again. */
+  readonly losses: readonly string[];
   /** The guests that the reboot shut down, that are still down, and that can start now. */
   readonly toStart: readonly number[];
 }
@@ -231,16 +233,18 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
 }
 
 export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: number): RebootStep {
-  const { missing, unfinished, toStart, rebootTimeoutMs } = facts;
+  const { missing, unfinished, losses, toStart, rebootTimeoutMs } = facts;
   // Allow extra time after the node is back: the minimum uptime, plus a second reboot timeout for its guests
   // to start.
   const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
+  // Losses do not fail the node while guests are starting, because nothing would start the others.
+  const hasOnlyLosses = losses.length > 0 && unfinished.length + toStart.length === 0;
   const late =
-    (missing.length > 0 ? checkRebootTimeout(node, facts, now) : undefined) ??
+    (missing.length > 0 || hasOnlyLosses ? checkRebootTimeout(node, facts, now) : undefined) ??
     (unfinished.length > 0
       ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
       : undefined);
-  const notes = [...missing, ...unfinished];
+  const notes = [...missing, ...unfinished, ...losses];
   if (late) return failure(`${late}: ${notes.join(' ')}`);
   if (toStart.length > 0) return { kind: 'StartGuests', vmids: toStart };
   return notes.length > 0 ? { kind: 'Follow', notes } : { kind: 'Finish' };

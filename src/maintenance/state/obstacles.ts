@@ -16,7 +16,9 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
+import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
+import { assessFitness, nameGuests } from './fitness.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -32,6 +34,9 @@ export interface WaitReason {
 /** What is known about a node apart from its running guests. */
 export interface NodeSurvey {
   readonly impact: ShutdownImpact;
+  readonly fitness: NodeFitness;
+  /** The rebooted nodes that have lost a network, or may have. */
+  readonly degradedNodes: readonly string[];
   /** The nodes that other NodeMaintenances have taken out of service. */
   readonly othersNodes: readonly HeldNode[];
   /**
@@ -70,6 +75,7 @@ export function assessObstacles(facts: RebootPreconditions) {
     { ...impact, kubernetes },
   );
   const [quorum, services] = partition(outageObstacles(outage), ({ reason }) => reason === 'QuorumAtRisk');
+  const fitness = assessFitness(node, facts.fitness, spec);
   const obstacles = [
     obstacle('Forbidden', missingPrivileges(facts)),
     obstacle('ClusterHeld', otherMaintenance(facts)),
@@ -80,10 +86,11 @@ export function assessObstacles(facts: RebootPreconditions) {
     obstacle('NodeUnavailable', recentlyBootedNodes(facts)),
     obstacle('HaBusy', busyHa(facts)),
     ...services,
+    ...fitness.obstacles,
     obstacle('NodeBusy', tasks(facts)),
     obstacle('GuestsLeft', unwantedStarts(facts)),
   ].filter((why) => why !== undefined);
-  return { obstacles, notes: notesOf(facts, outage) };
+  return { obstacles, notes: [...fitness.notes, ...notesOf(facts, outage)] };
 }
 
 /** @param found The message of the obstacle; falsy if it does not apply. */
@@ -195,12 +202,8 @@ function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions) {
   const [first] = wouldStart;
   if (!first || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
   const command = `${first.type === 'qemu' ? 'qm' : 'pct'} set ${first.vmid} --onboot 0`;
-  const message = `The reboot of ${node} would start guests that are stopped: ${nameAll(wouldStart)}. Clear their onboot: \`${command}\`.`;
+  const message = `The reboot of ${node} would start guests that are stopped: ${nameGuests(wouldStart)}. Clear their onboot: \`${command}\`.`;
   return { message, stalled: true };
-}
-
-function nameAll(guests: readonly Guest[]): string {
-  return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
 }
 
 function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): readonly string[] {
@@ -210,7 +213,7 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
   const [first] = inErrorState;
   return present([
     wouldStart.length > 0 &&
-      `The reboot of ${node} starts guests that are stopped now: ${nameAll(wouldStart)}.`,
+      `The reboot of ${node} starts guests that are stopped now: ${nameGuests(wouldStart)}.`,
     off.length > 0 && `May be off: ${abbreviateList(off.map(({ name }) => name))}.`,
     ...outage.notes.map(describeFinding),
     first &&

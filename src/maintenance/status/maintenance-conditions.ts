@@ -3,15 +3,16 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { needsPerson } from '../../api/remedies.ts';
-import { RETRY_NODES } from '../../api/resource.ts';
 import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { startCommand } from '../state/foreign-lock.ts';
+import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
+import { retryCommand } from '../state/retry-command.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
@@ -33,7 +34,10 @@ export function summarizeStatus(
   const [off, listed] = partition(status.nodes ?? [], isSkippedAsOffline);
   // Skipped nodes do not count, nor do finished ones that the spec no longer selects.
   const nodes = listed.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
-  const stalled = whyFailed(metadata, status, why) ?? (why?.stalled ? why : undefined);
+  const stalled =
+    whyFailed(metadata, status, why) ??
+    whyDefective({ spec, metadata, status }) ??
+    (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
   const done = nodes.filter(({ state }) => state === finalState).length;
   const message = `${done} of ${nodes.length} nodes are done.`;
@@ -68,11 +72,15 @@ function whyFailed(
   const failed = nodeIn(status, 'Failed');
   if (!failed) return undefined;
   const retry = `No other node starts until it has recovered. To retry now: \`${retryCommand(metadata)}\`.`;
+  const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
   const sentences = [
     asSentence(failed.message ?? failed.name),
     howToStart(status.reboot),
+    hasBooted && describeKernels(failed),
     why?.message,
     retry,
+    hasBooted &&
+      'To go on without a lost storage, network or Ceph daemon, name the node in spec.nodesThatMayBeDegraded.',
   ];
   return { reason: 'NodeFailed', message: present(sentences).join(' ') };
 }
@@ -81,10 +89,6 @@ function whyFailed(
 export function howToStart(reboot: NodeMaintenanceStatus['reboot']): string | undefined {
   if (!reboot?.guests?.length) return undefined;
   return `To start the guests of ${reboot.node} by hand: ${startCommand(reboot.node, reboot.guests)}.`;
-}
-
-export function retryCommand({ namespace, name }: StoredMaintenance['metadata']): string {
-  return `kubectl annotate --overwrite -n ${namespace} nmaint ${name} ${RETRY_NODES}="$(date)"`;
 }
 
 function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedNode): string {

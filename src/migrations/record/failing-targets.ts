@@ -72,6 +72,11 @@ export function stillFailing(
   });
 }
 
+/** Whether so many migrations to the node have failed in a row that the node is the likely cause. */
+export function isFailingRepeatedly({ failures }: Pick<FailingTarget, 'failures'>): boolean {
+  return failures >= FAILURE_THRESHOLD;
+}
+
 /** Returns the cluster with `closedReason` set on the failing nodes that must be avoided. */
 export function withFailingTargets(
   cluster: Cluster,
@@ -110,7 +115,7 @@ function avoidanceReason(
   if (downGuest !== undefined) {
     return `receives no guests until one starts there, because guest ${downGuest} is down after its migration; once you have repaired the cause, you can also ${retryNodes}`;
   }
-  if (failures < FAILURE_THRESHOLD) return undefined;
+  if (!isFailingRepeatedly({ failures })) return undefined;
   const backoffMs = exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
   const end = Date.parse(since) + backoffMs;
   return end > proxmoxTime

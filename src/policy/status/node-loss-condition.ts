@@ -19,6 +19,7 @@ const STATUSES = { Yes: 'True', No: 'False', Unknown: 'Unknown' } as const;
 const REASONS: Readonly<Record<NonNullable<NodeLoss['cause']>, Reason>> = {
   Quorum: 'QuorumAtRisk',
   Ceph: 'CephUnhealthy',
+  Storage: 'GuestsStayDown',
   Placement: 'NoRoomForFailures',
   NoRestart: 'GuestsStayDown',
   Data: 'DataIncomplete',

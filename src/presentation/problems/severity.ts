@@ -37,6 +37,8 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   QuorumAtRisk: 'Warning',
   NodeUnavailable: 'Warning',
   CephUnhealthy: 'Warning',
+  ServesStorage: 'Warning',
+  NodeDegraded: 'Warning',
   TieBroken: 'Warning',
   TokenExpiring: 'Warning',
 
@@ -76,6 +78,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   NodesLeft: 'None',
   HaBusy: 'None',
   NodeBusy: 'None',
+  UpgradeUnfinished: 'None',
 };
 
 const BY_REASON = new Map(Object.entries(SEVERITIES));

@@ -9,6 +9,7 @@ import { type BoundReader, toReading } from '../responses/reader.ts';
 import { readCeph, readCephRevision } from './ceph.ts';
 import { createQDeviceLookup, type QDeviceLookup } from './qdevice-lookup.ts';
 import { readQuorum, readRunningQDevice } from './quorum.ts';
+import { type AddressLookup, cacheAddresses, readServedStorages } from './storage-servers.ts';
 
 /** The node through which Ceph was read, and the result of `readCephRevision` just before the read. */
 interface CephSource {
@@ -19,23 +20,37 @@ interface CephSource {
 type FactsWithSource = Awaited<ReturnType<typeof readAll>>;
 
 /**
- * Reads the quorum votes, the Ceph state and our permissions. The failover check needs these facts to predict
+ * Reads the quorum votes, the Ceph state, the storages that nodes serve and our permissions. The failover check needs these facts to predict
  * the effect of a node failure.
  */
 export async function readFailoverFacts(reader: BoundReader, inventory: Inventory): Promise<FailoverFacts> {
   return (await readAll(reader, inventory, createQDeviceLookup())).facts;
 }
 
-async function readAll(reader: BoundReader, inventory: Inventory, qdeviceLookup: QDeviceLookup) {
+async function readAll(
+  reader: BoundReader,
+  inventory: Inventory,
+  qdeviceLookup: QDeviceLookup,
+  addressLookup?: AddressLookup,
+) {
   const { nodes } = inventory.cluster;
   const members = nodes.map(({ name, availability }) => ({ name, isOnline: availability !== 'Offline' }));
-  const [quorum, { ceph, cephSource }, privileges] = await Promise.all([
+  const [quorum, { ceph, cephSource }, privileges, servedStorages] = await Promise.all([
     toReading(readQuorum(reader, members, inventory, qdeviceLookup)),
     findCeph(reader, nodes),
     toReading(readPermissions(reader)),
+    readServedStorages(
+      reader,
+      inventory,
+      members.map(({ name }) => name),
+      addressLookup,
+    ),
   ]);
   const seesAll = privileges.kind === 'Read' && seesAllGuests(privileges.value);
-  return { facts: { quorum, ceph, seesAllGuests: seesAll }, cephSource };
+  return {
+    facts: { quorum, ceph, seesAllGuests: seesAll, ...(servedStorages.length > 0 && { servedStorages }) },
+    cephSource,
+  };
 }
 
 /** `findCeph` gives up after this many nodes have failed, because every request times out if Ceph is down. */
@@ -77,6 +92,7 @@ const MAX_AGE_MS = 900_000;
  * Ceph can fail at any time, so every cache hit checks them again, with one request each.
  */
 export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
+  const addresses = cacheAddresses();
   let cached: (FactsWithSource & { readonly key: string; readonly time: number }) | undefined;
   return async (reader: BoundReader, inventory: Inventory, isFresh: boolean) => {
     const { cluster, quorate, proxmoxTime } = inventory;
@@ -88,7 +104,7 @@ export function cacheFailoverFacts(qdeviceLookup: QDeviceLookup) {
     const isUsable = !isFresh && quorate && last?.key === key && isRecent(last.time, proxmoxTime, MAX_AGE_MS);
     if (isUsable && (await isUnchanged(reader, last))) return last.facts;
     cached = undefined;
-    const found = await readAll(reader, inventory, qdeviceLookup);
+    const found = await readAll(reader, inventory, qdeviceLookup, addresses(proxmoxTime, isFresh));
     if (isCacheable(found.facts)) cached = { ...found, key, time: proxmoxTime };
     return found.facts;
   };
@@ -108,8 +124,9 @@ async function isUnchanged(
   return current.kind === 'Read' && isDeepStrictEqual(current.value, [qdevice, cephSource?.revision]);
 }
 
-function isCacheable({ quorum, ceph }: FailoverFacts): boolean {
+function isCacheable({ quorum, ceph, servedStorages = [] }: FailoverFacts): boolean {
   return (
+    servedStorages.every(({ storages }) => storages.kind === 'Read') &&
     quorum.kind === 'Read' &&
     !quorum.value.isLost &&
     quorum.value.qdevice?.isConnected !== false &&

@@ -2,6 +2,9 @@ import { missingPowerPrivileges, readPermissions } from '../access/missing-privi
 import type { ProxmoxClient } from '../client/client.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import { bind } from '../responses/reader.ts';
+import { hasFailedToStart } from '../tasks/failed-start.ts';
+import { type FitnessQuestion, readFitness } from './node-fitness.ts';
+import { readActiveBridges, readBridgeNames, readCephDaemons, readZoneStates } from './node-services.ts';
 import type { QDeviceLookup } from './qdevice-lookup.ts';
 import { isShuttingDown, readInterfaces, readKernels, readUptime, rebootNode } from './reboot.ts';
 import {
@@ -33,8 +36,17 @@ export function createNodePower(client: ProxmoxClient, qdeviceLookup: QDeviceLoo
     readKernels: (node: string, signal: AbortSignal) => readKernels(readerOf(signal), node),
     readShutdownImpact: (node: string, signal: AbortSignal, options?: ImpactOptions) =>
       readShutdownImpact(readerOf(signal), node, qdeviceLookup, options),
+    readFitness: (question: FitnessQuestion, signal: AbortSignal) => readFitness(readerOf(signal), question),
     readUptime: (node: string, signal: AbortSignal) => readUptime(readerOf(signal), node),
     readInterfaces: (node: string, signal: AbortSignal) => readInterfaces(readerOf(signal), node),
+    readBridgeNames: (node: string, guests: readonly GuestOnNode[], signal: AbortSignal) =>
+      readBridgeNames(readerOf(signal), node, guests),
+    readActiveBridges: (node: string, names: readonly string[], signal: AbortSignal) =>
+      readActiveBridges(readerOf(signal), node, names),
+    readZoneStates: (node: string, signal: AbortSignal) => readZoneStates(readerOf(signal), node),
+    readCephDaemons: (node: string, nodes: readonly string[], signal: AbortSignal) =>
+      readCephDaemons(readerOf(signal), node, nodes),
+    hasFailedToStart: (guest: GuestOnNode, signal: AbortSignal) => hasFailedToStart(readerOf(signal), guest),
     isShuttingDown: (node: string, since: number, signal: AbortSignal) =>
       isShuttingDown(readerOf(signal), node, since),
     rebootNode: (node: string, signal: AbortSignal, maySend: () => boolean) =>

@@ -1,3 +1,4 @@
+import { unique } from '../../lib/collections.ts';
 import {
   type ProxmoxClient,
   toWriteResult,
@@ -7,7 +8,7 @@ import {
 import { compareVersions, isSet } from '../responses/lenient.ts';
 import { readNodeStatus } from '../responses/node-status.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
-import { anyOf, FLAG, list, object, text } from '../responses/schema.ts';
+import { ANYTHING, anyOf, FLAG, list, object, text } from '../responses/schema.ts';
 import { readNodeTasks } from '../tasks/tasks.ts';
 
 /** Requests a node reboot, which has no task (docs/development/proxmox-api.md §14.1). */
@@ -60,13 +61,24 @@ export interface NodeKernels {
 }
 
 /** GET /nodes/{node}/apt/versions (docs/development/proxmox-api.md §14.4). */
-const packages = list(object({ Package: text({ maxLength: 256 }) }, { CurrentState: text() }));
+const packages = list(object({ Package: text({ maxLength: 256 }) }, { CurrentState: ANYTHING }));
 
 /**
  * Matches kernel packages such as `proxmox-kernel-6.17.2-1-pve-signed` and `pve-kernel-5.15.158-2-pve`, but
  * not meta packages.
  */
 const KERNEL_PACKAGE = /^(?:proxmox|pve)-kernel-(\d+\.\d+\.\d+-[\w.-]*pve)(?:-signed)?$/;
+
+/** The states in which dpkg has nothing left to do for a package. */
+const SETTLED_STATES: readonly unknown[] = ['Installed', 'NotInstalled', 'ConfigFiles', undefined];
+
+/** Returns the packages that are in the middle of an installation. Proxmox lists only its important ones. */
+export async function readUnfinishedPackages(reader: BoundReader, node: string): Promise<readonly string[]> {
+  const { data } = await reader.read(packages, apiPath('nodes', node, 'apt', 'versions'));
+  return unique(
+    data.filter(({ CurrentState }) => !SETTLED_STATES.includes(CurrentState)).map(({ Package }) => Package),
+  );
+}
 
 export async function readKernels(reader: BoundReader, node: string): Promise<NodeKernels> {
   const [status, versions] = await Promise.all([

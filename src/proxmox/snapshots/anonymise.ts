@@ -1,21 +1,24 @@
 import { compareNames } from '../../balancing/model/order.ts';
 import { parseProxlbTag, pinnedNodes } from '../../balancing/rules/proxlb-tags.ts';
 import { getOrCreate } from '../../lib/collections.ts';
+import { fieldsOf } from '../../lib/fields.ts';
+import { hostKey, USUAL_BRIDGES } from '../nodes/storage-servers.ts';
 import { apiPath } from '../responses/reader.ts';
 import { anonymousChanges } from './network-scrubbers.ts';
 import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
-import type { RecordedError, Snapshot } from './snapshot.ts';
+import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } from './snapshot.ts';
 
 /** Returns the pairs of original and replacement names, sorted. */
 export type Replacements = (kind: NameKind) => readonly (readonly [string, string])[];
 
 /**
- * Replaces all names, and drops all text that a plan does not need: addresses, comments, certificates and
+ * Replaces all names and addresses, and drops all text that a plan does not need: comments, certificates and
  * users. VMIDs, sizes, loads, CPU models and versions are kept. The result yields the same plan, except for
  * names and error messages.
  */
-export function anonymise(snapshot: Snapshot): { readonly snapshot: Snapshot; readonly names: Replacements } {
+export function anonymise(recorded: Snapshot): { readonly snapshot: Snapshot; readonly names: Replacements } {
+  const snapshot = withHiddenBridges(recorded);
   const known = new Map<NameKind, Set<string>>();
   renamed(snapshot, (kind, name) => {
     if (name !== '') getOrCreate(known, kind, () => new Set()).add(name);
@@ -23,6 +26,7 @@ export function anonymise(snapshot: Snapshot): { readonly snapshot: Snapshot; re
   });
   const replacements = new Map([...known].map(([kind, names]) => [kind, numbered(kind, names)]));
   replacements.set('tag', preserveProxlbTags(replacements.get('tag'), replacements.get('node')));
+  replacements.set('host', preserveNodeNames(replacements.get('host'), replacements.get('node')));
   return {
     snapshot: renamed(snapshot, (kind, name) => replacements.get(kind)?.get(name) ?? ''),
     names: (kind) => [...(replacements.get(kind) ?? [])],
@@ -43,6 +47,31 @@ function preserveProxlbTags(
       return [tag, (parseProxlbTag(tag)?.prefix ?? '') + (nodes.get(pinned) ?? replacement)];
     }),
   );
+}
+
+/**
+ * Adds the bridges that were read by their usual names to their nodes' lists. Once the bridges are renamed, only
+ * the list can tell their addresses.
+ */
+function withHiddenBridges(snapshot: Snapshot): Snapshot {
+  const responses = Object.entries(snapshot.responses).map(([path, data]) => {
+    if (!INTERFACE_LIST.test(path)) return [path, data];
+    const bridges = USUAL_BRIDGES.flatMap((iface) => {
+      const bridge = fieldsOf(snapshot.responses[`${path}/${iface}`]);
+      return (bridge.address ?? bridge.address6) ? [{ ...bridge, iface }] : [];
+    });
+    return [path, joinInterfaces(data, bridges)];
+  });
+  return { ...snapshot, responses: Object.fromEntries(responses) };
+}
+
+/** Gives a storage server that has a node's name the node's new name, so that it is still recognized. */
+function preserveNodeNames(
+  hosts: ReadonlyMap<string, string> = new Map(),
+  nodes: ReadonlyMap<string, string> = new Map(),
+): ReadonlyMap<string, string> {
+  const byKey = new Map([...nodes].map(([name, replacement]) => [hostKey(name), replacement]));
+  return new Map([...hosts].map(([host, replacement]) => [host, byKey.get(host) ?? replacement]));
 }
 
 /**

@@ -2,7 +2,7 @@ import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
 import { reduceReport } from '../nodes/system-report.ts';
 import { matches } from '../responses/schema.ts';
-import { byFixedKey, keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
+import { byFixedKey, hostAddress, keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
 
 const cephName = nameOf('ceph');
 const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
@@ -51,7 +51,10 @@ export const FAILOVER_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
     /^\/access\/permissions$/,
     (held) => (matches(permissions, held) && seesAllGuests(held) ? { '/vms': { 'VM.Audit': 1 } } : {}),
   ],
-  [/^\/cluster\/config\/nodes$/, listOf(record({ ...keep('quorum_votes'), node: nameOf('node') }))],
+  [
+    /^\/cluster\/config\/nodes$/,
+    listOf(record({ ...keep('quorum_votes'), node: nameOf('node') }, [[/^ring\d_addr$/, hostAddress]])),
+  ],
   [/^\/cluster\/config\/qdevice$/, record(keep('State', 'Algorithm'))],
   [/^\/nodes\/[^/]+\/report$/, reduceReport],
   [/^\/cluster\/ceph\/metadata$/, record({ osd: listOf(record({ hostname: host })) })],

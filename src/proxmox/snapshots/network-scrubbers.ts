@@ -1,7 +1,7 @@
 import { parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
 import { cardOptions } from '../guests/networks/network-card.ts';
 import { parseDiffLine, typePrefixOf } from '../guests/networks/network-changes.ts';
-import { keep, listOf, nameOf, type Rename, record, type Scrubber, text } from './scrubber.ts';
+import { hostAddress, keep, listOf, nameOf, type Rename, record, type Scrubber, text } from './scrubber.ts';
 
 /** Keeps numbers and lists of them, such as `9000` or `10 20-29`, and drops any other text. */
 const numbers = text((value) => (/^[\d\s,;-]*$/.test(value) ? value : undefined));
@@ -61,6 +61,8 @@ export function anonymousChanges(lines: readonly string[], rename: Rename): read
 const bridge = record({
   ...keep('type', 'method'),
   active: numbers,
+  address: hostAddress,
+  address6: hostAddress,
   mtu: numbers,
   bridge_vlan_aware: numbers,
   bridge_vids: numbers,
@@ -81,6 +83,9 @@ export const NETWORK_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
       record({ ...keep('type'), zone: nameOf('zone'), bridge: nameOf('net'), tag: numbers, mtu: numbers }),
     ),
   ],
-  [/^\/nodes\/[^/]+\/network$/, listOf(record({ ...keep('type'), iface: nameOf('net') }))],
+  [
+    /^\/nodes\/[^/]+\/network$/,
+    listOf(record({ ...keep('type'), iface: nameOf('net'), address: hostAddress, address6: hostAddress })),
+  ],
   [/^\/nodes\/[^/]+\/network\/[^/]+$/, bridge],
 ];

@@ -6,7 +6,7 @@ import { readInventoryOnce } from '../loads/node-history.ts';
 import { readFailoverFacts } from '../nodes/failover-facts.ts';
 import { reduceReport } from '../nodes/system-report.ts';
 import { bind, type ProxmoxReader } from '../responses/reader.ts';
-import type { RecordedError, Snapshot } from './snapshot.ts';
+import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } from './snapshot.ts';
 
 /**
  * Records every API response that a migration plan may need, including each guest's configuration and
@@ -23,6 +23,7 @@ export async function recordSnapshot(reader: ProxmoxReader, signal: AbortSignal)
         const response = await reader.get(path, query, requestSignal);
         // Keep the first response, because the inventory was built from it.
         responses[path] ??= path.endsWith('/report') ? reduceReport(response.data) : response.data;
+        if (INTERFACE_LIST.test(path)) responses[path] = joinInterfaces(responses[path], response.data);
         if (response.changes) changes[path] ??= response.changes;
         times[path] ??= new Date(response.proxmoxTime).toISOString();
         return response;

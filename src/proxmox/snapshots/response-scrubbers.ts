@@ -8,6 +8,7 @@ import { NETWORK_SCRUBBERS, networkCard } from './network-scrubbers.ts';
 import {
   byFixedKey,
   byName,
+  hostAddress,
   keep,
   listOf,
   nameOf,
@@ -36,7 +37,7 @@ const resource = record({
   storage: nameOf('storage'),
 });
 
-const member = record({ ...keep('type'), name: node });
+const member = record({ ...keep('type'), name: node, ip: hostAddress });
 const clusterEntry = record({ ...keep('type'), name: nameOf('cluster') });
 
 const task = record({
@@ -82,6 +83,16 @@ const nodesWithPriorities = text((value, rename) =>
     return [rename('node', name), ...priority].join(':');
   }),
 );
+
+const storageConfig = record({
+  ...keep('type', 'content'),
+  storage: nameOf('storage'),
+  nodes: nodesWithPriorities,
+  server: hostAddress,
+  server2: hostAddress,
+  portal: hostAddress,
+  base: text((volume, rename) => rename('storage', volume.split(':')[0] ?? '')),
+});
 
 /** Scrubs an HA rule (PVE 9) or an HA group (PVE 8). */
 const haRule = record({
@@ -233,10 +244,7 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   ...FAILOVER_SCRUBBERS,
   ...NETWORK_SCRUBBERS,
   [/^\/version$/, record(keep('version', 'release'))],
-  [
-    /^\/storage$/,
-    listOf(record({ ...keep('type', 'content'), storage: nameOf('storage'), nodes: nodesWithPriorities })),
-  ],
+  [/^\/storage$/, listOf(storageConfig)],
   [/^\/cluster\/resources$/, listOf(resource)],
   [
     /^\/cluster\/status$/,

@@ -1,4 +1,5 @@
 import { isRecord } from '../../lib/fields.ts';
+import { hostKey } from '../nodes/storage-servers.ts';
 
 /** Removes identifying data from part of a response. Returns undefined to drop the part. */
 export type Scrubber = (value: unknown, rename: Rename) => unknown;
@@ -22,6 +23,9 @@ export function text(change: (value: string, rename: Rename) => string | undefin
 export function nameOf(kind: NameKind): Scrubber {
   return text((name, rename) => rename(kind, name));
 }
+
+/** Replaces an address or a host name, so that all spellings of one host get the same replacement. */
+export const hostAddress = text((value, rename) => rename('host', hostKey(value)));
 
 export function listOf(scrub: Scrubber): Scrubber {
   return (value, rename) =>
@@ -78,6 +82,7 @@ export type NameKind =
   | 'volume'
   | 'net'
   | 'subnet'
+  | 'host'
   | 'zone'
   | 'rule'
   | 'ceph'

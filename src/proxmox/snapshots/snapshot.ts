@@ -137,6 +137,7 @@ const DEFAULT_RESPONSES: Readonly<Record<string, unknown>> = {
   '/cluster/replication': [],
   '/cluster/ha/status/manager_status': {},
   '/cluster/options': {},
+  '/storage': [],
 };
 
 /** Optional paths, which only make a plan more accurate. */
@@ -158,4 +159,13 @@ function quorateStatus(resources: unknown): unknown {
     .filter(({ type }) => type === 'node')
     .map(({ node, status }) => ({ type: 'node', name: node, online: status === 'online' ? 1 : 0 }));
   return [{ type: 'cluster', name: 'snapshot', quorate: 1 }, ...nodes];
+}
+
+export const INTERFACE_LIST = /^\/nodes\/[^/]+\/network$/;
+
+/** Joins two lists of a node's interfaces. A snapshot has one response per path, but the query selects the types. */
+export function joinInterfaces(recorded: unknown, added: unknown): unknown {
+  if (!Array.isArray(recorded) || !Array.isArray(added)) return recorded;
+  const names = new Set(recorded.map((entry) => fieldsOf(entry).iface));
+  return [...recorded, ...added.filter((entry) => !names.has(fieldsOf(entry).iface))];
 }

@@ -1,5 +1,6 @@
 import { OperatorError } from '../../../src/lib/errors.ts';
 import type { WriteResult } from '../../../src/proxmox/client/client.ts';
+import { FIT_NODE } from '../../../src/proxmox/nodes/node-fitness.ts';
 import type { NodePower } from '../../../src/proxmox/nodes/node-power.ts';
 import type { NodeKernels } from '../../../src/proxmox/nodes/reboot.ts';
 import { describeLock, type LockResponse } from '../../../src/proxmox/nodes/reboot-lock.ts';
@@ -206,6 +207,15 @@ export function createFakePower(
         ? { present: ['eno1', 'enp3s0np0'], missing: ['enp3s0'] }
         : { present: ['eno1', 'enp3s0'], missing: [] };
     },
+    readFitness: async () => FIT_NODE,
+    readBridgeNames: async () => ['vmbr0'],
+    async readActiveBridges(node, names) {
+      answering(node);
+      return names;
+    },
+    readZoneStates: async () => ({ up: [], down: [] }),
+    readCephDaemons: async () => undefined,
+    hasFailedToStart: async () => false,
     async readUptime(node) {
       answering(node);
       return { uptimeSeconds: power.uptimeSeconds(node), proxmoxTime: now() };

@@ -312,6 +312,12 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
     readShutdownImpact: (node, signal) =>
       onNode('readShutdownImpact', [node, signal], power.readShutdownImpact),
     readInterfaces: (...call) => onNode('readInterfaces', call, power.readInterfaces),
+    readFitness: power.readFitness,
+    readBridgeNames: power.readBridgeNames,
+    readActiveBridges: power.readActiveBridges,
+    readZoneStates: power.readZoneStates,
+    readCephDaemons: power.readCephDaemons,
+    hasFailedToStart: power.hasFailedToStart,
     readUptime: (...call) => onNode('readUptime', call, power.readUptime),
     async isShuttingDown(node, since, signal) {
       await called('isShuttingDown', signal, node);

@@ -288,6 +288,31 @@ spec:
                     type: string
                     minLength: 1
                     maxLength: 63
+                nodesThatMayBeDegraded:
+                  description: >-
+                    Names or patterns of nodes that may be worse after their reboot than before. The maintenance
+                    goes on although such a node lacks a storage, a network or a Ceph daemon, resets itself, or
+                    fails to start guests.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A node name or pattern.
+                    type: string
+                    minLength: 1
+                    maxLength: 63
+                storagesThatMayBeOff:
+                  description: >-
+                    Names or patterns of storages that may go down with the node that serves them. Guests that
+                    use such a storage hang or fail during that node's reboot.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A storage name or pattern.
+                    type: string
+                    minLength: 1
+                    maxLength: 128
                 ignoredCephWarnings:
                   description: >-
                     Ceph health checks that do not block reboots, such as `SLOW_OPS`. Missing replicas always
@@ -554,6 +579,43 @@ spec:
                           The newest installed kernel at the reboot. The node does not reboot for it again.
                         type: string
                         maxLength: 64
+                      watchTime:
+                        description: >-
+                          From when on a reset or a failed migration counts as a new defect, by Proxmox's
+                          clock. Present from the node's boot until the maintenance is complete.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      defect:
+                        description: >-
+                          What has gone wrong on the node since its reboot. No other node starts until the
+                          `pve-cslb.io/retry-nodes` annotation clears it, or `spec.nodesThatMayBeDegraded`
+                          accepts it.
+                        type: object
+                        required: [kind, time]
+                        properties:
+                          kind:
+                            description: >-
+                              Reset means that the node booted without shutting down. StartsFail means that a
+                              migrating guest did not start there, and MigrationsFail that several migrations
+                              to it failed. These two also end once a guest starts on the node.
+                            type: string
+                            enum: [Reset, StartsFail, MigrationsFail]
+                          time:
+                            description: When the defect showed, by Proxmox's clock.
+                            type: string
+                            format: date-time
+                            maxLength: 20
+                          vmid:
+                            description: The guest that did not start.
+                            type: integer
+                            minimum: 100
+                            maximum: 999999999
+                      isDegraded:
+                        description: >-
+                          True if the node returned without a network or a Ceph daemon, and
+                          `spec.nodesThatMayBeDegraded` accepted that.
+                        type: boolean
                 preview:
                   description: What the maintenance will do to the nodes that wait, even while it is suspended.
                   type: object
@@ -780,6 +842,33 @@ spec:
                         description: The name of a network interface.
                         type: string
                         maxLength: 32
+                    bridges:
+                      description: The bridges that must be active again after the reboot.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a bridge.
+                        type: string
+                        maxLength: 32
+                    zones:
+                      description: The SDN zones that must be available again after the reboot.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a zone.
+                        type: string
+                        maxLength: 16
+                    cephDaemons:
+                      description: The Ceph daemons that must run again after the reboot.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a daemon, such as `osd.3`.
+                        type: string
+                        maxLength: 72
                     guests:
                       description: >-
                         The VMIDs of guests that the reboot shuts down. The operator starts them afterwards,

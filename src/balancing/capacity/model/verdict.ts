@@ -63,8 +63,11 @@ export interface RestartObstacle {
 
 export interface WaitingGuest {
   readonly guest: Guest;
-  /** Why the guest stays down. `KeptApart` means that an anti-affinity rule forbids every remaining node. */
-  readonly why: BoundBy | 'KeptApart';
+  /**
+   * Why the guest stays down. `KeptApart` means that an anti-affinity rule forbids every remaining node, and
+   * `LostStorage` that a lost node serves the guest's storage.
+   */
+  readonly why: BoundBy | 'KeptApart' | 'LostStorage';
 }
 
 /** The complete result of the failover check for one failure scenario. */

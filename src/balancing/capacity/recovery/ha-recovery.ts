@@ -57,11 +57,7 @@ export function recoverByHa(
   /** Returns the nodes that HA considers for the guest, or undefined if it considers all of them. */
   function candidatesFor({ vmid }: Guest, tried: readonly string[]): ReadonlySet<string> | undefined {
     if (tried.length === 0 && index.rulesOf(vmid).length === 0) return undefined;
-    const taken = new Set(index.apartFrom(vmid).map(placeOf));
-    const free = preferredNodes(vmid, online, index).filter((node) => !taken.has(node));
-    return new Set(
-      preferPartnerNode(free, index.partnersOf(vmid).map(placeOf)).filter((node) => !tried.includes(node)),
-    );
+    return new Set(haCandidates(vmid, online, placeOf, index).filter((node) => !tried.includes(node)));
   }
 
   const attempts = services.map((guest): { guest: Guest; tried: readonly string[] } => ({
@@ -132,6 +128,22 @@ function explainNoNode(
       ? `add ${spare} to the ${affinity}, with its highest priority`
       : `remove ${spare} from the ${affinity}`;
   return { kind: 'Stranded', obstacle: { why: `its ${affinity} leaves HA no node`, remedy } };
+}
+
+/**
+ * Returns the nodes among which HA's scheduler chooses for a guest, according to HA's rules.
+ *
+ * @param placeOf Returns the node on which another guest runs at that time.
+ */
+export function haCandidates(
+  vmid: number,
+  online: ReadonlySet<string>,
+  placeOf: (vmid: number) => string | undefined,
+  index: ClusterIndex,
+): readonly string[] {
+  const taken = new Set(index.apartFrom(vmid).map(placeOf));
+  const free = preferredNodes(vmid, online, index).filter((node) => !taken.has(node));
+  return preferPartnerNode(free, index.partnersOf(vmid).map(placeOf));
 }
 
 /** Returns the online nodes with the highest priority in the guest's node affinity. */

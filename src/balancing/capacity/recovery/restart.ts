@@ -35,7 +35,7 @@ export function localDependency(
  * Returns the volumes that a guest needs to start. Unused and snapshot-only disks are not needed, and Proxmox
  * regenerates a cloud-init disk.
  */
-function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] {
+export function neededVolumes(volumes: readonly GuestVolume[]): readonly GuestVolume[] {
   return volumes.filter((volume) => volume.kind !== 'CloudInit' && isInUse(volume));
 }
 

@@ -61,7 +61,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     sets: { haGuestsThatCannotMove: 'Shutdown' },
     consent: 'shut-down-ha-guests',
     noun: 'HA guest',
-    cost: 'down while the node reboots, until HA starts them again',
+    cost: 'down while the node reboots, until HA starts them again; HA kills any that takes over 60 seconds to shut down',
     affects: ({ outcome, via }) => outcome === 'Shutdown' && via === 'HA',
   },
 };

@@ -215,7 +215,11 @@ function judge(kind: BlockKind, situation: Situation) {
   });
   const index = indexCluster(model, optimize(situation.settings));
   const { nature, block } = mobilityOf(subject, index, { kind: 'Now', nodesThatMayBeOff: [] });
-  const fate = fateOf(subject, { block: kind, reason: '' }, { spec: SPEC, haOnReboot: 'Freeze', index });
+  const fate = fateOf(
+    subject,
+    { block: kind, reason: '' },
+    { spec: SPEC, haOnReboot: 'Freeze', index, degradedNodes: [] },
+  );
   return { block, nature, fate: fate.kind };
 }
 

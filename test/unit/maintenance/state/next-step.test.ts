@@ -120,7 +120,7 @@ describe('the next step of a node whose reboot was asked for', () => {
   const settle = (hours: number, facts: Partial<SettlingFacts> = {}, operatorHours = hours) => {
     const time = new Date(NOW - operatorHours * HOUR).toISOString();
     const settling: SettlingFacts = {
-      ...{ missing: [], unfinished: [], toStart: [] },
+      ...{ missing: [], unfinished: [], losses: [], toStart: [] },
       sinceRequestMs: hours * HOUR,
       rebootTimeoutMs: 2 * HOUR,
       ...facts,

@@ -1,0 +1,57 @@
+import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
+import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
+import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
+
+/** Decides what broken targets mean for a drain. */
+
+/**
+ * Returns a node that could take the guest if the maintenance's reboot had not made the node worse. Such a guest
+ * is never shut down: the next reboot would break its own node too, and the guest would not start again.
+ */
+export function lostTarget(
+  { kubernetesNode: _, ...guest }: Guest,
+  index: ClusterIndex,
+  degradedNodes: readonly string[],
+): string | undefined {
+  if (degradedNodes.length === 0 || guestBlock(guest, index) !== undefined) return undefined;
+  return degradedNodes.find((name) => {
+    const node = index.node(name);
+    if (name === guest.node || node?.availability !== 'Online') return false;
+    const block = ownTargetBlock(guest, node, index);
+    return block ? block.kind === 'NetworkMissing' : node.closedReason !== undefined;
+  });
+}
+
+/**
+ * Returns the targets to which the plan repeats a failed migration, and to which none has succeeded since. The
+ * backoffs of a guest and of a target end at about the same time, and the target is then still the emptiest node.
+ */
+export function repeatedTargets(
+  { migrations }: Plan,
+  { history = [], failingTargets = [] }: MigrationRecord,
+): readonly string[] {
+  const targets = targetsOf(migrations);
+  return failingTargets
+    .map(({ node }) => node)
+    .filter((node) =>
+      history.some(
+        ({ vmid, target, outcome }) => outcome === 'Failed' && target === node && targets.get(vmid) === node,
+      ),
+    );
+}
+
+export function withClosedNodes(cluster: Cluster, names: readonly string[]): Cluster {
+  const nodes = cluster.nodes.map((node) =>
+    names.includes(node.name) ? { ...node, closedReason: 'has failed to receive a guest' } : node,
+  );
+  return { ...cluster, nodes };
+}
+
+/** Whether `plan` moves every guest that `other` moves. */
+export function movesAsMany(plan: Plan, other: Plan): boolean {
+  const targets = targetsOf(plan.migrations);
+  return [...targetsOf(other.migrations).keys()].every((vmid) => targets.has(vmid));
+}

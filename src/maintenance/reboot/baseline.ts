@@ -1,0 +1,130 @@
+import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { descending } from '../../lib/collections.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { toReading } from '../../proxmox/responses/reader.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+
+/**
+ * Records what works on a node before its reboot, and compares the node with that record afterwards. What a new
+ * kernel breaks on one node, it would break on all of them.
+ */
+
+type Baseline = Pick<RebootIntent, 'storages' | 'interfaces' | 'bridges' | 'zones' | 'cephDaemons'>;
+
+/** How many guests are read for the names of their bridges. */
+const MAX_GUESTS = 256;
+
+/** Reads what has to work again after the node's reboot. Throws if a part of that cannot be read. */
+export async function readBaseline(
+  context: MaintenanceContext,
+  node: string,
+  cluster: Cluster,
+): Promise<Baseline> {
+  const { proxmox, signal } = context;
+  const [physical, active, sdn, ceph] = await Promise.all([
+    proxmox.readInterfaces(node, signal),
+    bridgeNames(context, node, cluster).then((names) => proxmox.readActiveBridges(node, names, signal)),
+    proxmox.readZoneStates(node, signal),
+    proxmox.readCephDaemons(node, nodeNames(cluster), signal),
+  ]);
+  const interfaces = fitting(physical.present, 'interfaces');
+  const bridges = fitting(active, 'bridges');
+  const zones = fitting(sdn.up, 'zones');
+  const cephDaemons = fitting(ceph?.up ?? [], 'cephDaemons');
+  return {
+    storages: cluster.storages
+      .filter(({ nodes }) => nodes.includes(node))
+      .map(({ name }) => name)
+      .slice(0, LIMITS['reboot.storages']),
+    ...(interfaces.length > 0 && { interfaces }),
+    ...(bridges.length > 0 && { bridges }),
+    ...(zones.length > 0 && { zones }),
+    ...(cephDaemons.length > 0 && { cephDaemons }),
+  };
+}
+
+function fitting(names: readonly string[], field: Exclude<keyof Baseline, 'storages'>): readonly string[] {
+  return names
+    .filter(({ length }) => length <= LIMITS[`reboot.${field}[]`])
+    .slice(0, LIMITS[`reboot.${field}`]);
+}
+
+function nodeNames({ nodes }: Cluster): readonly string[] {
+  return nodes.map(({ name }) => name);
+}
+
+/** The names are read once per drain, because a node may wait many reconciles for its time slot. */
+async function bridgeNames(
+  { proxmox, signal, memory, record }: MaintenanceContext,
+  node: string,
+  { guests }: Cluster,
+): Promise<readonly string[]> {
+  if (memory.bridgeNames?.node === node) return memory.bridgeNames.names;
+  const moved = (record.status.history ?? []).filter(({ source }) => source === node).map(({ vmid }) => vmid);
+  const sample = guests
+    .filter(({ status }) => status !== 'stopped' && status !== 'unknown')
+    .sort(descending((guest) => Number(guest.node === node || moved.includes(guest.vmid))))
+    .slice(0, MAX_GUESTS);
+  const names = await proxmox.readBridgeNames(node, sample, signal);
+  memory.bridgeNames = { node, names };
+  return names;
+}
+
+/** Returns a message for each part of the baseline, apart from storages, that is not known to work again. */
+export async function readLosses(
+  { proxmox, signal }: MaintenanceContext,
+  { node, interfaces = [], bridges = [], zones = [], cephDaemons = [] }: RebootIntent,
+  cluster: Cluster,
+): Promise<readonly string[]> {
+  const checks: readonly LossCheck[] = [
+    {
+      subject: 'network interfaces',
+      before: interfaces,
+      readDown: async () => (await proxmox.readInterfaces(node, signal)).missing,
+      describe: (lost) =>
+        `${node} has no network interface ${lost} any more. Its new kernel may have renamed it: compare \`ip link\` with /etc/network/interfaces.`,
+    },
+    {
+      subject: 'bridges',
+      before: bridges,
+      async readDown() {
+        const active = await proxmox.readActiveBridges(node, bridges, signal);
+        return bridges.filter((name) => !active.includes(name));
+      },
+      describe: (lost) => `Bridges are not active on ${node}: ${lost}. Run \`ifreload -a\` there.`,
+    },
+    {
+      subject: 'SDN zones',
+      before: zones,
+      readDown: async () => (await proxmox.readZoneStates(node, signal)).down,
+      describe: (lost) => `SDN zones are not available on ${node}: ${lost}. Run \`ifreload -a\` there.`,
+    },
+    {
+      subject: 'Ceph daemons',
+      before: cephDaemons,
+      readDown: async () =>
+        (await proxmox.readCephDaemons(node, nodeNames(cluster), signal))?.down ?? cephDaemons,
+      describe: (lost) =>
+        `Ceph daemons do not run on ${node} any more: ${lost}. See \`journalctl -b -u 'ceph*'\` there.`,
+    },
+  ];
+  return present(await Promise.all(checks.map((check) => readLoss(node, check))));
+}
+
+interface LossCheck {
+  readonly subject: string;
+  /** The names that worked before the reboot. */
+  readonly before: readonly string[];
+  readDown(): Promise<readonly string[]>;
+  describe(lost: string): string;
+}
+
+async function readLoss(node: string, { subject, before, readDown, describe }: LossCheck) {
+  if (before.length === 0) return undefined;
+  const down = await toReading(readDown());
+  if (down.kind === 'Unreadable') return `The ${subject} of ${node} could not be read: ${down.detail}.`;
+  const lost = before.filter((name) => down.value.includes(name));
+  return lost.length > 0 && describe(abbreviateList(lost));
+}

@@ -1,0 +1,100 @@
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { historyOf } from '../../migrations/plan/planning-input.ts';
+import { isFailingRepeatedly } from '../../migrations/record/failing-targets.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type Defect, withoutDefect } from '../state/node-defects.ts';
+import { withNode } from '../state/node-entries.ts';
+
+const PROVEN_UPTIME_SECONDS = 90;
+/** How far a guest's statistics may lag behind, which makes its start look later than it was. */
+const MAX_STATS_AGE_MS = 30_000;
+
+/**
+ * Looks for defects of the nodes that the maintenance has rebooted, and stores them in `status.nodes`. A healthy
+ * node costs no request. All times are on Proxmox's clock.
+ */
+export async function watchRebootedNodes(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+  for (const node of context.record.status.nodes ?? []) {
+    const changed = await watchNode(context, node, inventory);
+    if (changed) await context.record.store((status) => withNode(status, changed));
+  }
+}
+
+/** Returns the node's new entry, or undefined if nothing has changed. */
+async function watchNode(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  inventory: Inventory,
+): Promise<MaintainedNode | undefined> {
+  const { name, watchTime, defect } = node;
+  if (watchTime === undefined) return undefined;
+  const since = Date.parse(watchTime);
+  const boot = await ifNodeResponds(readNewBoot(context, name, since, inventory));
+  if (boot) {
+    const time = formatTime(boot.seenTime);
+    return { ...node, watchTime: time, ...(!boot.isOrderly && { defect: { kind: 'Reset', time } }) };
+  }
+  const failure = await ifNodeResponds(readNewFailure(context, name, since));
+  // A reset stays the defect, because a guest's start does not end it.
+  if (failure)
+    return { ...node, watchTime: failure.time, defect: defect?.kind === 'Reset' ? defect : failure };
+  if (defect === undefined || defect.kind === 'Reset') return undefined;
+  return hasGuestStartedSince(name, Date.parse(defect.time), inventory) ? withoutDefect(node) : undefined;
+}
+
+/** Whether a guest has started or arrived on the node, and has run for long enough to prove a repair. */
+function hasGuestStartedSince(name: string, time: number, { cluster, proxmoxTime }: Inventory): boolean {
+  return cluster.guests.some(
+    ({ node, status, uptimeSeconds }) =>
+      node === name &&
+      status === 'running' &&
+      uptimeSeconds >= PROVEN_UPTIME_SECONDS &&
+      proxmoxTime - uptimeSeconds * 1_000 > time + MAX_STATS_AGE_MS,
+  );
+}
+
+/** Checks whether the node has booted again. An orderly reboot, such as an admin's, leaves a `stopall` task. */
+async function readNewBoot(
+  { proxmox, signal }: MaintenanceContext,
+  name: string,
+  since: number,
+  inventory: Inventory,
+) {
+  const isNew = (uptimeSeconds: number, proxmoxTime: number) =>
+    uptimeSeconds > 0 && proxmoxTime - uptimeSeconds * 1_000 > since + MAX_NODE_CLOCK_SKEW_MS;
+  const listed = inventory.cluster.nodes.find((node) => node.name === name);
+  if (!listed || listed.availability === 'Offline') return undefined;
+  if (!isNew(listed.uptimeSeconds, inventory.proxmoxTime)) return undefined;
+  // The cluster's statistics may be stale, which looks like a later boot.
+  const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(name, signal);
+  if (!isNew(uptimeSeconds, proxmoxTime)) return undefined;
+  return { seenTime: proxmoxTime, isOrderly: await proxmox.isShuttingDown(name, since, signal) };
+}
+
+/**
+ * Checks whether migrations to the node have failed, with none succeeding afterwards. One failure counts only if
+ * the guest did not start there, because any other cause is more likely the guest's.
+ */
+async function readNewFailure(
+  { proxmox, signal, migrations }: MaintenanceContext,
+  name: string,
+  since: number,
+): Promise<Defect | undefined> {
+  const { status } = migrations.record;
+  const failing = historyOf(status, migrations.others()).failingTargets.find(
+    (target) => target.node === name && Date.parse(target.since) > since,
+  );
+  if (!failing) return undefined;
+  const time = failing.since;
+  const last = status.history?.find(({ target, endTime }) => target === name && endTime === time);
+  if (
+    last &&
+    (await proxmox.hasFailedToStart({ vmid: last.vmid, type: last.type, node: last.source }, signal))
+  )
+    return { kind: 'StartsFail', time, vmid: last.vmid };
+  return isFailingRepeatedly(failing) ? { kind: 'MigrationsFail', time } : undefined;
+}

@@ -1,0 +1,92 @@
+import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import { type MaintenanceAction, rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { serviceId } from '../../balancing/model/high-availability.ts';
+import { partition } from '../../lib/collections.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { FitnessQuestion, NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
+
+/** An obstacle that lies in the node itself. It has the shape of a `WaitReason`. */
+interface Unfitness {
+  readonly reason: 'ServesStorage' | 'GuestsLeft' | 'UpgradeUnfinished';
+  readonly message: string;
+  readonly stalled?: boolean;
+}
+
+/** Returns how much of a node's fitness matters in its state. Undefined if nothing does. */
+export function fitnessScope(
+  action: MaintenanceAction,
+  state: MaintainedNode['state'],
+): FitnessQuestion['scope'] | undefined {
+  if (rebootsNodes(action)) return state === 'Draining' ? 'Network' : 'All';
+  return state === 'Waiting' ? 'Storages' : undefined;
+}
+
+/** Decides what of a node's fitness blocks its reboot, and what is only worth a note. */
+export function assessFitness(
+  node: string,
+  fitness: NodeFitness,
+  { action, storagesThatMayBeOff = [] }: NodeMaintenanceSpec,
+): { readonly obstacles: readonly Unfitness[]; readonly notes: readonly string[] } {
+  const [needed, accepted] = partition(
+    fitness.servedStorages.filter(({ guests }) => guests.length > 0),
+    ({ name }) => rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name),
+  );
+  const describe = ({ name, guests }: (typeof needed)[number]) =>
+    `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
+  const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
+  const obstacles: readonly (Unfitness | undefined)[] = [
+    ...needed.map((storage) => ({
+      reason: 'ServesStorage' as const,
+      message: `${describe(storage)} Stop these guests or move their disks, or name ${storage.name} in spec.storagesThatMayBeOff (\`kubectl cslb reboot --storage-may-be-off ${storage.name}\`).`,
+      stalled: true,
+    })),
+    whyStranded(
+      node,
+      stranded.map(({ guest }) => guest),
+    ),
+    whyUpgrading(node, fitness),
+  ];
+  return {
+    obstacles: obstacles.filter((each) => each !== undefined),
+    notes: present([
+      ...describeNetworkChanges(node, fitness),
+      ...accepted.map(describe),
+      moving.length > 0 &&
+        `With shutdown_policy=failover, HA gives the stopped guests of ${node} to other nodes during the reboot: ${nameGuests(moving.map(({ guest }) => guest))}.`,
+    ]),
+  };
+}
+
+/** Formats guests as `100 (web), 101 (db)`. */
+export function nameGuests(guests: readonly Guest[]): string {
+  return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
+}
+
+function whyStranded(node: string, guests: readonly Guest[]): Unfitness | undefined {
+  const [first] = guests;
+  if (!first) return undefined;
+  const message = `With shutdown_policy=failover, HA would give stopped guests of ${node} to other nodes, without their local disks: ${nameGuests(guests)}. Migrate them, or keep each in place: \`ha-manager set ${serviceId(first)} --state disabled\`.`;
+  return { reason: 'GuestsLeft', message, stalled: true };
+}
+
+function whyUpgrading(node: string, { unfinishedPackages }: NodeFitness): Unfitness | undefined {
+  if (unfinishedPackages.length === 0) return undefined;
+  const message = `Packages are half installed on ${node}, so it might not boot: ${abbreviateList(unfinishedPackages)}. If no upgrade is running there, finish it with \`dpkg --configure -a\`.`;
+  return { reason: 'UpgradeUnfinished', message };
+}
+
+/** Names the changes that nobody has applied, and that the node's boot activates unattended. */
+export function describeNetworkChanges(
+  node: string,
+  { networkChanges, sdnChanges }: NodeFitness,
+): readonly string[] {
+  const names = networkChanges?.interfaces.length ? ` of ${abbreviateList(networkChanges.interfaces)}` : '';
+  return present([
+    networkChanges &&
+      `The boot of ${node} activates network changes${names} that nobody has applied. See them there with \`diff /etc/network/interfaces /etc/network/interfaces.new\`.`,
+    sdnChanges.length > 0 &&
+      `A boot commits the pending SDN network changes of ${abbreviateList(sdnChanges)} for the whole cluster.`,
+  ]);
+}

@@ -1,0 +1,77 @@
+import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { isSkippedAsOffline } from './node-entries.ts';
+import type { WaitReason } from './obstacles.ts';
+import { retryCommand } from './retry-command.ts';
+
+/** Decides what a rebooted node's defect means for the maintenance. `reboot/watch-nodes.ts` finds the defects. */
+
+export type Defect = NonNullable<MaintainedNode['defect']>;
+
+/** What is wrong with a node, as a phrase that follows the node's name. */
+const DEFECT_PHRASES: Readonly<Record<Defect['kind'], string>> = {
+  Reset: 'has reset itself since its reboot',
+  StartsFail: 'has failed to start a guest since its reboot',
+  MigrationsFail: 'has failed to receive guests since its reboot',
+};
+
+/** Whether the user accepts that the node is worse than before its reboot. */
+export function mayBeDegraded({ nodesThatMayBeDegraded = [] }: NodeMaintenanceSpec, node: string): boolean {
+  return matchesAnyGlob(nodesThatMayBeDegraded, node);
+}
+
+/** Names the kernels before and after a node's reboot, so that an admin knows which one to go back to. */
+export function describeKernels({ name, kernelBefore, kernelAfter }: MaintainedNode): string | undefined {
+  if (kernelBefore === undefined && kernelAfter === undefined) return undefined;
+  if (kernelBefore === kernelAfter) return `${name} has the kernel ${kernelAfter}, as before its reboot.`;
+  return `The kernel of ${name} was ${kernelBefore ?? 'unknown'} before its reboot, and ${kernelAfter ?? 'unknown'} after it.`;
+}
+
+/**
+ * Returns why no further node may start, if a rebooted node has a defect that the user has not accepted.
+ *
+ * @param next The node that would start. Its own defect does not count, because its reboot may bring the fix.
+ */
+export function whyDefective(
+  { spec, metadata, status }: Pick<StoredMaintenance, 'spec' | 'metadata' | 'status'>,
+  next?: string,
+): WaitReason | undefined {
+  const [first, ...others] = (status?.nodes ?? [])
+    .filter((node) => node.name !== next && !isSkippedAsOffline(node) && !mayBeDegraded(spec, node.name))
+    .flatMap((node) => (node.defect ? [{ node, ...node.defect }] : []));
+  if (!first) return undefined;
+  const { node, kind, vmid } = first;
+  const message = present([
+    `${node.name} ${DEFECT_PHRASES[kind]}${vmid === undefined ? '' : ` (guest ${vmid})`}, so no further node starts.`,
+    describeKernels(node),
+    others.length > 0 &&
+      `Other nodes have defects too: ${abbreviateList(others.map((each) => each.node.name))}.`,
+    `Repair ${node.name}, and then run \`${retryCommand(metadata)}\`.`,
+    'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
+  ]).join(' ');
+  return { reason: 'NodeDegraded', message, stalled: true };
+}
+
+/** Returns the cluster in which no guest is sent to a node with a defect, even an accepted one. */
+export function withDefects(cluster: Cluster, entries: readonly MaintainedNode[] = []): Cluster {
+  if (!entries.some(({ defect }) => defect)) return cluster;
+  const nodes = cluster.nodes.map((node) => {
+    const { defect } = entries.find(({ name }) => name === node.name) ?? {};
+    return defect ? { ...node, closedReason: DEFECT_PHRASES[defect.kind] } : node;
+  });
+  return { ...cluster, nodes };
+}
+
+export function withoutDefect({ defect: _, ...node }: MaintainedNode): MaintainedNode {
+  return node;
+}
+
+/** Ends the watch once no node is left to protect. A power failure weeks later has nothing to do with the reboot. */
+export function withoutWatch(node: MaintainedNode): MaintainedNode {
+  if (node.defect) return node;
+  const { watchTime: _, isDegraded: __, ...rest } = node;
+  return rest;
+}
