@@ -4,8 +4,8 @@ import { type BalanceSettings, type Plan, targetsOf, withoutMigrations } from '.
 
 /**
  * Makes a plan that respects `remainingDailyMigrations`. Migrations that repair a rule, drain a node or
- * relieve a full node are exempt from the limit. If any are needed, the plan contains only those, and load
- * balancing is left to a later plan.
+ * relieve a node above `relieveAbove` are exempt from the limit. If any are needed, the plan contains only
+ * those. Balancing and optional relief count, and are then left to a later plan.
  */
 export function planWithinDailyLimit(
   cluster: Cluster,
@@ -20,10 +20,10 @@ export function planWithinDailyLimit(
   const exempt =
     settings.strategy === 'Cslb'
       ? reliefOf(plan, firstOf)
-      : planFor(cluster, withoutGoal(settings, 'Balance'));
+      : planFor(cluster, { ...withoutGoal(settings, 'Balance'), reliefScope: 'Overload' });
   if (exempt !== undefined && exempt.migrations.length > 0) {
     const urgent = plan.result.kind === 'Balanced' ? exempt : { ...exempt, result: plan.result };
-    return remaining === 0 ? withPostponed(urgent, plan) : urgent;
+    return { ...(remaining === 0 ? withPostponed(urgent, plan) : urgent), countsTowardsDailyLimit: false };
   }
   const limited = remaining === 0 ? withoutMigrations(plan) : firstOf(remaining);
   return { ...withPostponed(limited, plan), countsTowardsDailyLimit: true };
@@ -33,7 +33,10 @@ export function planWithinDailyLimit(
 function withPostponed(limited: Plan, unlimited: Plan): Plan {
   const moved = targetsOf(limited.migrations);
   const postponed = [...targetsOf(unlimited.migrations).keys()].filter((vmid) => !moved.has(vmid));
-  return postponed.length === 0 ? limited : { ...limited, postponed };
+  if (postponed.length === 0) return limited;
+  // A node whose relief only has to wait is not one that no migration could help.
+  const { unrelievedNodes: _, ...rest } = limited;
+  return { ...rest, postponed };
 }
 
 /** Returns the part of a Cslb plan that relieves overloaded nodes. Cslb puts those migrations first. */

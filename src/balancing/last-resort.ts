@@ -1,10 +1,13 @@
 import { indexBy } from '../lib/collections.ts';
+import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
 
 /**
  * Plans without moving the guests that are marked as hard to migrate. Plans again with those guests if the
- * first plan leaves a rule broken or a drain unfinished, or does nothing about a full node.
+ * first plan leaves a rule broken or a drain unfinished, or does nothing about a lack of memory. The second
+ * plan serves only those needs. A lack of CPU is not among them, because it only slows guests down, whereas a
+ * long pause breaks their connections.
  */
 export function planWithLastResort(
   settings: BalanceSettings,
@@ -12,12 +15,18 @@ export function planWithLastResort(
 ): Plan {
   const plan = planFor(settings);
   const spared = plan.skipped.filter(({ block }) => block === 'HardToMigrate');
-  const lacksRelief = plan.fullNodes.length > 0 && plan.migrations.length === 0;
-  if (spared.length === 0 || (plan.unmet.after === 0 && !lacksRelief)) return plan;
-  const forced = planFor({ ...settings, usesLastResort: true });
-  const helps = forced.unmet.after < plan.unmet.after || (lacksRelief && forced.migrations.length > 0);
+  const lacksMemory =
+    plan.migrations.length === 0 && plan.fullNodes.some(({ resource }) => resource === 'memory');
+  if (spared.length === 0 || (plan.unmet.after === 0 && !lacksMemory)) return plan;
+  const forced = planFor({ ...onlyUrgent(settings), reliefScope: 'MemoryShortage', usesLastResort: true });
+  const helps = forced.unmet.after < plan.unmet.after || (lacksMemory && forced.migrations.length > 0);
   if (!helps) return plan;
   const moved = targetsOf(forced.migrations);
   const staying = [...forced.skipped, ...spared.filter(({ vmid }) => !moved.has(vmid))];
-  return { ...forced, skipped: [...indexBy(staying, ({ vmid }) => vmid).values()].sort(byVmid) };
+  return {
+    ...forced,
+    // The second plan overlooks the nodes that lack CPU.
+    fullNodes: plan.fullNodes.filter(({ isContended }) => !isContended),
+    skipped: [...indexBy(staying, ({ vmid }) => vmid).values()].sort(byVmid),
+  };
 }

@@ -2,7 +2,7 @@ import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { type Cluster, type OnlineNode, onlineNodes, type Pressure } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
-import { pursues } from '../model/goals.ts';
+import { relieves } from '../model/goals.ts';
 import type { BalanceSettings, PlacementProblem, Resource } from '../model/plan.ts';
 
 /**
@@ -50,7 +50,7 @@ export interface ExcessPressure {
 export function excessPressure(
   node: OnlineNode,
   resource: Resource,
-  settings: WindowSettings & Pick<BalanceSettings, 'pressureAbove' | 'goals'>,
+  settings: WindowSettings & Pick<BalanceSettings, 'pressureAbove' | 'goals' | 'reliefScope'>,
 ): ExcessPressure | undefined {
   const limit = settings.pressureAbove?.[resource] ?? 1;
   const share = limit < 1 ? averagePressure(node, settings)?.[resource] : undefined;
@@ -61,7 +61,7 @@ export function excessPressure(
   const { pressureWindowMs = DEFAULT_WINDOW_MS } = settings;
   const windowStart = (node.pressures?.at(-1)?.time ?? 0) - pressureWindowMs;
   const isSettled = node.lastLeftTime === undefined || node.lastLeftTime < windowStart;
-  return { share, limit, needsRelief: isSettled && pursues(settings, 'Relief') };
+  return { share, limit, needsRelief: isSettled && relieves(settings, resource) };
 }
 
 /**

@@ -13,8 +13,7 @@ export type Goal = (typeof ALL_GOALS)[number];
 export const ALL_GOALS = ['Rules', 'Drain', 'Relief', 'Preferences', 'Balance'] as const;
 
 /**
- * The goals that cannot wait. They need not persist before a plan runs, may use up failover capacity, and may
- * move a guest that is hard to migrate.
+ * The goals that cannot wait. They need not persist before a plan runs, and may use up failover capacity.
  */
 const URGENT_GOALS: readonly Goal[] = ['Rules', 'Drain', 'Relief'];
 
@@ -24,6 +23,23 @@ interface HasGoals {
 
 export function pursues({ goals }: HasGoals, goal: Goal): boolean {
   return goals.includes(goal);
+}
+
+/**
+ * A narrower meaning of the goal `Relief`. Neither includes the optional relief of a node that is only close
+ * to its limits.
+ *
+ * - `Overload` relieves the nodes above `relieveAbove`.
+ * - `MemoryShortage` relieves only those whose memory or memory pressure is above it.
+ */
+export type ReliefScope = 'Overload' | 'MemoryShortage';
+
+/** Whether the plan moves guests off a node that is above `relieveAbove` for this resource. */
+export function relieves(
+  settings: HasGoals & { readonly reliefScope?: ReliefScope },
+  resource: 'cpu' | 'memory',
+): boolean {
+  return pursues(settings, 'Relief') && (resource === 'memory' || settings.reliefScope !== 'MemoryShortage');
 }
 
 /** Returns the settings with only those of their goals that are urgent. */

@@ -1,7 +1,7 @@
 import type { BlockKind } from './block.ts';
 import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
 import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
-import type { Goal } from './goals.ts';
+import type { Goal, ReliefScope } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { HasTerms } from './setting-terms.ts';
@@ -12,6 +12,8 @@ export type StrategyName = 'Cslb' | 'Optimize';
 export interface BalanceSettings extends HasTerms {
   readonly strategy: StrategyName;
   readonly goals: readonly Goal[];
+  /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
+  readonly reliefScope?: ReliefScope;
   /** The highest acceptable imbalance, 0.2 for `20%`. */
   readonly tolerance: number;
   /** The relative weights of the resources. At least one is above zero. */
@@ -43,6 +45,8 @@ export interface BalanceSettings extends HasTerms {
    * imbalance is already within the tolerance.
    */
   readonly continues: boolean;
+  /** The resources that the earlier plan was evening out. If they are unknown, all are continued. */
+  readonly continuedResources?: readonly Resource[] | undefined;
   /**
    * The utilisation threshold of each resource. Optimize moves guests off a node above the threshold
    * ("relieves" it), even in a balanced cluster. A value of 1 disables the threshold.
@@ -59,11 +63,11 @@ export interface BalanceSettings extends HasTerms {
   readonly contentionThreshold?: number;
   /** Whether a node that is nearly out of memory is relieved below `relieveAbove` too, if that pays off. */
   readonly relievesTightMemory?: boolean;
-  /** Whether the guests that are hard to migrate may move for `URGENT_GOALS` (see `last-resort.ts`). */
+  /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
   readonly takesGuestsHome?: boolean;
-  /** How many more load-balancing migrations are allowed today. There is no limit if this is absent. */
+  /** How many more migrations that count are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
   /**
    * The pressure (Linux PSI) threshold of each resource. Optimize moves guests off a node that exceeds it.
@@ -307,12 +311,17 @@ export interface Plan {
    * `BalanceSettings.continues` set.
    */
   readonly evensOut: 'No' | 'InPart' | 'Wholly';
+  /** The resources whose spread the migrations are meant to lower. Only Optimize sets this, with `evensOut`. */
+  readonly evenedResources?: readonly Resource[];
   /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
   readonly cpuSpread?: AcceptedCpuSpread;
   /** The nodes above `contentionThreshold` from which the plan moves no guest. */
   readonly unrelievedNodes?: readonly string[];
-  /** Whether the migrations count towards `remainingDailyMigrations`. Absent if there is no daily limit. */
+  /**
+   * Whether the migrations count towards `remainingDailyMigrations`, or are exempt from it. Absent if there is
+   * no daily limit, or nothing to migrate even without it.
+   */
   readonly countsTowardsDailyLimit?: boolean;
   /** The VMIDs of the guests that would migrate if `remainingDailyMigrations` allowed it. */
   readonly postponed?: readonly number[];

@@ -10,11 +10,12 @@ import { compareNames, sortCluster } from '../model/order.ts';
 import { type BalanceSettings, type NodeAssessment, type Resource, targetsOf } from '../model/plan.ts';
 import { planOptimize } from '../optimize/optimize.ts';
 import { buildProblem, hasCapacity } from '../optimize/problem/problem.ts';
+import { EPSILON } from '../optimize/problem/spread-goals.ts';
 import { formUnits } from '../optimize/problem/unit.ts';
 import { currentAssignment, moveUnit } from '../optimize/state/assignment.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { isBetterIgnoringCost, type Score, scoreOf } from '../optimize/state/objective.ts';
-import { EPSILON, utilizationOf } from '../optimize/state/spread.ts';
+import { utilizationOf } from '../optimize/state/spread.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { type ExpectedGuest, modelNextGuest, withGuestOn, withStoppedRunning } from './new-guest.ts';
 

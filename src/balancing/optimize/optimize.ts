@@ -18,6 +18,7 @@ import { explainStayingGuests } from './explain/staying-guests.ts';
 import type { Migration } from './order/migration-order.ts';
 import { countStuckGuests, countUndrainedGuests } from './problem/must-leave.ts';
 import { buildProblem, type Problem } from './problem/problem.ts';
+import { balancingThreshold, EPSILON } from './problem/spread-goals.ts';
 import { formUnits } from './problem/unit.ts';
 import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
@@ -25,7 +26,6 @@ import { type Assignment, currentAssignment } from './state/assignment.ts';
 import type { TimeCheck } from './state/deadlines.ts';
 import { fullResources, overfullOf } from './state/full-nodes.ts';
 import {
-  balancingThreshold,
   ignoresSpreads,
   isWithinTolerance,
   searchedImbalance,
@@ -107,9 +107,10 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
   // may execute them.
   const end = found === undefined ? now : assessed(found.whole);
   // The load alone may justify a plan, regardless of rules, drains and full nodes.
-  const isTooUneven =
-    !now.ignoresSpreads && !isWithinTolerance({ ...now.lasting, tolerance: balancingThreshold(settings) });
-  const evensOut = migrations.length > 0 && relieved.length === 0 && isTooUneven;
+  const uneven = now.lasting.resources
+    .filter(({ name, spread }) => spread > balancingThreshold(settings, name) + EPSILON)
+    .map(({ name }) => name);
+  const evensOut = migrations.length > 0 && relieved.length === 0 && !now.ignoresSpreads && uneven.length > 0;
   const isCpuIgnored =
     !now.ignoresSpreads && !isWithinTolerance(now.imbalance) && isWithinTolerance(now.lasting);
   const contended = strainedNodes(now.assignment, cpu?.timeline.nodes ?? [], settings)
@@ -132,6 +133,7 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
       ...overfillProblems(now.assignment, end.assignment),
     ],
     evensOut: !evensOut ? 'No' : found?.isWhole ? 'Wholly' : 'InPart',
+    ...(evensOut && { evenedResources: uneven }),
     imbalanceIsNew:
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
     ...(isCpuIgnored && cpu && { cpuSpread: whyCpuIsAccepted(cpu.timeline, settings) }),

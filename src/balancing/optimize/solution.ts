@@ -18,7 +18,7 @@ import { currentAssignment } from './state/assignment.ts';
 import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { ignoresSpreads, searchedImbalance } from './state/spread.ts';
+import { ignoresSpreads, pursuedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {
@@ -113,7 +113,7 @@ function gainInBalance({ problem, found }: Solution) {
   const present = currentAssignment(problem);
   if (isBetterIgnoringCost(withoutBalance(scoreOf(found.whole)), withoutBalance(scoreOf(present))))
     return undefined;
-  return { before: searchedImbalance(present), after: searchedImbalance(found.whole) };
+  return { before: pursuedImbalance(present), after: pursuedImbalance(found.whole) };
 }
 
 /**

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
+import type { Guest } from '../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
+import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
 import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
 
@@ -39,5 +41,54 @@ describe('the explanation of guests under a daily limit', () => {
     expect(guests.map((guest) => explainGuest(guest, nodes).why).join()).to.include(
       'stays on pve1: its migration has to wait for the daily limit (maxMigrationsPerDay).',
     );
+  });
+});
+
+describe('the relief of a node under a daily limit', () => {
+  function plan(guests: readonly Guest[], remainingDailyMigrations: number) {
+    const given = loaded(['pve1', 'pve2', 'pve3'], guests);
+    const settings = optimize({
+      tolerance: 0.99,
+      relieveAbove: { cpu: 0.95, memory: 0.92 },
+      contentionThreshold: 0.85,
+      relievesTightMemory: true,
+      exclusions: { vmids: [108, 109] },
+      remainingDailyMigrations,
+    });
+    const { migrations, countsTowardsDailyLimit, postponed } = makePlan(
+      { ...given, cpuHistory: steadyCpuHistory(given) },
+      settings,
+    );
+    return { moved: migrations.map(({ vmid }) => vmid), counts: countsTowardsDailyLimit, postponed };
+  }
+  const withCpu = (busyCpus: number) => [vm(101, 'pve1', 4, 4), vm(109, 'pve1', 4, busyCpus - 4)];
+  const withMemory = (gib: number) => [vm(101, 'pve1', 5), vm(109, 'pve1', gib - 5), vm(108, 'pve2', 10)];
+
+  for (const [title, guests] of [
+    ['at 88 % CPU', withCpu(28.2)],
+    ['at 91 % memory', withMemory(91)],
+  ] as const) {
+    it(`counts for a node ${title}, and waits once the limit is used up`, () => {
+      expect(plan(guests, 1)).to.deep.equal({ moved: [101], counts: true, postponed: undefined });
+      expect(plan(guests, 0)).to.deep.equal({ moved: [], counts: true, postponed: [101] });
+    });
+  }
+
+  for (const [title, guests] of [
+    ['at 98 % CPU', withCpu(31.4)],
+    ['at 94 % memory', withMemory(94)],
+  ] as const) {
+    it(`is exempt for a node ${title}, which is above relieveAbove`, () => {
+      expect(plan(guests, 0)).to.deep.equal({ moved: [101], counts: false, postponed: undefined });
+    });
+  }
+
+  it('takes no optional relief along with the relief of a node above relieveAbove', () => {
+    const contended = [vm(102, 'pve2', 4, 4), vm(108, 'pve2', 4, 25.5)];
+    expect(plan([...withCpu(31.4), ...contended], 0)).to.deep.equal({
+      moved: [101],
+      counts: false,
+      postponed: [102],
+    });
   });
 });

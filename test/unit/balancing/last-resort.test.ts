@@ -1,6 +1,9 @@
 import { expect } from 'chai';
+import type { Cluster } from '../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { cluster, gib, guest, node } from '../../support/balancing/cluster-model.ts';
+import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
+import { loaded, vm } from '../../support/balancing/loaded-cluster.ts';
 import { type OptimizeTraits, optimize, rule } from '../../support/balancing/placement-settings.ts';
 
 const sized = (size: number) => ({ memoryBytes: gib(size), memoryMaxBytes: gib(size), cpuUsedShare: 0 });
@@ -50,4 +53,55 @@ describe('a VM that is hard to migrate', () => {
       expect(plan({ ...ALONE, ...traits })).to.deep.equal({ moved: [1], block: undefined });
     });
   }
+});
+
+describe('a VM that is hard to migrate, on a node that lacks CPU', () => {
+  const HARD = { hardToMigrateUntil: '2026-02-01T00:00:00Z' };
+  const NODES = ['a', 'b', 'c'];
+  const THRESHOLDS = { relieveAbove: { cpu: 0.95, memory: 0.92 }, exclusions: { vmids: [9] } };
+  const busy = [vm(1, 'a', 16, 4, HARD), vm(9, 'a', 20, 27.5)];
+  const movedIn = (given: Cluster, traits: OptimizeTraits = {}) =>
+    makePlan(given, optimize({ ...THRESHOLDS, ...traits })).migrations.map(({ vmid }) => vmid);
+
+  it('stays, and the plan reports the node as full', () => {
+    const { migrations, fullNodes, skipped } = makePlan(loaded(NODES, busy), optimize(THRESHOLDS));
+
+    expect(migrations).to.deep.equal([]);
+    expect(fullNodes.map(({ name, resource }) => `${name} ${resource}`)).to.deep.equal(['a cpu']);
+    expect(skipped.find(({ vmid }) => vmid === 1)?.block).to.equal('HardToMigrate');
+  });
+
+  it('stays although the CPU history says that its migration would pay off', () => {
+    const withHistory = (given: Cluster) => ({ ...given, cpuHistory: steadyCpuHistory(given) });
+    const ordinary = [vm(1, 'a', 16, 4), vm(9, 'a', 20, 27.5)];
+
+    expect(movedIn(withHistory(loaded(NODES, ordinary)), { contentionThreshold: 0.85 })).to.deep.equal([1]);
+    expect(movedIn(withHistory(loaded(NODES, busy)), { contentionThreshold: 0.85 })).to.deep.equal([]);
+  });
+
+  it('stays while another such VM moves for a required rule', () => {
+    const placement = { rules: [rule('Pin', [2], { nodes: ['c'] })] };
+    expect(movedIn(loaded(NODES, [...busy, vm(2, 'b', 4, 0, HARD)]), { placement })).to.deep.equal([2]);
+  });
+
+  it('stays while another such VM ends the lack of memory on the same node', () => {
+    const guests = [vm(1, 'a', 1, 4, HARD), vm(2, 'a', 10, 0, HARD), vm(9, 'a', 85, 27.5)];
+    const { migrations, fullNodes } = makePlan(loaded(NODES, guests), optimize(THRESHOLDS));
+
+    expect(migrations.map(({ vmid }) => vmid)).to.deep.equal([2]);
+    expect(fullNodes.map(({ resource }) => resource)).to.have.members(['cpu', 'memory']);
+  });
+});
+
+describe('VMs that are hard to migrate, on a node that lacks memory', () => {
+  it('move only as far as the node needs, and to the emptiest node', () => {
+    const hard = [1, 2, 3].map((vmid) =>
+      vm(vmid, 'a', 15, 0, { hardToMigrateUntil: '2026-02-01T00:00:00Z' }),
+    );
+    const guests = [...hard, vm(8, 'a', 50), vm(9, 'b', 60)];
+    const settings = optimize({ ...FULL, exclusions: { vmids: [8, 9] } });
+    const { migrations } = makePlan(loaded(['a', 'b', 'c'], guests), settings);
+
+    expect(migrations.map(({ target }) => target)).to.deep.equal(['c']);
+  });
 });

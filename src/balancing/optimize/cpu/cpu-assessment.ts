@@ -3,8 +3,8 @@ import { comparedNodeLoad } from '../../load/load.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { AcceptedCpuSpread, BalanceSettings } from '../../model/plan.ts';
 import { countedNodes, type Problem } from '../problem/problem.ts';
+import { balancingThreshold } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { balancingThreshold } from '../state/spread.ts';
 import { absorbsPeaks, BYTES_PER_BASE_PRICE, HARMLESS_LOAD } from './contention.ts';
 import { findLastingGaps, hasOldGap, hasPersistentGap } from './lasting-gaps.ts';
 import { buildTimeline, type Timeline } from './timeline.ts';
@@ -27,7 +27,7 @@ export function assessCpu(cluster: Cluster, settings: BalanceSettings): CpuAsses
     .filter((_, position) => timeline.nodes.some(({ node }) => node === position))
     .map((node) => comparedNodeLoad(node).busyCpus / node.stats.cpuThreads);
   const spread = Math.max(...loads) - Math.min(...loads);
-  const threshold = balancingThreshold(settings);
+  const threshold = balancingThreshold(settings, 'cpu');
   const { nodes } = timeline;
   const hasBursts = nodes.some(({ burst, capacity }) => burst > targetSpread * capacity);
   const isLasting =

@@ -1,13 +1,14 @@
 import type { BalanceSettings } from '../../model/plan.ts';
 import type { Migration, Step } from '../order/migration-order.ts';
 import { type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
+import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import { type Assignment, currentAssignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
 import type { TimeCheck } from '../state/deadlines.ts';
 import { leavesHeadroom } from '../state/full-nodes.ts';
 import { mayMigrate } from '../state/may-move.ts';
-import { EPSILON, spreadOf } from '../state/spread.ts';
+import { spreadOf } from '../state/spread.ts';
 import { FOLLOW_UP_PRICE } from './contention.ts';
 import { type CpuUse, type NodeTimeline, type Timeline, withUse } from './timeline.ts';
 

@@ -1,8 +1,8 @@
 import { isRestarted } from '../problem/problem.ts';
+import { balancingThreshold } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import type { Assignment } from '../state/assignment.ts';
-import { balancingThreshold } from '../state/spread.ts';
 import { absorbsPeaks, contentionChange, migrationPrice, shortageChange } from './contention.ts';
 import {
   type CpuRemedy,
@@ -17,7 +17,7 @@ import type { CpuUse } from './timeline.ts';
 
 /** Finds migrations that narrow lasting gaps in CPU utilisation between nodes. */
 export function narrowLastingGaps(search: CpuSearch): FoundAssignment | undefined {
-  const threshold = balancingThreshold(search.settings);
+  const threshold = balancingThreshold(search.settings, 'cpu');
   const lasting = findLastingGaps(search.timeline.nodes, threshold);
   const busyNodes = new Set(lasting.map(({ busy }) => busy.node));
   const gapsOf = ({ nodes }: CpuState) =>

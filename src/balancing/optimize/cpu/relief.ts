@@ -1,12 +1,12 @@
 import { descending } from '../../../lib/collections.ts';
 import { formatPercent } from '../../../lib/percent.ts';
 import { comparedNodeLoad } from '../../load/load.ts';
-import { pursues } from '../../model/goals.ts';
+import { pursues, relieves } from '../../model/goals.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import type { Assignment } from '../state/assignment.ts';
-import { memoryShare } from '../state/full-nodes.ts';
+import { fullResources, memoryShare } from '../state/full-nodes.ts';
 import { type CpuRemedy, type CpuSearch, type CpuState, chooseRemedies, type Move } from './cpu-moves.ts';
 import { bestExchange, type StrainedNode } from './exchange.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
@@ -14,13 +14,15 @@ import { latestLoad, type NodeTimeline } from './timeline.ts';
 /**
  * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
  * those that are nearly out of memory both now and on average, busiest first. A node can be listed twice.
+ * With a `reliefScope`, the resource must also be above `relieveAbove`.
  */
 export function strainedNodes(
-  { problem, free }: Assignment,
+  assignment: Assignment,
   timelines: readonly NodeTimeline[],
   settings: BalanceSettings,
 ): readonly StrainedNode[] {
   if (!pursues(settings, 'Relief')) return [];
+  const { problem, free } = assignment;
   const { contentionThreshold = Number.POSITIVE_INFINITY, relievesTightMemory } = settings;
   const strained = timelines.flatMap((timeline): readonly StrainedNode[] => {
     const online = problem.nodes[timeline.node];
@@ -42,7 +44,11 @@ export function strainedNodes(
     if (isTight) found.push({ ...node, resource: 'memory', usedShare, relieveAbove: problem.tightMemory });
     return found;
   });
-  return strained.sort(descending(({ timeline }) => latestLoad(timeline)));
+  const isInScope = ({ timeline, resource }: StrainedNode) =>
+    settings.reliefScope === undefined ||
+    (relieves(settings, resource) &&
+      fullResources(assignment, timeline.node).some((full) => full.resource === resource));
+  return strained.filter(isInScope).sort(descending(({ timeline }) => latestLoad(timeline)));
 }
 
 /** Finds migrations that relieve strained nodes. What they prevent must outweigh their `migrationPrice`. */

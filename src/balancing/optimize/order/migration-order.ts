@@ -96,11 +96,16 @@ export function reachedBy(problem: Problem, migrations: readonly Step[]): Assign
 /** Returns the assignment after the migrations, or undefined if one of the steps is not allowed. */
 export function reachedIfPossible(problem: Problem, migrations: readonly Step[]): Assignment | undefined {
   const reached = currentAssignment(problem);
+  return migratesAll(reached, migrations) ? reached : undefined;
+}
+
+/** Applies the steps to `reached` in place. Stops and returns false at the first step that is not allowed. */
+export function migratesAll(reached: Assignment, migrations: readonly Step[]): boolean {
   for (const { unit, target } of migrations) {
-    if (!mayMigrate(reached, unit, target)) return undefined;
+    if (!mayMigrate(reached, unit, target)) return false;
     moveUnit(reached, unit, target);
   }
-  return reached;
+  return true;
 }
 
 /** Returns the cheapest detour that lets another unit reach its desired node. */

@@ -14,7 +14,8 @@ import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
 import { findRules, type Rules, withoutRepairs } from './rules.ts';
-import { at, interleaved } from './typed-arrays.ts';
+import { countedFractions, spreadGoals } from './spread-goals.ts';
+import { interleaved } from './typed-arrays.ts';
 import { migrationCostBytes, mustRestart, sumsOf, type Unit, unitGuests } from './unit.ts';
 
 /**
@@ -86,7 +87,7 @@ export interface Problem {
   readonly withStopped: Pick<Problem, 'used' | 'demand'>;
   /** The nodes that each unit's guests left recently. */
   readonly left: readonly (readonly number[])[];
-  /** Whether each unit is hard to migrate, and moves only for `URGENT_GOALS`. */
+  /** Whether each unit is hard to migrate, and moves only for a rule, a drain or a lack of memory. */
   readonly isLastResort: readonly boolean[];
   /** Whether the target has CPU capacity for the unit's bursts. This is absent if bursts do not matter. */
   readonly absorbsPeaks?: (unit: number, target: number) => boolean;
@@ -100,7 +101,9 @@ export interface Problem {
 export interface CountedResource extends Pick<ResourceLoad, 'name' | 'share'> {
   /** Whether the resource is left out of balancing. The search then only keeps its spread from widening. */
   readonly isIgnored: boolean;
-  /** The desired spread (see `wantedSpreads`). */
+  /** Whether the spread is too wide, so that guests move in order to lower it. */
+  readonly isUneven: boolean;
+  /** The desired spread (see `spreadGoals`). */
   readonly wanted: number;
   /**
    * The spread that the search aims for. It equals `wanted` if that looks reachable. Otherwise it is slightly
@@ -155,12 +158,9 @@ export function buildProblem(
   const isCounted = names.map((name) => !isDrained(name, settings.placement));
   const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
   const loads = resourceLoads(nodes, units, settings);
-  const fractions = loads.map(({ used, capacity }) =>
-    used.map((amount, node) => amount / at(capacity, node)).filter((_, node) => isCounted[node]),
+  const isIdle = loads.every((load) =>
+    countedFractions(load, isCounted).every((share) => share < settings.ignoreBelow),
   );
-  const ignored = loads.map(({ name }) => name === 'cpu' && settings.ignoresCpuSpread === true);
-  const wanted = wantedSpreads(fractions, ignored, settings);
-  const isIdle = fractions.every((ofNodes) => ofNodes.every((share) => share < settings.ignoreBelow));
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
   const rules = findRules(units, names, index);
   const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
@@ -195,16 +195,12 @@ export function buildProblem(
       left: Float64Array.from(nodes, remainingCpus),
       demand: sumsOf(units, guestCommittedCpus),
     },
-    resources: loads.map(({ name, share, ...load }, resource) => {
-      const spread = wanted[resource] ?? settings.tolerance;
-      return {
-        name,
-        share,
-        isIgnored: ignored[resource] === true,
-        wanted: spread,
-        targetSpread: Math.max(spread, reachableSpread(load, isCounted, mayReceive, origin)),
-      };
-    }),
+    resources: spreadGoals(loads, isCounted, settings).map(({ load, ...goal }) => ({
+      ...goal,
+      name: load.name,
+      share: load.share,
+      targetSpread: Math.max(goal.wanted, reachableSpread(load, isCounted, mayReceive, origin)),
+    })),
     capacity: interleaved(loads.map(({ capacity }) => capacity)),
     used: interleaved(loads.map(({ used }) => used)),
     demand: interleaved(loads.map(({ demand }) => demand)),
@@ -260,31 +256,4 @@ export function countedNodes({ nodes }: Cluster, { exclusions }: BalanceSettings
 /** Whether the node reports both memory and CPUs. Otherwise its stats cannot be trusted. */
 export function hasCapacity({ stats }: OnlineNode): boolean {
   return stats.memoryTotalBytes > 0 && stats.cpuThreads > 0;
-}
-
-/**
- * How much the spread of a resource that is left out of balancing may widen. Holding that spread constant
- * would need extra migrations.
- */
-const IGNORED_SPREAD_SLACK = 0.03;
-
-/**
- * Returns the desired spread of each resource.
- *
- * If any spread exceeds the tolerance, the plan should lower all spreads to `targetSpread`, and lower the
- * widest one by at least `minimumGain`. If all spreads are within the tolerance, they trigger no new
- * balancing run. A plan for a rule or a drain then only avoids widening them.
- */
-function wantedSpreads(
-  fractions: readonly Float64Array[],
-  ignored: readonly boolean[],
-  { tolerance, targetSpread, continues, minimumGain }: BalanceSettings,
-): readonly number[] {
-  const spreads = fractions.map((ofNodes) => Math.max(...ofNodes) - Math.min(...ofNodes));
-  const widest = Math.max(...spreads.filter((_, resource) => !ignored[resource]));
-  return spreads.map((spread, resource) => {
-    if (ignored[resource]) return Math.max(tolerance, spread + IGNORED_SPREAD_SLACK);
-    if (widest > tolerance) return Math.min(targetSpread, widest - minimumGain);
-    return continues ? targetSpread : Math.max(targetSpread, spread);
-  });
 }

@@ -3,7 +3,7 @@ import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { comparedLoad, comparedNodeLoad } from '../../load/load.ts';
 import type { ExcessPressure } from '../../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
-import { pursues } from '../../model/goals.ts';
+import { relieves } from '../../model/goals.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import { at, interleaved } from './typed-arrays.ts';
 import { sumsOf, type Unit } from './unit.ts';
@@ -74,7 +74,7 @@ export function reliefThresholds(
   pressures: readonly (ExcessPressure | undefined)[],
 ): Float64Array {
   const threshold = settings.relieveAbove[name];
-  const isTargetOnly = !pursues(settings, 'Relief') || settings.targetOnlyThresholds?.includes(name);
+  const isTargetOnly = !relieves(settings, name) || settings.targetOnlyThresholds?.includes(name);
   // A threshold of 100 % becomes Infinity, because predicted loads can exceed 100 %.
   return capacity.map((amount, node) => {
     if (isCounted[node] !== true) return Number.POSITIVE_INFINITY;

@@ -5,9 +5,9 @@ import { type Assignment, currentAssignment, isOnDrainedNode, moveUnit } from '.
 import type { Deadlines } from '../state/deadlines.ts';
 import { findLoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, scoreOf } from '../state/objective.ts';
+import { withEvenTargets } from './even-targets.ts';
 import { holdContainers, withoutNeedlessRestarts } from './needless-restarts.ts';
 import { searchRound } from './search-round.ts';
-import { spreadDrain } from './spread-drain.ts';
 import { redistributeStoppedGuests } from './stopped-guests.ts';
 
 /** The maximum number of search rounds. Each round starts from the result of the previous one. */
@@ -39,7 +39,7 @@ export function findBestAssignment(
   const first = searchInRounds(problem, deadlines);
   if (first === undefined) return undefined;
   const { isPartial, ...searched } = withLiveMigrations(problem, first, deadlines);
-  const needed = spreadDrain(problem, searched.migrations, deadlines);
+  const needed = withEvenTargets(problem, searched.migrations, deadlines);
   const reached = reachedBy(searched.reached.problem, needed);
   const found = redistributeStoppedGuests(problem, needed);
   const isWhole = found.length <= maxMigrations && !isPartial && !deadlines.isOver();

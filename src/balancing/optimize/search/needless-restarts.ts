@@ -3,7 +3,7 @@ import { type Migration, reachedBy, reachedIfPossible } from '../order/migration
 import { isRestarted, type Problem } from '../problem/problem.ts';
 import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
 import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
-import { isWithinTolerance, searchedImbalance } from '../state/spread.ts';
+import { isWithinTolerance, pursuedImbalance } from '../state/spread.ts';
 
 /**
  * Removes the container migrations that are not worth their downtime, since a running container has to
@@ -17,9 +17,9 @@ export function withoutNeedlessRestarts(
   const restarts = migrations.filter(({ unit }) => isRestarted(problem, unit));
   if (restarts.length === 0) return migrations;
   const score = (reached: Assignment) => ({ ...scoreOf(reached), excess: 0 });
-  const now = searchedImbalance(currentAssignment(problem));
+  const now = pursuedImbalance(currentAssignment(problem));
   const isSlight = (reached: Assignment) =>
-    isBelowMinimumGain(now, searchedImbalance(reached), problem.minimumGain);
+    isBelowMinimumGain(now, pursuedImbalance(reached), problem.minimumGain);
   let kept = migrations;
   const whole = reachedBy(problem, migrations);
   const needed = score(whole);

@@ -1,10 +1,11 @@
 import { type Problem, slotOf } from '../problem/problem.ts';
+import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, currentAssignment, mustLeave } from '../state/assignment.ts';
 import { countBroken } from '../state/counted-rules.ts';
 import { overfullOf } from '../state/full-nodes.ts';
 import { scoreOf } from '../state/objective.ts';
-import { EPSILON, spreadOf } from '../state/spread.ts';
+import { spreadOf } from '../state/spread.ts';
 
 /** Functions that relax a problem's goals, to avoid migrations that gain little. */
 

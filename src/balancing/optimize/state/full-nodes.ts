@@ -1,8 +1,8 @@
 import type { FullNode } from '../../model/plan.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
+import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
-import { EPSILON } from './spread.ts';
 
 /** The number of half percentage points in 100 %. */
 export const HALF_POINTS = 200;

@@ -1,5 +1,6 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
+import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
@@ -70,10 +71,14 @@ function isSuitable(assignment: Assignment, unit: number, target: number): boole
 
 /** Whether the unit meets the soft constraints that do not depend on what else the target runs. */
 function isWelcome(assignment: Assignment, unit: number, target: number): boolean {
-  const { left, absorbsPeaks, isLastResort } = assignment.problem;
-  if (isLastResort[unit] === true) return false;
-  const isAvoided = left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
-  return !isAvoided || unpreferredChange(assignment, unit, target) < 0;
+  const { problem } = assignment;
+  if (problem.isLastResort[unit] === true) return false;
+  return !isAvoided(problem, unit, target) || unpreferredChange(assignment, unit, target) < 0;
+}
+
+/** Whether the unit has left the target recently, or the target cannot absorb the unit's CPU peaks. */
+export function isAvoided({ left, absorbsPeaks }: Problem, unit: number, target: number): boolean {
+  return left[unit]?.includes(target) === true || absorbsPeaks?.(unit, target) === false;
 }
 
 /** Whether the target stays within the policy's overcommit limits with the unit on it. */

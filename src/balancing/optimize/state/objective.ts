@@ -1,10 +1,11 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import type { Problem } from '../problem/problem.ts';
+import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 import { totalViolations } from './counted-rules.ts';
 import { HALF_POINTS, halfPoints, overfullOf } from './full-nodes.ts';
-import { EPSILON, ignoresSpreads, spreadOf } from './spread.ts';
+import { ignoresSpreads, spreadOf } from './spread.ts';
 
 /**
  * The score of an assignment of guests to nodes. Scores are compared field by field in the order below, and

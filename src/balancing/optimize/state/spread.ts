@@ -2,11 +2,9 @@ import { comparedNodeLoad } from '../../load/load.ts';
 import type { BalanceSettings, Imbalance, Utilization } from '../../model/plan.ts';
 import { resourceIndex, slotOf } from '../problem/problem.ts';
 import { cpuSpeedOf } from '../problem/resource-load.ts';
+import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
-
-/** The tolerance for floating-point errors when utilisations are compared. */
-export const EPSILON = 1e-9;
 
 /** Returns the spread of a resource. Drained nodes are ignored. */
 export function spreadOf({ problem, used }: Assignment, resource: number): number {
@@ -76,9 +74,18 @@ export function searchedImbalance(assignment: Assignment): Imbalance {
   return { ...all, resources, value: all.value && Math.max(0, ...resources.map(({ spread }) => spread)) };
 }
 
-/** Returns the spread above which the load is evened out. It is lower while an earlier plan is continued. */
-export function balancingThreshold({ continues, targetSpread, tolerance }: BalanceSettings): number {
-  return continues ? targetSpread : tolerance;
+/**
+ * Returns the imbalance by which a plan's gain is measured. It leaves out a resource that the plan only keeps
+ * within the tolerance, whose spread would otherwise hide the gain in the other resource.
+ */
+export function pursuedImbalance(assignment: Assignment): Imbalance {
+  const searched = searchedImbalance(assignment);
+  const uneven = assignment.problem.resources.filter(({ isUneven }) => isUneven).map(({ name }) => name);
+  const resources = searched.resources.filter(
+    ({ name, spread }) => uneven.includes(name) || spread > searched.tolerance + EPSILON,
+  );
+  const value = searched.value && Math.max(0, ...resources.map(({ spread }) => spread));
+  return { ...searched, resources, value };
 }
 
 export function isWithinTolerance({ value, tolerance }: Imbalance): boolean {
