@@ -69,8 +69,10 @@ export interface Run {
   readonly settings: BalanceSettings;
   /** A digest of the spec that the plan was made for. The run ends when the spec changes. */
   readonly specDigest: string;
-  /** Whether each request counts towards `spec.maxMigrationsPerDay`. */
-  readonly countsTowardsDailyLimit?: boolean;
+  /** Whether each request counts towards `spec.maxMigrationsPerDay`, or is exempt. Undefined without a limit. */
+  readonly countsTowardsDailyLimit?: boolean | undefined;
+  /** The migrations that begin an exchange, each with the last time to start it, on the operator's clock. */
+  readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */

@@ -55,7 +55,7 @@ function startsAround(cron: Cron, now: number): Starts {
 }
 
 /**
- * How many past start times `lastOpening` checks per schedule. A schedule with this many back-to-back windows
+ * How many start times `lastOpening` and `nextGap` check. A schedule with this many back-to-back windows
  * is effectively always open.
  */
 const MAX_STARTS = 50;
@@ -72,6 +72,23 @@ export function lastOpening(windows: readonly MigrationWindow[], now: number): n
     .filter((start) => start <= now)
     .sort((one, other) => other - one);
   return starts.find((start) => windowState(windows, start - 1).kind === 'Closed');
+}
+
+/**
+ * Returns when the open window closes and the next one opens. Windows without a gap between them count as one.
+ * Returns undefined if no window is open, or if no gap is in sight.
+ */
+export function nextGap(
+  windows: readonly MigrationWindow[],
+  now: number,
+): { readonly closes: number; readonly opens: number } | undefined {
+  let state = windowState(windows, now);
+  for (let count = 0; count < MAX_STARTS && state.kind === 'Open' && state.closes !== undefined; count += 1) {
+    const { closes } = state;
+    state = windowState(windows, closes);
+    if (state.kind === 'Closed') return { closes, opens: state.opens };
+  }
+  return undefined;
 }
 
 /** Returns an error message if a window is invalid. The CRD schema cannot detect hour 25 or 30 February. */

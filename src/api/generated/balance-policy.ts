@@ -132,7 +132,7 @@ export interface BalancePolicySpec {
    */
   readonly maxMigrations: number;
   /**
-   * The maximum number of balancing migrations in any 24 hours. Unlimited by default. Migrations for rules, drains and overloaded nodes are exempt.
+   * The maximum number of migrations for balance and optional relief in any 24 hours. Unlimited by default. Migrations for rules, drains and nodes above `relieveAbove` (with `Cslb`: overloaded nodes) are exempt.
    */
   readonly maxMigrationsPerDay?: number;
   readonly migration: MigrationSettings;
@@ -508,6 +508,27 @@ export interface BalancePolicyStatus {
     readonly count: number;
   }[];
   /**
+   * Hourly counts of the migrations that were exempt from `maxMigrationsPerDay`, newest first.
+   *
+   * Items: The exempt migrations of one hour.
+   */
+  readonly exemptMigrations?: {
+    /**
+     * The time of the hour's last request. The entry expires 24 hours later.
+     */
+    readonly time: string;
+    /**
+     * The number of requests.
+     */
+    readonly count: number;
+  }[];
+  /**
+   * The resources to which `balancingSince` applies. If this is absent, it applies to both.
+   *
+   * Items: A resource whose spread has exceeded the tolerance.
+   */
+  readonly balancingResources?: readonly ('cpu' | 'memory')[];
+  /**
    * Since when Optimize has been working towards half the tolerance in Automatic mode.
    */
   readonly balancingSince?: string;
@@ -786,7 +807,7 @@ export interface PlanStatus {
    */
   readonly predictedImbalance?: string;
   /**
-   * Whether the plan counts towards `maxMigrationsPerDay`.
+   * Whether the plan counts towards `maxMigrationsPerDay`. False means that it is exempt.
    */
   readonly countsTowardsDailyLimit?: boolean;
   /**

@@ -6,6 +6,7 @@ import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
+import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { type Examinations, examineAll, type LoadedCluster, PLAN_TERMS } from './loaded-cluster.ts';
@@ -155,6 +156,7 @@ function notesOnInput(
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
+    describeExemptPlan(plan),
     quorate &&
       plan.postponed &&
       `maxMigrationsPerDay leaves ${countOf(plan.postponed.length, 'more guest')} for a later day.`,

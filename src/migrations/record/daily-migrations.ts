@@ -6,38 +6,45 @@ import type { MigrationRecord } from './migration-record.ts';
 
 /**
  * Counts migrations in order to enforce `spec.maxMigrationsPerDay`. `status.dailyMigrations` has one entry
- * per hour. An entry expires 24 hours after the last migration that it counts. Times use the operator's
- * clock.
+ * per hour, and so has `status.exemptMigrations`. An entry expires 24 hours after the last migration that it
+ * counts. Times use the operator's clock.
  */
 
 const HOUR_MS = 3_600_000;
 
 /** Returns the unexpired entries, newest first. Future times become `now`, in case the clock was set back. */
-export function liveDailyMigrations({ dailyMigrations = [] }: MigrationRecord, now: number) {
-  return dailyMigrations
+export function liveCounts(entries: MigrationRecord['dailyMigrations'], now: number) {
+  return (entries ?? [])
     .filter(({ time }) => now - Date.parse(time) < DAY_MS)
     .map((entry) => (Date.parse(entry.time) > now ? { ...entry, time: formatTime(now) } : entry));
 }
 
+/** Returns the number of migrations in the last 24 hours. */
+export function dailyTotal(entries: MigrationRecord['dailyMigrations'], now: number): number {
+  return sumBy(liveCounts(entries, now), ({ count }) => count);
+}
+
 export function remainingDailyMigrations(status: MigrationRecord, limit: number, now: number): number {
-  return Math.max(0, limit - sumBy(liveDailyMigrations(status, now), ({ count }) => count));
+  return Math.max(0, limit - dailyTotal(status.dailyMigrations, now));
 }
 
 /** Returns when the limit allows a migration again, in milliseconds since the epoch. */
 export function nextDailyMigration(status: MigrationRecord, limit: number, now: number): number {
   let newer = 0;
-  for (const { time, count } of liveDailyMigrations(status, now)) {
+  for (const { time, count } of liveCounts(status.dailyMigrations, now)) {
     newer += count;
     if (newer >= limit) return Date.parse(time) + DAY_MS;
   }
   return now;
 }
 
-export function withDailyMigration<S extends MigrationRecord>(status: S, now: number): S {
+/** Records a migration as one that counts towards the limit, or as an exempt one. */
+export function withDailyMigration<S extends MigrationRecord>(status: S, counts: boolean, now: number): S {
+  const field = counts ? 'dailyMigrations' : 'exemptMigrations';
   const [thisHour, earlier] = partition(
-    liveDailyMigrations(status, now),
+    liveCounts(status[field], now),
     ({ time }) => Math.floor(Date.parse(time) / HOUR_MS) === Math.floor(now / HOUR_MS),
   );
   const entry = { time: formatTime(now), count: 1 + sumBy(thisHour, ({ count }) => count) };
-  return { ...status, dailyMigrations: [entry, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations) };
+  return { ...status, [field]: [entry, ...earlier].slice(0, POLICY_LIMITS.dailyMigrations) };
 }

@@ -30,7 +30,7 @@ export interface MigrationRecord
   extends Partial<MigrationRestrictions>,
     Pick<
       BalancePolicyStatus,
-      'migrations' | 'history' | 'totals' | 'dailyMigrations' | 'lastEvaluationTime'
+      'migrations' | 'history' | 'totals' | 'dailyMigrations' | 'exemptMigrations' | 'lastEvaluationTime'
     > {
   readonly displaced?: readonly Displacement[];
 }

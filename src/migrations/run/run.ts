@@ -16,7 +16,7 @@ export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'me
 /** Creates the run for a plan. `continueRun` then requests its migrations in order. */
 export function startRun(
   { memory, identity }: MigrationContext,
-  run: Pick<Run, 'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit'> & {
+  run: Pick<Run, 'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit' | 'exchangeDeadlines'> & {
     readonly migrations: readonly PlannedMigration[];
   },
 ): void {
@@ -43,6 +43,26 @@ export function endRunIfStopped(context: MigrationContext): boolean {
   const reason = run && context.stopReason(run);
   if (reason === undefined) return false;
   dropRun(context, reason);
+  return true;
+}
+
+/**
+ * Drops a migration that begins an exchange too late to finish it, and all later ones. Returns true if it did.
+ * Earlier migrations still start, because they may complete another exchange.
+ */
+export function dropLateExchange(
+  { memory, announce, clock }: Pick<MigrationContext, 'memory' | 'announce' | 'clock'>,
+  step: PlannedMigration,
+): boolean {
+  const { run } = memory;
+  const deadline = run?.exchangeDeadlines?.get(step);
+  if (run === undefined || deadline === undefined || clock.now() <= deadline) return false;
+  const remaining = run.remaining.slice(0, run.remaining.indexOf(step));
+  announce.dropped(
+    run.remaining.length - remaining.length,
+    'the window closes too soon to finish an exchange of guests',
+  );
+  memory.run = { ...run, remaining };
   return true;
 }
 

@@ -1,9 +1,10 @@
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { continuesAfter } from '../../balancing/continuation.ts';
 import { formatTime, formatTimeAfter } from '../../lib/timestamp.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { normalizeCooldowns } from '../../migrations/record/cooldowns.ts';
-import { liveDailyMigrations } from '../../migrations/record/daily-migrations.ts';
+import { liveCounts } from '../../migrations/record/daily-migrations.ts';
 import { liveDepartures } from '../../migrations/record/departures.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -12,6 +13,7 @@ import { specDigest } from '../spec-digest.ts';
 import { assessPolicy } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
+import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
 import { propose } from './propose.ts';
 import { nextEvaluation } from './schedule.ts';
@@ -32,20 +34,33 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
   const proposal = propose(policy, live, now);
-  const { id: planId, migrations } = proposal;
   const evaluation = evaluationOf(proposal.latestPlan, before.evaluation, now);
   const imbalancedSince = Date.parse(evaluation.imbalancedSince ?? formatTime(now));
   const activity = decideActivity(context, assessment, proposal, imbalancedSince);
   const findings = { ...assessment, proposal, evaluation, activity };
   await storeEvaluation(context, findings);
   memory.ended.clear();
-  memory.knownApproval = proposal.approved ? planId : undefined;
+  memory.knownApproval = proposal.approved ? proposal.id : undefined;
   publishFindings(context, findings);
-  const run = { planId, migrations, settings: live.settings, specDigest: specDigest(policy.spec) };
-  const { countsTowardsDailyLimit = false } = proposal.statusFields.plan ?? {};
-  if (startsRun(findings)) startRun(context, { ...run, countsTowardsDailyLimit });
+  if (startsRun(findings)) startProposedRun(context, policy.spec, findings);
   else host?.releaseCluster();
   return inventory;
+}
+
+function startProposedRun(
+  context: EvaluationContext,
+  spec: BalancePolicySpec,
+  { proposal, live }: Findings,
+): void {
+  const { id: planId, migrations, statusFields } = proposal;
+  startRun(context, {
+    planId,
+    migrations,
+    settings: live.settings,
+    specDigest: specDigest(spec),
+    countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
+    exchangeDeadlines: exchangeDeadlines(spec, live, migrations, context.clock.now()),
+  });
 }
 
 /**
@@ -70,7 +85,12 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     acts: acts && spec.mode === 'Automatic',
     isInCooldown: live.coolingUntil !== undefined,
   });
-  const { balancingSince = formatTime(now), ...status } = withFindings(before, findings, context, now);
+  const {
+    balancingSince = formatTime(now),
+    balancingResources: earlier,
+    ...status
+  } = withFindings(before, findings, context, now);
+  const balancingResources = live.plan.evenedResources ?? earlier;
   await record.store(() => ({
     ...status,
     observedGeneration: generation,
@@ -81,14 +101,15 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     nextEvaluationTime: formatTimeAfter(
       activity.kind === 'OutsideWindow' ? Math.min(next, activity.opens) : next,
     ),
-    ...(continues && { balancingSince }),
+    ...(continues && { balancingSince, ...(balancingResources && { balancingResources }) }),
     inFlight: status.migrations?.length ?? 0,
     // Trim the history, because `historyLimit` may have been lowered since the entries were stored.
     ...(status.history && { history: status.history.slice(0, spec.historyLimit) }),
     ...(status.cooldowns && {
       cooldowns: normalizeCooldowns(status, cluster.guests, limits().cooldownMs, now),
     }),
-    ...(status.dailyMigrations && { dailyMigrations: liveDailyMigrations(status, now) }),
+    ...(status.dailyMigrations && { dailyMigrations: liveCounts(status.dailyMigrations, now) }),
+    ...(status.exemptMigrations && { exemptMigrations: liveCounts(status.exemptMigrations, now) }),
     ...(status.departures && { departures: liveDepartures(status, now) }),
     ...(status.failingTargets && { failingTargets }),
     totals: status.totals ?? { succeeded: 0, failed: 0 },

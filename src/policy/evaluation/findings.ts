@@ -10,6 +10,7 @@ import { describeFailingTargets } from '../../migrations/record/failing-targets.
 import type { Policy } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
+import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
@@ -68,7 +69,11 @@ export function withFindings(
   const acts = startsRun(findings);
   const messageParts = {
     warnings: host?.warnings() ?? [],
-    notes: [...describeFailingTargets(cluster), ...(host?.notes(live) ?? [])],
+    notes: [
+      ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
+      ...describeFailingTargets(cluster),
+      ...(host?.notes(live) ?? []),
+    ],
     terms: settings.terms,
   };
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });

@@ -39,6 +39,7 @@ function settingsOf(spec: BalancePolicySpec, status: BalancePolicyStatus, { term
   const settings = {
     ...balanceSettings(spec),
     continues: isBalancing({ spec, status }),
+    continuedResources: status.balancingResources,
     takesGuestsHome: true,
     terms,
   };

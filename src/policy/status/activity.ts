@@ -12,7 +12,8 @@ export type Activity =
   | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
   | { readonly kind: 'DailyLimitReached'; readonly limit: number; readonly until: number }
-  | { readonly kind: 'OutsideWindow'; readonly opens: number }
+  /** `closes` is set if a window is still open, but leaves too little time for the plan's exchange. */
+  | { readonly kind: 'OutsideWindow'; readonly opens: number; readonly closes?: number }
   | { readonly kind: 'Stabilizing'; readonly until: number }
   | {
       readonly kind: 'AwaitingApproval';
@@ -66,9 +67,11 @@ function describe(activity: Idle, terms: SettingTerms): string {
     case 'CooldownsFull':
       return `${terms.cooldowns} is full, so nothing migrates: shorten spec.stabilization.guestCooldown, or wait.`;
     case 'DailyLimitReached':
-      return `spec.maxMigrationsPerDay (${activity.limit}) is used up: until ${formatTime(activity.until)}, guests migrate only for rules, drains and relief.`;
+      return `spec.maxMigrationsPerDay (${activity.limit}) is used up: until ${formatTime(activity.until)}, guests migrate only for rules, drains and nodes above relieveAbove.`;
     case 'OutsideWindow':
-      return `No window is open. The next one opens at ${formatTime(activity.opens)}.`;
+      return activity.closes === undefined
+        ? `No window is open. The next one opens at ${formatTime(activity.opens)}.`
+        : `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests. The next one opens at ${formatTime(activity.opens)}.`;
     case 'Stabilizing':
       return `Guests migrate if the imbalance lasts until ${formatTime(activity.until)}.`;
     case 'AwaitingApproval': {

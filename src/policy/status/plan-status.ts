@@ -93,7 +93,7 @@ function plannedLoadFields({ weight, cpuUsedShare, memoryUsedShare }: PlannedLoa
 }
 
 function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
-  const { strategy, migrations, predicted } = plan;
+  const { strategy, migrations, predicted, countsTowardsDailyLimit } = plan;
   const stored = withinCompanionLimit(migrations.slice(0, MAX_STORED_MIGRATIONS), MAX_PLANNED_COMPANIONS);
   return {
     id: planId,
@@ -101,7 +101,7 @@ function planStatus(plan: Plan, planId: string, time: string): PlanStatus {
     strategy,
     ...(predicted.value !== undefined && { predictedImbalance: formatPercent(predicted.value) }),
     migrationCount: migrations.length,
-    ...(plan.countsTowardsDailyLimit && { countsTowardsDailyLimit: true }),
+    ...(countsTowardsDailyLimit !== undefined && { countsTowardsDailyLimit }),
     migrations: stored.map(planEntry),
     blocked: blockedEntries(plan.skipped),
   };

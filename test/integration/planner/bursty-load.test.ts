@@ -208,6 +208,15 @@ describe('Optimize under bursty CPU load', () => {
   });
 });
 
+describe('Optimize while it evens out memory over several runs', () => {
+  it('moves no guest for a CPU spread that has never exceeded the tolerance', async () => {
+    const trace = traceOf(12, [...times(6, [0, steady(0), 8]), ...times(2, [1, steady(1.8), 1])]);
+    const { moves } = await run(trace, { maxMigrations: 1 });
+
+    expect(moves.map(({ source }) => source)).to.deep.equal(['pve1', 'pve1', 'pve1', 'pve1']);
+  });
+});
+
 describe('maxMigrationsPerDay', () => {
   const uneven = times(6, [0, steady(0), 12]);
 
@@ -233,13 +242,36 @@ describe('maxMigrationsPerDay', () => {
     expect(result.moves.slice(0, 3).map(({ vmid }) => vmid)).to.have.members([106, 107, 108]);
   });
 
-  for (const strategy of ['Optimize', 'Cslb']) {
-    it(`lets ${strategy} relieve a node after the limit is used up`, async () => {
-      const trace = traceOf(5, [...uneven, ...times(4, [2, during(4, 9, 6), 1])]);
+  it('counts the optional relief of nodes that are busy in turns, and says how often it made an exception', async () => {
+    const inTurns = [0, 1, 2].flatMap((node): readonly Vm[] => [
+      [node, (step) => during(24 * node, 24 * node + 12, 9)(step), 20],
+      ...times(3, [node, steady(2.9)]),
+    ]);
+    const spec = { exclusions: { vmids: [100, 104, 108] } };
+    const limited = await run(traceOf(60, inTurns), { ...spec, maxMigrationsPerDay: 1 });
+
+    expect((await run(traceOf(60, inTurns), spec)).moves).to.have.lengthOf(6);
+    expect(limited.moves.map(({ reason }) => reason?.split(/:| \(/)[0])).to.deep.equal([
+      'relieves CPU contention on pve1',
+      'relieves pve2, which is too full',
+      'relieves pve3, which is too full',
+    ]);
+    expect(conditionAt(limited, 59, 'Ready')?.message).to.include(
+      'In the last 24 hours, 2 migrations for rules, drains and overloaded nodes were exempt from spec.maxMigrationsPerDay (1).',
+    );
+  });
+
+  // Optimize compares relieveAbove with the average of 15 minutes.
+  for (const [strategy, step] of [
+    ['Optimize', 6],
+    ['Cslb', 4],
+  ] as const) {
+    it(`lets ${strategy} relieve an overloaded node after the limit is used up`, async () => {
+      const trace = traceOf(7, [...uneven, ...times(4, [2, during(4, 9, 6), 1])]);
       const result = await run(trace, { strategy, maxMigrationsPerDay: 1 });
 
       expect(conditionAt(result, 3, 'Ready')?.reason).to.equal('DailyLimitReached');
-      expect(stepsOf(result).slice(0, 2)).to.deep.equal([0, 4]);
+      expect(stepsOf(result).slice(0, 2)).to.deep.equal([0, step]);
       expect(result.moves[1]?.source).to.equal('pve3');
     });
   }

@@ -28,6 +28,13 @@ describe('cslb plan with Optimize', () => {
     expect(stderr).to.match(/maxMigrationsPerDay leaves \d more guests? for a later day\./);
   });
 
+  it('says that a drain is exempt from maxMigrationsPerDay', async () => {
+    const spec = { maxMigrationsPerDay: 1, placement: { drainNodes: ['pve1'] } };
+    const { stdout, stderr } = await planOf(SKEWED.snapshot, spec, 'json');
+    expect(JSON.parse(stdout).migrations).to.not.be.empty;
+    expect(stderr).to.include('The plan is exempt from maxMigrationsPerDay');
+  });
+
   it('leaves a guest alone that has just migrated, but not if the time of the snapshot is unknown', async () => {
     const snapshot = Object(fieldSnapshot('one-node-dead'));
     const reasonOf = async (times: object) => {

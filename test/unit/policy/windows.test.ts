@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { lastOpening, windowState } from '../../../src/policy/windows.ts';
+import { lastOpening, nextGap, windowState } from '../../../src/policy/windows.ts';
 
 const NIGHTS = { schedule: '0 22 * * *', duration: '6h', timeZone: 'Europe/Berlin' };
 const HOUR = 3_600_000;
@@ -146,4 +146,20 @@ describe('windows', () => {
       expect(() => windowState([NIGHTS, window], Date.UTC(2026, 6))).to.throw('`spec.windows[1]`');
     });
   }
+});
+
+describe('the next gap between windows', () => {
+  const now = Date.parse('2026-07-01T01:30:00Z');
+
+  it('begins only after the last of several windows that follow each other', () => {
+    expect(nextGap([{ schedule: '0 1,2,3 * * *', duration: '1h' }], now)).to.deep.equal({
+      closes: Date.parse('2026-07-01T04:00:00Z'),
+      opens: Date.parse('2026-07-02T01:00:00Z'),
+    });
+  });
+
+  it('does not exist without windows, or if they never close', () => {
+    expect(nextGap([], now)).to.equal(undefined);
+    expect(nextGap([{ schedule: '0 * * * *', duration: '1h' }], now)).to.equal(undefined);
+  });
 });

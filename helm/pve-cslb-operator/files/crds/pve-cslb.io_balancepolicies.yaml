@@ -376,8 +376,9 @@ spec:
                   maximum: 1000
                 maxMigrationsPerDay:
                   description: >-
-                    The maximum number of balancing migrations in any 24 hours. Unlimited by default.
-                    Migrations for rules, drains and overloaded nodes are exempt.
+                    The maximum number of migrations for balance and optional relief in any 24 hours.
+                    Unlimited by default. Migrations for rules, drains and nodes above `relieveAbove` (with
+                    `Cslb`: overloaded nodes) are exempt.
                   type: integer
                   minimum: 1
                   maximum: 10000
@@ -972,6 +973,35 @@ spec:
                         type: integer
                         minimum: 1
                         maximum: 10000
+                exemptMigrations:
+                  description: Hourly counts of the migrations that were exempt from `maxMigrationsPerDay`, newest first.
+                  type: array
+                  maxItems: 25
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: The exempt migrations of one hour.
+                    type: object
+                    required: [time, count]
+                    properties:
+                      time:
+                        description: The time of the hour's last request. The entry expires 24 hours later.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      count:
+                        description: The number of requests.
+                        type: integer
+                        minimum: 1
+                        maximum: 10000
+                balancingResources:
+                  description: The resources to which `balancingSince` applies. If this is absent, it applies to both.
+                  type: array
+                  maxItems: 2
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A resource whose spread has exceeded the tolerance.
+                    type: string
+                    enum: [cpu, memory]
                 balancingSince:
                   description: >-
                     Since when Optimize has been working towards half the tolerance in Automatic mode.
@@ -1245,7 +1275,7 @@ spec:
                       type: string
                       maxLength: 16
                     countsTowardsDailyLimit:
-                      description: Whether the plan counts towards `maxMigrationsPerDay`.
+                      description: Whether the plan counts towards `maxMigrationsPerDay`. False means that it is exempt.
                       type: boolean
                     migrationCount:
                       description: The total number of planned migrations.

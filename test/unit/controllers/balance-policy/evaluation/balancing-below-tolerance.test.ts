@@ -32,10 +32,11 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(await world.run(2 * HOUR, isBelow)).to.equal(true);
     expect(conditionOf(world, 'Balanced')).to.equal('True Balanced');
     expect(world.policy().status?.balancingSince).to.be.a('string');
+    expect(world.policy().status?.balancingResources).to.deep.equal(['cpu']);
 
     world.restart();
     expect(await world.run(HOUR, () => imbalanceOf(world) === '0.0%')).to.equal(true);
-    expect(world.policy().status).to.not.have.property('balancingSince');
+    expect(world.policy().status).to.not.have.any.keys('balancingSince', 'balancingResources');
     const requests = world.proxmox.requests.length;
     await world.run(6 * HOUR);
     expect(world.proxmox.requests).to.have.lengthOf(requests);

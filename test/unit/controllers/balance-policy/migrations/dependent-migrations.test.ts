@@ -225,3 +225,31 @@ describe('a stopped guest of a drained node', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 });
+
+describe('an approved exchange that first brings a guest to the busier node', () => {
+  const EXCHANGE = ['402 pve6 pve1', '401 pve1 pve6'];
+  const GUESTS = { 401: { node: 'pve1' }, 402: { node: 'pve6' }, 403: { node: 'pve2' } };
+  const windowOf = (duration: string) => ({ windows: [{ schedule: '0 0 * * *', duration }] });
+
+  it('keeps its approval and waits for the next window if this one closes in 30 seconds', async () => {
+    const world = await begin(EXCHANGE, GUESTS, { ...windowOf('90s'), approvalTimeout: '48h' });
+    await world.run(20_000);
+
+    expect(conditionOf(world, 'Ready')).to.equal('True OutsideWindow');
+    expect(messageOf(world, 'Ready')).to.include('too soon to finish an exchange of guests');
+    await world.run(MINUTE);
+    expect(tasksOf(world)).to.deep.equal([]);
+    expect(world.policy().status).to.not.have.property('lastHandledApproval');
+  });
+
+  it('is dropped if an earlier migration of the run takes the time that it needs', async () => {
+    const migration = { concurrency: { total: 1, perNode: 1 } };
+    const world = await begin(['403 pve2 pve5', ...EXCHANGE], GUESTS, { ...windowOf('140s'), migration });
+    await world.run(10 * MINUTE);
+
+    expect(tasksOf(world)).to.deep.equal(['403 pve2 pve5']);
+    expect(dropped(world)).to.deep.equal([
+      '2 planned migrations are not started: the window closes too soon to finish an exchange of guests',
+    ]);
+  });
+});

@@ -1,0 +1,71 @@
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { copiedBytes } from '../../balancing/constraints/volumes.ts';
+import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { sum, sumBy } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movedBytes, movedGuests } from '../../migrations/record/companions.ts';
+import { migrationLimits } from '../settings.ts';
+import { nextGap } from '../windows.ts';
+
+/**
+ * An exchange may first bring a guest to a busy node, to make room for one that leaves it. If the window closed
+ * in between, the node would stay worse off until the next one (docs/development/decisions/exchanges.md).
+ */
+
+/** The assumed speed of a migration, unless `bandwidthLimit` is lower. It is that of a 1 Gbit/s network. */
+const BYTES_PER_SECOND = 100 * 2 ** 20;
+/** The time that a migration takes besides copying, until the statistics let the next one start. */
+const OVERHEAD_MS = 60_000;
+
+/**
+ * Returns the migrations that begin such an exchange, each with the last time at which it may start. Times are
+ * on the operator's clock. The result is empty if the policy's window does not close.
+ *
+ * @param migrations The proposed migrations, which may be those of an earlier plan that a user has approved.
+ */
+export function exchangeDeadlines(
+  spec: BalancePolicySpec,
+  { plan, cluster, settings }: LivePlan,
+  migrations: readonly PlannedMigration[],
+  now: number,
+): ReadonlyMap<PlannedMigration, number> {
+  const exchanges = findExchanges(migrations, plan);
+  const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
+  if (gap === undefined) return new Map();
+  const index = indexCluster(cluster, settings);
+  const { bandwidthLimitBytes = BYTES_PER_SECOND } = migrationLimits(spec);
+  const speed = Math.min(bandwidthLimitBytes, BYTES_PER_SECOND);
+  const durationMs = (step: PlannedMigration) => OVERHEAD_MS + (1_000 * bytesToCopy(step, index)) / speed;
+  return new Map(exchanges.map(({ first, steps }) => [first, gap.closes - sumBy(steps, durationMs)]));
+}
+
+/**
+ * Finds each busy node that receives a guest before any guest leaves it. `steps` are the migrations from that
+ * first one up to the node's last one, which is left out because it only has to start within the window.
+ */
+function findExchanges(migrations: readonly PlannedMigration[], plan: Plan) {
+  return migrations.flatMap((first, position) => {
+    const node = first.target;
+    const concernsNode = ({ source, target }: PlannedMigration) => source === node || target === node;
+    const beginsExchange =
+      migrations.findIndex(concernsNode) === position && migrations.some(({ source }) => source === node);
+    if (!beginsExchange || !burdensBusyNode(first, plan)) return [];
+    return [{ first, steps: migrations.slice(position, migrations.findLastIndex(concernsNode)) }];
+  });
+}
+
+/** Whether the target needs relief, or is busier than the source although no rule or drain is at stake. */
+function burdensBusyNode({ source, target }: PlannedMigration, { fullNodes, nodes, unmet }: Plan): boolean {
+  if (fullNodes.some(({ name }) => name === target)) return true;
+  const loadOf = (node: string) => {
+    const { cpuUsedShare = 0, memoryUsedShare = 0 } = nodes.find(({ name }) => name === node) ?? {};
+    return Math.max(cpuUsedShare, memoryUsedShare);
+  };
+  return unmet.before === 0 && loadOf(target) > loadOf(source);
+}
+
+function bytesToCopy(step: PlannedMigration, index: ClusterIndex): number {
+  const guests = movedGuests(step).flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  return movedBytes(step) + sum(copiedBytes(guests, index).values());
+}
