@@ -13,7 +13,7 @@ import { readCeph } from './ceph.ts';
 
 /**
  * Reads what a node provides to guests and to Ceph, for a comparison before and after its reboot
- * (docs/development/proxmox-api.md §14.7).
+ * (docs/development/proxmox-api.md §14.9).
  */
 
 /** The bridge that the installer of Proxmox VE creates. */
