@@ -17,7 +17,7 @@ import { type ClusterAccess, type ClusterName, type Destination, isSameCluster }
 import { printSection, report } from '../progress.ts';
 import { accessInSecret, CREATED_FOR, manifestsFor, requireValid } from './manifests.ts';
 import { type KubernetesTarget, orForbidden } from './preflight.ts';
-import { waitForCluster, waitForPlan } from './readiness.ts';
+import { awaitsLoadHistory, waitForCluster, waitForPlan } from './readiness.ts';
 
 interface KubernetesOptions extends KubernetesTarget {
   readonly name: string | undefined;
@@ -109,10 +109,15 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       report(io, 'done', `Ready: ${await waitForCluster({ ...options, name })}`);
       if (!policy) await client.create(BALANCE_POLICIES, manifests.policy, NEVER_ABORTED);
       report(io, 'waiting', `waiting for BalancePolicy ${namespace}/${name}`);
-      const { spec } = await waitForPlan({ ...options, name });
+      const stored = await waitForPlan({ ...options, name });
       io.stderr.write('\n');
       await currentPlan.run([name, ...flags], io);
-      if (spec.mode !== 'DryRun') return;
+      if (awaitsLoadHistory(stored)) {
+        const heading =
+          'Everything is set up, but the operator needs more load history to judge the balance. In a few minutes, run:';
+        printSection(io, heading, [`kubectl cslb plan ${name} ${scope}`]);
+      }
+      if (stored.spec.mode !== 'DryRun') return;
       printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
         `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
         `kubectl cslb status ${name} ${scope}`,

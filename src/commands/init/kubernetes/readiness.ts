@@ -5,6 +5,7 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import { invalidInput, OperatorError } from '../../../lib/errors.ts';
+import { asSentence } from '../../../lib/text/sentence.ts';
 import {
   BALANCE_POLICIES,
   PVE_CLUSTERS,
@@ -13,6 +14,7 @@ import {
 } from '../../../resources/kinds.ts';
 import { inContext } from '../../kubectl/shared/kubernetes-options.ts';
 import { annotate } from '../../kubectl/shared/objects.ts';
+import { report } from '../progress.ts';
 import { type KubernetesTarget, OPERATOR_SELECTOR, POLL_INTERVAL_MS } from './preflight.ts';
 
 interface WaitOptions extends KubernetesTarget {
@@ -44,14 +46,34 @@ export async function waitForCluster(options: WaitOptions): Promise<string> {
   throw new OperatorError('ClusterNotReady', `PveCluster ${namespace}/${name} is not Ready: ${message}`);
 }
 
-/** Waits until the policy is Ready and has been evaluated, or is suspended. */
+/**
+ * Waits until the policy is Ready and has been evaluated, or is suspended. Meanwhile it prints why the policy is
+ * not Ready. It does not wait for the load history, which takes minutes to fill.
+ */
 export function waitForPlan(options: WaitOptions): Promise<StoredPolicy> {
-  return poll<StoredPolicy>(
-    options,
-    BALANCE_POLICIES,
-    (policy) =>
-      isSuspended(policy) ||
-      (policy.status?.lastEvaluationTime !== undefined && readyCondition(policy)?.status === 'True'),
+  let shown: string | undefined;
+  return poll<StoredPolicy>(options, BALANCE_POLICIES, (policy) => {
+    const ready = readyCondition(policy);
+    const isEvaluated = policy.status?.lastEvaluationTime !== undefined && ready?.status === 'True';
+    if (isEvaluated || isSuspended(policy) || awaitsLoadHistory(policy)) return true;
+    if (ready?.status === 'False' && ready.message !== shown) {
+      shown = ready.message;
+      report(options.io, 'waiting', `not Ready yet: ${ready.message}`);
+    }
+    return false;
+  });
+}
+
+/**
+ * Whether the policy has read the whole cluster, and yet cannot judge it. `Ready` is not consulted, because older
+ * operators set it to False during this wait.
+ */
+export function awaitsLoadHistory({ status }: StoredPolicy): boolean {
+  const conditions = status?.conditions;
+  return (
+    status?.evaluation?.result === 'Undecided' &&
+    findCondition(conditions, 'DataComplete')?.status === 'True' &&
+    findCondition(conditions, 'Stalled') === undefined
   );
 }
 
@@ -72,7 +94,7 @@ async function poll<T extends StoredCluster | StoredPolicy>(
       const pods = inContext(options, `kubectl get pods --all-namespaces --selector ${OPERATOR_SELECTOR}`);
       const advice =
         ready?.status === 'False'
-          ? ready.message
+          ? `${asSentence(ready.message)} The operator keeps trying: run the command again once that is fixed.`
           : `check the operator with \`${pods}\`, and run the command again.`;
       throw new OperatorError(
         'DeadlineExceeded',
