@@ -59,7 +59,7 @@ export interface Deadline {
  * Why a reconcile failed:
  * - `Failed`: a network or server error.
  * - `Stalled`: a user must act.
- * - `Conflict`: another client wrote first.
+ * - `Conflict`: another client changed or deleted the object first.
  * - `CutShort`: the operator is shutting down.
  * - `Unforeseen`: a bug.
  */
@@ -145,8 +145,8 @@ function failureOf(
     logger.debug({ error: messageOf(error) }, 'Reconcile was interrupted by shutdown');
     return 'CutShort';
   }
-  if (isOperatorError(error, 'Conflict')) {
-    // Normal: another client wrote first, and the new version of the object will arrive soon.
+  if (isOperatorError(error, 'Conflict', 'ObjectGone')) {
+    // Normal: another client changed or deleted the object first, and the watch will report that soon.
     logger.debug({ error: messageOf(error) }, 'Object changed meanwhile, reconciling again');
     return 'Conflict';
   }

@@ -115,6 +115,17 @@ describe('runController', () => {
     expect(queue.retries('lab/one')).to.equal(1);
   });
 
+  it('neither warns nor counts a failure if the object is deleted during its reconcile', async () => {
+    const ended: EndedReconcile[] = [];
+    const { clock, logger, queue } = start(failing(new OperatorError('ObjectGone', 'not found')), {
+      observer: (reconcile) => ended.push(reconcile),
+    });
+    queue.add('lab/draft');
+    await clock.advance(0);
+    expect(logger.lines.map(({ level }) => level)).to.deep.equal(['debug']);
+    expect(ended.map(({ failure }) => failure)).to.deep.equal(['Conflict']);
+  });
+
   it('logs an unexpected error with its stack and continues with other keys', async () => {
     const reconciled: string[] = [];
     const { clock, logger, queue } = start((key) => {
