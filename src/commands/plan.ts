@@ -2,7 +2,7 @@ import { usageError } from '../lib/errors.ts';
 import { strategyOf } from './balance/balance-spec.ts';
 import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
-import { readPlanInput } from './files/plan-input.ts';
+import { type PlanInput, readPlanInput } from './files/plan-input.ts';
 import { policyCountError } from './files/policy-file.ts';
 import { withConfiguredPolicy } from './files/set-up.ts';
 import { type OptionValues, outputFormat, parseOptions } from './option-table.ts';
@@ -87,13 +87,22 @@ Examples:
       await print(preview, comparison, output, io);
       return preview;
     });
-    const warnings = values.strict ? warningsOf(preview) : [];
+    const warnings = values.strict ? [...warningsOf(preview), ...unmatchedWarnings(input, preview)] : [];
     for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
       io.stderr.write(`${line}\n`);
     if (warnings.length > 0) return 4;
     return values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0;
   },
 };
+
+/** Names the maintenances whose `clusterRef` matches nothing, unless their preview already says so. */
+function unmatchedWarnings(input: PlanInput, preview: PlanPreview): readonly string[] {
+  return input.maintenances.flatMap(({ name, object, isUnmatched }, index) => {
+    const shown = preview.maintenances[index];
+    if (!isUnmatched || (shown?.kind === 'LeftOut' && shown.reason === 'ClusterNotFound')) return [];
+    return `NodeMaintenance '${name}' refers to PveCluster '${object?.spec.clusterRef.name}', which the input does not have in its namespace: correct its clusterRef or namespace, or add that PveCluster.`;
+  });
+}
 
 async function readRequest(values: OptionValues<typeof OPTIONS>, io: CommandIo) {
   const { snapshot, policy, compare, output, 'proxlb-tags': proxlbTags } = values;

@@ -1,6 +1,4 @@
 import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
-import { GROUP, GUEST_REPORT } from '../api/resource.ts';
-import { KINDS } from '../api/validation/crd-schema.ts';
 import { scheduleWarning, timeZoneWarning } from '../api/validation/schedule-warnings.ts';
 import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
@@ -10,9 +8,8 @@ import { windowProblem } from '../policy/windows.ts';
 import type { Command, CommandIo } from './command.ts';
 import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
+import { isOurs, KIND_NAMES, titleOfDocument } from './files/own-manifests.ts';
 import { parseOptions } from './option-table.ts';
-
-const KIND_NAMES: readonly string[] = KINDS.map(({ kind }) => kind);
 
 export const validate: Command = {
   help: `Usage: cslb validate FILE...
@@ -94,9 +91,9 @@ async function validateSource({ kind, path }: ManifestSource, io: CommandIo): Pr
   });
 }
 
-function validateDocument(file: string, { place, value }: ManifestDocument): Result {
-  const prefix = `${nameOf(file)}: ${describe(value) ?? place}`;
-  const validation = validateManifest(value);
+function validateDocument(file: string, document: ManifestDocument): Result {
+  const prefix = titleOfDocument(file, document);
+  const validation = validateManifest(document.value);
   if (validation.kind === 'Invalid') {
     return {
       kind: 'Invalid',
@@ -122,24 +119,4 @@ function weightsNote({ strategy, weights }: BalancePolicySpec): string | undefin
   const { cpu = 0, memory = 0 } = weights ?? {};
   if (strategy !== 'Optimize' || cpu === memory || cpu === 0 || memory === 0) return undefined;
   return '`spec.weights`: Optimize has one tolerance for CPU and memory, whatever their ratio. Remove the weights, or set one to 0 to ignore that resource.';
-}
-
-/**
- * Whether to validate a document. It is enough that either its API group or its kind belongs to this project,
- * so that a typo in one of the two is reported. GuestReports are skipped, because only the operator writes
- * them. Other projects have a NodeMaintenance too, which differs from ours by having no `clusterRef`.
- */
-function isOurs(value: unknown): boolean {
-  const { apiVersion, kind, spec } = fieldsOf(value);
-  if (kind === GUEST_REPORT.kind) return false;
-  if (String(apiVersion).startsWith(`${GROUP}/`)) return true;
-  if (kind === 'NodeMaintenance') return fieldsOf(spec).clusterRef !== undefined;
-  return KIND_NAMES.some((known) => known === kind);
-}
-
-/** Returns a document's kind and name, such as `BalancePolicy 'lab'`. */
-function describe(value: unknown): string | undefined {
-  const { kind, metadata } = fieldsOf(value);
-  const { name } = fieldsOf(metadata);
-  return typeof kind === 'string' && typeof name === 'string' ? `${kind} '${name}'` : undefined;
 }

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -115,6 +115,29 @@ describe('the size limits of files', () => {
       'the most invalid fields': () => [inPolicy({ nodes: Array(49_000).fill({}) }), 'spec.exclusions'],
       'a policy of too many values': () => [inPolicy({ nodes: Array(490_000).fill({}) }), '50,000 values'],
     };
+    const other = (spec: unknown) => JSON.stringify({ apiVersion: 'example.org/v1', kind: 'Other', spec });
+    const drain = `apiVersion: ${POLICY.apiVersion}\nkind: NodeMaintenance\nmetadata: {name: a-suspended-drain}
+spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
+    for (const [what, files, text] of [
+      ['14 MB of dense documents of other kinds', 12, other(Array(400_000).fill({}))],
+      [
+        '300 MB of files that each have a maintenance too',
+        80,
+        `--- ${other('a'.repeat(3.8e6))}\n---\n${drain}`,
+      ],
+    ] as const) {
+      it(`let \`cslb plan\` compare directories with ${what}`, async () => {
+        const directory = join(folder, `many-${files}`);
+        mkdirSync(directory);
+        writeFileSync(join(directory, 'policy.yaml'), VALID);
+        for (let index = 0; index < files; index += 1) writeFileSync(join(directory, `${index}.yaml`), text);
+        const args = ['plan', '--snapshot', SNAPSHOT, '--policy', directory, '--compare', directory];
+        const { status, stdout, stderr } = await inSmallHeap(args, '');
+        expect(status, stderr.slice(0, 500)).to.equal(0);
+        expect(stdout).to.include('No difference');
+      }).timeout(300_000);
+    }
+
     for (const [what, make] of Object.entries(LARGEST)) {
       it(`let \`cslb validate\` read ${what}`, async () => {
         const [text, result] = make();
