@@ -1,3 +1,4 @@
+import { REQUESTED_AT } from '../api/resource.ts';
 import type { ObjectMeta } from '../kubernetes/client/kubernetes-object.ts';
 import { shorten } from '../lib/text/shortened-text.ts';
 
@@ -14,4 +15,12 @@ export function requestAnnotation(
 ): string | undefined {
   const value = annotations?.[annotation];
   return value === undefined ? undefined : shorten(value, MAX_REQUEST_LENGTH);
+}
+
+/** Returns the status field that confirms `pve-cslb.io/requested-at`. Store it together with new conditions. */
+export function handledRequest(metadata: Pick<ObjectMeta, 'annotations'>): {
+  readonly lastHandledReconcileAt?: string;
+} {
+  const request = requestAnnotation(metadata, REQUESTED_AT);
+  return request === undefined ? {} : { lastHandledReconcileAt: request };
 }

@@ -198,6 +198,10 @@ export interface NodeMaintenanceStatus {
     readonly message: string;
   };
   /**
+   * The last handled value of the `pve-cslb.io/requested-at` annotation, cut to 256 characters. The conditions are younger than that request.
+   */
+  readonly lastHandledReconcileAt?: string;
+  /**
    * The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
    */
   readonly lastHandledRetry?: string;

@@ -16,6 +16,7 @@ import { activeNode, rebootingNode } from '../../maintenance/state/node-entries.
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
+import { handledRequest } from '../../resources/request-annotation.ts';
 import { pluginCommand } from '../../resources/suspension-status.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
 
@@ -64,6 +65,7 @@ export async function storeFailedReconcile(
     conditions: failedConditions({ ...failure, stalled, message }, ['Complete']),
     change: ({ node: _, ...status }) => ({
       ...status,
+      ...handledRequest(metadata),
       observedGeneration: metadata.generation ?? 0,
       // Clear `status.node` unless a node is rebooting, so that policies do not wait for a failing
       // maintenance.

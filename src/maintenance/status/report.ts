@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
+import { handledRequest } from '../../resources/request-annotation.ts';
 import { IMMEDIATE_REQUEUE_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
 import { inState, isRebooting, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -47,7 +48,7 @@ export async function report(
     const status = { ...rest, ...(node === undefined ? {} : { node }) };
     const { progress, conditions: updates } = summarizeStatus(record.object, status, why, warning);
     const conditions = withConditions(status.conditions, updates, generation, clock.now());
-    return { ...status, observedGeneration: generation, progress, conditions };
+    return { ...status, ...handledRequest(metadata), observedGeneration: generation, progress, conditions };
   });
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
   if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);

@@ -432,6 +432,12 @@ spec:
                       description: The same for people, with the way to resume.
                       type: string
                       maxLength: 512
+                lastHandledReconcileAt:
+                  description: >-
+                    The last handled value of the `pve-cslb.io/requested-at` annotation, cut to 256
+                    characters. The conditions are younger than that request.
+                  type: string
+                  maxLength: 256
                 lastHandledRetry:
                   description: >-
                     The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.

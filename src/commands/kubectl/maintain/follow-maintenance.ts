@@ -32,7 +32,7 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
   };
   try {
     for (;;) {
-      const object = await read(session, name);
+      const object = await readMaintenance(session, name);
       print('server', object === 'Unreachable' ? 'Kubernetes does not answer. Trying again.' : '');
       if (object === undefined) return { kind: 'Deleted' };
       if (object !== 'Unreachable') {
@@ -52,7 +52,7 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
 }
 
 /** The API server may well run on the node that reboots, so its absence does not end the command. */
-async function read({ client, namespace, stop }: MaintenanceSession, name: string) {
+export async function readMaintenance({ client, namespace, stop }: MaintenanceSession, name: string) {
   try {
     return await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop);
   } catch (error) {

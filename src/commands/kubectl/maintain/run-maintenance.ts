@@ -24,7 +24,8 @@ import { noteLines, paragraphs, wrapText } from '../../terminal/table.ts';
 import { inContext } from '../shared/kubernetes-options.ts';
 import { listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
-import { followMaintenance } from './follow-maintenance.ts';
+import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
+import { awaitFreshStatus } from './fresh-status.ts';
 import { describeCost, hasBlockedGuests, type MaintenanceProposal, propose, SETTINGS } from './proposal.ts';
 import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
 
@@ -39,6 +40,9 @@ export interface MaintenanceOrder {
 
 const BLOCKED =
   'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.';
+const UNCONFIRMED =
+  'The operator has not confirmed the status, which may be outdated: check the operator with `kubectl cslb status`.';
+const STARTED = { kind: 'Started' } as const;
 
 /** Previews a maintenance, asks once, creates it and follows it. */
 export async function runMaintenance(
@@ -53,7 +57,7 @@ export async function runMaintenance(
   if (begun && (goal === 'Start' || goal === 'Watch')) {
     const { name } = begun.metadata;
     write(io.stdout, [noteLines([`The NodeMaintenance ${name} already does this, and keeps its settings.`])]);
-    return await finish(session, name, order);
+    return await watchAgain(session, begun, order);
   }
   await deleteAbandonedDrafts(session, all);
   io.stderr.write('Asking the operator for a preview…\n');
@@ -89,7 +93,24 @@ export async function runMaintenance(
   await obtainConsent(session, proposal, order);
   await createMaintenance(session, { name }, complete);
   write(io.stdout, [noteLines([`Created the NodeMaintenance ${name}.`])]);
-  return await finish(session, name, order);
+  return finish(session, name, order, goal === 'Watch' ? await followMaintenance(session, name) : STARTED);
+}
+
+/** Follows a maintenance that an earlier command created. */
+async function watchAgain(
+  session: MaintenanceSession,
+  maintenance: StoredMaintenance,
+  order: MaintenanceOrder,
+): Promise<ExitCode> {
+  const { name } = maintenance.metadata;
+  if (order.goal !== 'Watch') return finish(session, name, order, STARTED);
+  const freshness = await awaitFreshStatus(session, maintenance);
+  if (freshness === 'Interrupted') return finish(session, name, order, { kind: 'Interrupted' });
+  if (freshness !== 'Fresh') write(session.io.stdout, [noteLines([UNCONFIRMED])]);
+  const end = await followMaintenance(session, name);
+  // Success may be taken as the signal to power off the node.
+  const isDoubtful = end.kind === 'Complete' && freshness === 'Unknown';
+  return finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
 }
 
 /** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
@@ -189,14 +210,15 @@ async function obtainConsent(
   stop.throwIfAborted();
 }
 
-async function finish(
+/** Says how the command has ended, and returns its exit code. */
+function finish(
   session: MaintenanceSession,
   name: string,
-  { spec, goal }: MaintenanceOrder,
-): Promise<ExitCode> {
+  { spec }: MaintenanceOrder,
+  end: WatchEnd | { readonly kind: 'Started' | 'Unconfirmed' },
+): ExitCode {
   const { io, namespace } = session;
   const reboots = rebootsNodes(spec.action);
-  const end = goal === 'Watch' ? await followMaintenance(session, name) : ({ kind: 'Started' } as const);
   const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
   const deletion = inContext(session, `kubectl delete nmaint ${name} -n ${namespace}`);
   const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${deletion}`]]);
@@ -216,6 +238,11 @@ async function finish(
     case 'Started':
       howToEnd(ending);
       return 0;
+    case 'Unconfirmed':
+      say(
+        'It is not known whether the maintenance is still complete: run this command again once the operator runs.',
+      );
+      return 1;
     case 'Deleted':
       say('The maintenance was deleted before it was complete.');
       return 1;
