@@ -39,6 +39,8 @@ const io: ProcessIo = {
         controller.abort(new Error(`Received ${name}`));
       });
     }
+    // A closing terminal sends this signal more than once, which must not cut the cleanup short.
+    process.on('SIGHUP', () => controller.abort(new Error('Received SIGHUP')));
     return controller.signal;
   },
   beforeCrash(report) {

@@ -9,7 +9,7 @@ export const NODE_MAINTENANCE = defineKind('NodeMaintenance', 'nodemaintenances'
 /** The GuestReport kind, which only the operator writes. */
 export const GUEST_REPORT = defineKind('GuestReport', 'guestreports');
 
-/** Setting this annotation to a new value requests an immediate evaluation. */
+/** Setting this annotation to a new value requests an immediate probe, evaluation or check of a maintenance. */
 export const REQUESTED_AT = `${GROUP}/requested-at`;
 /**
  * To approve a plan, a user sets this annotation on the BalancePolicy to the plan's ID. The approval is valid
@@ -31,6 +31,8 @@ export const STOPPED = `${GROUP}/stopped`;
  * draft for a few seconds, so that the operator answers with `status.preview`.
  */
 export const DRAFT = `${GROUP}/draft`;
+/** The nodes that a draft previews instead of `spec.nodes`, as a JSON list. */
+export const DRAFT_NODES = `${GROUP}/draft-nodes`;
 /** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */

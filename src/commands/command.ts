@@ -31,7 +31,7 @@ export interface ProcessIo {
    */
   prompt(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
   /**
-   * Returns a signal that the first SIGINT or SIGTERM aborts. A second SIGINT or SIGTERM exits immediately.
+   * Returns a signal that SIGINT, SIGTERM or SIGHUP aborts. A later SIGINT or SIGTERM exits immediately.
    * Only long-running commands may call this method, because it replaces the default signal handlers.
    */
   stopSignal(): AbortSignal;

@@ -1,3 +1,4 @@
+import { isDisposableDraft } from '../api/draft.ts';
 import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy, StoredReport } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
@@ -79,7 +80,9 @@ function factsOfCluster(
     clusterKey: key,
     name: parseKey(key).name,
     cluster: clusters.find((cluster) => objectKey(cluster) === key),
-    maintenances: maintenances.filter((maintenance) => clusterKeyOf(maintenance) === key),
+    maintenances: maintenances.filter(
+      (maintenance) => clusterKeyOf(maintenance) === key && !isDisposableDraft(maintenance),
+    ),
     reports: [],
     unreadableKinds,
     lease,

@@ -8,6 +8,11 @@ import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
 export interface ToolOwnership {
   /** The top-level fields of the spec that deployment tools own. Absent if they own none. */
   readonly fieldsOfTools?: readonly string[];
+  /**
+   * Set if `suspend: true` has no owner, and the object's tool writes only what differs. If Git says `suspend: true`
+   * too, the tool then has nothing to write, and the object does not show it.
+   */
+  readonly masksSuspendInGit?: true;
 }
 
 type Deployed = ToolOwnership & { readonly metadata: Pick<ObjectMeta, 'labels' | 'annotations'> };
@@ -19,15 +24,29 @@ const TOOL_MARK =
   /^((kustomize|helm)\.toolkit\.fluxcd\.io\/|argocd\.argoproj\.io\/|meta\.helm\.sh\/|app\.kubernetes\.io\/managed-by$)/;
 
 /** Reads the ownership from an object as the API server sent it. kubectl counts as a person, not a tool. */
-export function toolOwnership({ metadata }: Fields): ToolOwnership {
-  const fields = listOf(fieldsOf(metadata).managedFields)
-    .map(fieldsOf)
-    .filter(({ manager, operation }) =>
-      operation === 'Apply' ? !String(manager).startsWith('kubectl') : TOOL_MANAGER.test(String(manager)),
-    )
-    .flatMap(({ fieldsV1 }) => Object.keys(fieldsOf(fieldsOf(fieldsV1)['f:spec'])))
-    .flatMap((key) => (key.startsWith('f:') ? [key.slice('f:'.length)] : []));
-  return fields.length === 0 ? {} : { fieldsOfTools: unique(fields) };
+export function toolOwnership({ metadata, spec }: Fields): ToolOwnership {
+  const entries = listOf(fieldsOf(metadata).managedFields).map(fieldsOf);
+  const fields = entries.filter(isTool).flatMap(specFieldsOf);
+  if (fields.length === 0) return {};
+  const isOwnerless = fieldsOf(spec).suspend === true && !entries.flatMap(specFieldsOf).includes('suspend');
+  const isMasking = isOwnerless && entries.some(writesOnlyDifferences);
+  return { fieldsOfTools: unique(fields), ...(isMasking && { masksSuspendInGit: true }) };
+}
+
+function isTool({ manager, operation }: Fields): boolean {
+  return operation === 'Apply' ? !String(manager).startsWith('kubectl') : TOOL_MANAGER.test(String(manager));
+}
+
+/** Helm with server-side apply sends every changed manifest, and so becomes an owner of equal fields too. */
+function writesOnlyDifferences({ manager, operation }: Fields): boolean {
+  const isHelmApply = operation === 'Apply' && String(manager).startsWith('helm');
+  return TOOL_MANAGER.test(String(manager)) && !isHelmApply;
+}
+
+/** Returns the top-level fields of the spec that an entry of `managedFields` owns. */
+function specFieldsOf({ fieldsV1 }: Fields): readonly string[] {
+  const keys = Object.keys(fieldsOf(fieldsOf(fieldsV1)['f:spec']));
+  return keys.flatMap((key) => (key.startsWith('f:') ? [key.slice('f:'.length)] : []));
 }
 
 /** Whether a tool may overwrite the object's spec at any time. */

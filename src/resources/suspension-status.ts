@@ -1,5 +1,5 @@
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
-import { isStopped, stopTime } from '../api/suspension.ts';
+import { isDraft, isStopped, stopTime } from '../api/suspension.ts';
 import { formatTime } from '../lib/timestamp.ts';
 import { isSuspendedByTool } from './deployment-tools.ts';
 import type { StoredMaintenance, StoredPolicy } from './kinds.ts';
@@ -36,7 +36,22 @@ export function pluginCommand(subcommand: string, { kind, metadata }: Suspended)
 }
 
 function howToResume(object: Suspended): string {
+  if (isDraft(object)) return 'It is the draft of a preview, and never starts.';
   return isSuspendedByTool(object) && !isStopped(object)
     ? 'To resume, set spec.suspend to false in Git.'
     : `To resume: ${pluginCommand('resume', object)}`;
+}
+
+/**
+ * Whether a stop no longer needs `spec.suspend`, because the operator obeys the annotation. The field should then be
+ * cleared, so that a commit of `suspend: true` reaches the object (docs/development/decisions/emergency-stop.md).
+ */
+export function mayClearSuspend(object: Suspended): boolean {
+  const isConfirmed = isStopped(object) && object.status?.suspension?.cause === 'Stop';
+  return isConfirmed && object.masksSuspendInGit === true && !isDraft(object);
+}
+
+/** Returns the patch that clears `spec.suspend`. It fails if the object has changed since it was read. */
+export function clearSuspendPatch({ metadata: { resourceVersion } }: Suspended): object {
+  return { metadata: { resourceVersion }, spec: { suspend: false } };
 }

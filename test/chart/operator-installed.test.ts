@@ -42,7 +42,8 @@ const FORBIDDEN: readonly string[] = [
   'update balancepolicies.pve-cslb.io/status',
   'patch pveclusters.pve-cslb.io',
   'delete pveclusters.pve-cslb.io',
-  'delete nodemaintenances.pve-cslb.io',
+  'create nodemaintenances.pve-cslb.io',
+  'deletecollection nodemaintenances.pve-cslb.io',
   'get guestreports.pve-cslb.io',
   'watch guestreports.pve-cslb.io',
   'delete events.events.k8s.io',
@@ -127,7 +128,7 @@ describe('the charts, installed with their defaults on a real API server,', () =
   it('give the ServiceAccount these permissions in every namespace', async () => {
     expect(await rightsIn('proxmox')).to.have.members([
       'balancepolicies.pve-cslb.io [] [] [get list watch]',
-      'nodemaintenances.pve-cslb.io [] [] [get list watch patch]',
+      'nodemaintenances.pve-cslb.io [] [] [get list watch delete patch]',
       'pveclusters.pve-cslb.io [] [] [get list watch]',
       'balancepolicies.pve-cslb.io/status [] [] [patch]',
       'nodemaintenances.pve-cslb.io/status [] [] [patch]',

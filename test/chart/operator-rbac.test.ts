@@ -29,7 +29,7 @@ const RULES: readonly Rule[] = [
     verbs: ['patch'],
   },
   // The patch sets the finalizer while a node reboots.
-  { apiGroups: ['pve-cslb.io'], resources: ['nodemaintenances'], verbs: ['patch'] },
+  { apiGroups: ['pve-cslb.io'], resources: ['nodemaintenances'], verbs: ['delete', 'patch'] },
   {
     apiGroups: ['pve-cslb.io'],
     resources: ['guestreports'],

@@ -56,7 +56,7 @@ describe('npm run demo, interrupted or mistyped,', () => {
     }
     expect(await rightsIn('proxmox')).to.have.members([
       'balancepolicies.pve-cslb.io [] [] [get list watch]',
-      'nodemaintenances.pve-cslb.io [] [] [get list watch patch]',
+      'nodemaintenances.pve-cslb.io [] [] [get list watch delete patch]',
       'pveclusters.pve-cslb.io [] [] [get list watch]',
       'guestreports.pve-cslb.io [] [] [create delete list update]',
       'balancepolicies.pve-cslb.io/status [] [] [patch]',

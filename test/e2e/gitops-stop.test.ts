@@ -1,9 +1,22 @@
 import { expect } from 'chai';
+import type { StoredMaintenance } from '../../src/resources/kinds.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../support/lab/lab.ts';
-import { balancePolicy, isObserved, type PolicySpec, stateOf } from '../support/lab/lab-objects.ts';
-import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
+import {
+  balancePolicy,
+  isObserved,
+  nodeMaintenance,
+  type PolicySpec,
+  stateOf,
+} from '../support/lab/lab-objects.ts';
+import { waitFor } from '../support/processes/wait-for.ts';
+import {
+  type AppliedObject,
+  ARGO_CD,
+  createGitOpsManager,
+  FLUX,
+} from '../support/third-party/gitops-manager.ts';
 
 // The interval is so long that only a change can cause an evaluation.
 describe('a person who works on a policy that Flux syncs', () => {
@@ -49,6 +62,64 @@ describe('a person who works on a policy that Flux syncs', () => {
     expect(await kubectl('cslb resume both')).to.include({ code: 1 });
     await sync('both', { mode: 'DryRun' });
     await policyThat('both', 'True DryRun');
+  });
+
+  describe('and on a maintenance', () => {
+    const manifest = (name: string, spec: object = {}) =>
+      nodeMaintenance(lab.named(name), { clusterRef: { name: 'absent' }, ...spec });
+    const read = async (name: string) =>
+      JSON.parse(await lab.kubectl(['get', `nmaint/${name}`, '-o', 'json']));
+    const maintenanceThat = (name: string, what: string, holds: (object: StoredMaintenance) => boolean) =>
+      waitFor(`${name} ${what}`, () => read(name), holds);
+    const seen = (name: string) => maintenanceThat(name, 'is seen', ({ status }) => status !== undefined);
+    beforeEach(() => lab.kubectl(['delete', 'bpol,nmaint', '--all']));
+
+    for (const tool of [FLUX, ARGO_CD]) {
+      it(`cannot resume, even twice, what ${tool.fieldManager} has suspended during the stop`, async () => {
+        const manager = createGitOpsManager(lab, tool);
+        await manager.apply(manifest('once'));
+        await seen('once');
+        await kubectl('cslb stop --all');
+        await manager.apply(manifest('once', { suspend: true }));
+        for (const words of ['cslb resume --all', 'cslb resume --all', 'cslb resume --maintenance once']) {
+          const { code, stdout } = await kubectl(words);
+          expect([code, (await read('once')).spec.suspend], stdout).to.deep.equal([1, true]);
+        }
+        expect((await manager.apply(manifest('once'))).spec).to.include({ suspend: false });
+        await maintenanceThat('once', 'is resumed', ({ status }) => status?.suspension === undefined);
+      });
+    }
+
+    /** Stores what a command leaves if it is older, or gets no confirmation. */
+    async function storeUnfinishedStop(name: string): Promise<void> {
+      const annotations = { 'pve-cslb.io/stopped': '2026-01-08T03:00:00Z' };
+      const patch = JSON.stringify({ metadata: { annotations }, spec: { suspend: true } });
+      await lab.kubectl(['patch', `nmaint/${name}`, '--type=merge', '--field-manager=cslb', '-p', patch]);
+      const shown = await lab.kubectl(['get', `nmaint/${name}`, '-o', 'json', '--show-managed-fields']);
+      const { managedFields = [] }: AppliedObject['metadata'] = JSON.parse(shown).metadata;
+      const index = managedFields.findIndex(({ manager }) => manager === 'cslb');
+      const disown = [{ op: 'remove', path: `/metadata/managedFields/${index}/fieldsV1/f:spec` }];
+      await lab.kubectl(['patch', `nmaint/${name}`, '--type=json', '-p', JSON.stringify(disown)]);
+    }
+
+    it('cannot resume what Flux has suspended during a stop that the operator had to finish', async () => {
+      const flux = createGitOpsManager(lab, FLUX);
+      await flux.apply(manifest('old'));
+      await seen('old');
+      await storeUnfinishedStop('old');
+      const finished = await maintenanceThat('old', 'has lost spec.suspend', ({ spec }) => !spec.suspend);
+      expect(finished.status?.suspension).to.include({ cause: 'Stop' });
+      await flux.apply(manifest('old', { suspend: true }));
+      expect(await kubectl('cslb resume --all')).to.include({ code: 1 });
+    });
+
+    it('keeps the spec.suspend that a person has set before a stop', async () => {
+      await createGitOpsManager(lab, ARGO_CD).apply(manifest('own'));
+      await seen('own');
+      await lab.kubectl(['patch', 'nmaint/own', '--type=merge', '-p', '{"spec":{"suspend":true}}']);
+      await kubectl('cslb stop --all');
+      expect((await read('own')).spec).to.include({ suspend: true });
+    });
   });
 
   it('does not get the old result from kubectl wait for Balanced after a change', async () => {

@@ -2,7 +2,9 @@
 
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { DRAFT } from '../../src/api/resource.ts';
 import { validateManifest } from '../../src/api/validation/validate-manifest.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../src/resources/kinds.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import {
   container,
@@ -110,6 +112,89 @@ describe('kubectl cslb drain and reboot', function () {
       world = await openCommandWorld(ordinaryCluster(GUESTS), { migration: { containers: 'Restart' } });
       expect((await world.run('drain pve1 --yes')).stderr).to.include('add --restart-containers.');
       await expectNothingStarted();
+    });
+
+    describe('that are killed during the preview', () => {
+      /** Leaves the draft behind, because the command's clock never advances again. */
+      async function leaveDraft(): Promise<StoredMaintenance> {
+        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        await world.runUntilItWaits('reboot --dry-run');
+        const [draft] = await world.maintenances();
+        return draft ?? expect.fail('There is no draft.');
+      }
+
+      it('leave a draft that the operator deletes within three minutes, without a warning', async () => {
+        await leaveDraft();
+        await world.pass(180_000);
+        expect(await world.maintenances()).to.deep.equal([]);
+        const lines = world.operators.flatMap(({ logger }) => logger.lines);
+        expect(lines.filter(({ level }) => level === 'warn' || level === 'error')).to.deep.equal([]);
+      });
+
+      it('leave a draft that starts nothing if it is unsuspended and not known as a draft', async () => {
+        const { metadata } = await leaveDraft();
+        const patch = { metadata: { annotations: { [DRAFT]: null } }, spec: { suspend: false } };
+        await world.patch(NODE_MAINTENANCES, metadata.name, patch);
+        await world.pass(1_800_000);
+        expect((await world.maintenances())[0]?.status?.nodes).to.deep.equal([]);
+        expect(world.simulator().cluster.tasks()).to.deep.equal([]);
+      });
+    });
+
+    describe('that watch a drain again', () => {
+      const words = 'drain pve1 --yes --restart-containers';
+      const guestsOnPve1 = () =>
+        world
+          .simulator()
+          .cluster.guests()
+          .filter(({ node }) => node === 'pve1');
+
+      /** Starts a drain, which stalls because the container gets a lock that no task removes. */
+      async function stallDrain(): Promise<void> {
+        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        await world.run(`${words} --no-wait`);
+        world.simulator().control.lockGuest(101, 'snapshot');
+        const { code, text } = await world.run(words);
+        expect(code, text).to.equal(3);
+      }
+
+      it('follow it to its end if the cause of its stall was removed a moment ago', async () => {
+        await stallDrain();
+        world.simulator().control.unlockGuest(101);
+        const { code, text } = await world.run(words);
+        expect(code, text).to.equal(0);
+        expect(text).to.not.include('Stalled');
+        expect(guestsOnPve1()).to.deep.equal([]);
+      });
+
+      it('report a lasting stall within seconds', async () => {
+        await stallDrain();
+        const waits: string[] = [];
+        const { code, text } = await world.run(words, { onWait: (stdout) => waits.push(stdout) });
+        expect(code).to.equal(3);
+        expect(text).to.include('pct unlock 101').and.not.include('has not confirmed');
+        expect(waits.length).to.be.below(10);
+      });
+
+      it('do not call the node drained while a guest that has just returned is on it', async () => {
+        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        await world.run(words);
+        world.simulator().control.moveGuest(100, 'pve1');
+        expect(guestsOnPve1()).to.have.length(1);
+        expect((await world.run(words)).code).to.equal(0);
+        expect(guestsOnPve1()).to.deep.equal([]);
+      });
+
+      it('do not call the node drained if no operator confirms it', async () => {
+        world = await openCommandWorld(ordinaryCluster(GUESTS));
+        await world.run(words);
+        for (const operator of world.operators) operator.kill();
+        const { code, text } = await world.run(words);
+        expect(code).to.equal(1);
+        expect(text)
+          .to.include('The operator has not confirmed the status')
+          .and.not.include('is drained, and');
+      });
     });
 
     it('only stop watching at Ctrl-C, watch the same drain again, and say how to end it', async () => {

@@ -6,10 +6,16 @@
 - apiGroups: [pve-cslb.io]
   resources: [balancepolicies/status, nodemaintenances/status, pveclusters/status]
   verbs: [patch]
-# For the finalizer of a NodeMaintenance while a node reboots.
+# For the finalizer of a NodeMaintenance while a node reboots, and for the drafts that a killed kubectl cslb leaves behind.
 - apiGroups: [pve-cslb.io]
   resources: [nodemaintenances]
-  verbs: [patch]
+  verbs: [delete, patch]
+{{- if .Values.rbac.requireApproveVerb }}
+# For clearing spec.suspend of a stopped NodeMaintenance, so that a commit of suspend: true reaches it.
+- apiGroups: [pve-cslb.io]
+  resources: [nodemaintenances]
+  verbs: [approve]
+{{- end }}
 # Why each guest stays. The operator reads only their metadata.
 - apiGroups: [pve-cslb.io]
   resources: [guestreports]

@@ -1,13 +1,22 @@
-import { APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
+import {
+  APPROVE,
+  DRAFT,
+  DRAFT_NODES,
+  REQUESTED_AT,
+  RETRY_NODES,
+  STOPPED,
+} from '../../../src/api/resource.ts';
 import { SECRET_TYPE } from '../../../src/resources/secret-data.ts';
 
 export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [REQUESTED_AT]:
-    'Any new value evaluates a BalancePolicy or probes a PveCluster immediately, even with rejected credentials. Mode, `suspend`, windows, stabilization and cooldowns still apply.',
+    'Any new value evaluates a BalancePolicy, checks a NodeMaintenance or probes a PveCluster immediately, even with rejected credentials. Mode, `suspend`, windows, stabilization and cooldowns still apply.',
   [APPROVE]: 'Executes the plan with this `status.plan.id` once, in Approve mode.',
   [RETRY_NODES]:
     "Any new value clears a BalancePolicy's `status.failingTargets` and evaluates it, or retries a NodeMaintenance's failed node.",
-  [DRAFT]: 'A NodeMaintenance with it is only previewed. `kubectl cslb` creates such drafts briefly.',
+  [DRAFT]:
+    'A NodeMaintenance with it is only previewed, and cannot be resumed. `kubectl cslb` creates such drafts briefly, with the value `kubectl cslb`. The operator deletes those after two minutes.',
+  [DRAFT_NODES]: 'The nodes that a draft previews instead of `spec.nodes`, as a JSON list.',
   [STOPPED]:
     '[Stops](../guides/gitops.md#emergency-stop) a BalancePolicy or NodeMaintenance, whatever `suspend` says, until it is removed. The value should be the time, such as `2026-01-08T03:00:00Z`.',
 };

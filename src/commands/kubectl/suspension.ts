@@ -1,5 +1,5 @@
 import { findCondition } from '../../api/condition-updates.ts';
-import { isSuspended } from '../../api/suspension.ts';
+import { isDraft, isSuspended } from '../../api/suspension.ts';
 import { invalidInput, isOperatorError, usageError } from '../../lib/errors.ts';
 import { BALANCE_POLICIES, NODE_MAINTENANCES, type StoredPolicy } from '../../resources/kinds.ts';
 import { listObjects } from './shared/objects.ts';
@@ -13,6 +13,7 @@ import {
 import { selectedClusters, selectedPolicy } from './shared/selection.ts';
 import {
   awaitConfirmation,
+  clearSuspend,
   type Pausable,
   setSuspend,
   suspensionOutcome,
@@ -43,6 +44,7 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
     const { found, list } = await select(request);
     const patched = await setSuspend(request, found, true);
     const [object = patched] = await awaitConfirmation([patched], list, request.io.clock);
+    await clearSuspend(request, [object], list);
     const error = whyNotAsRequested(object, true);
     if (error) {
       const lines = withLevel('error', [`${titleOf(object)} is NOT suspended: ${error}`]);
@@ -56,7 +58,9 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
       `${titleOf(object)} is suspended.`,
       ...confirmationLines([object], request.wrap),
       ...remaining,
-      `Resume ${object.metadata.name} with: ${request.commandFor('resume', object)}`,
+      ...(isDraft(object)
+        ? []
+        : [`Resume ${object.metadata.name} with: ${request.commandFor('resume', object)}`]),
     ];
     return { ...outputFor(object, lines), outcome: suspensionOutcome([object]) };
   },
@@ -65,7 +69,7 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
 export const resume = policyCommand({
   name: 'resume',
   about: `Resumes a suspended policy or maintenance. The operator makes a new plan immediately.
-With --all, it resumes everything that is suspended, whoever suspended it. A stopped object that Git suspends too stays suspended.
+With --all, it resumes everything that is suspended, whoever suspended it. An object that Git suspends stays suspended.
 Exit code: 1 if anything stays suspended.`,
   options: {
     ...OPTIONS,
@@ -76,12 +80,19 @@ Exit code: 1 if anything stays suspended.`,
   async execute(request) {
     if (request.values.all) return resumeAll(request);
     const { found } = await select(request);
+    if (isDraft(found))
+      throw invalidInput(
+        `${titleOf(found)} is the draft of a preview, and never starts: use \`kubectl cslb drain\` or \`kubectl cslb reboot\`.`,
+      );
     const object = await setSuspend(request, found, false);
     const error = whyNotAsRequested(object, false);
     const result: OutputLine = error
       ? { level: 'error', text: `${titleOf(object)} is NOT resumed: ${error}` }
       : `${titleOf(object)} is no longer suspended.`;
-    return { ...outputFor(object, [result, ...resumeInGitLines([found])]), exitCode: error ? 1 : 0 };
+    return {
+      ...outputFor(object, [result, ...resumeInGitLines([found], request.wrap)]),
+      exitCode: error ? 1 : 0,
+    };
   },
 });
 

@@ -7,6 +7,7 @@ import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
 import { watchDependents } from '../shared/triggers.ts';
+import { createDraftCollector } from './left-drafts.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
 
 /** Wires the controller that drains and reboots the nodes of each NodeMaintenance. */
@@ -16,6 +17,7 @@ export function createMaintenanceController(services: Services): Controller {
   watchDependents(queue, caches.maintenances, services);
   checkpoints.onChange(queue.add);
   const notifyStep = createStepNotifier(services);
+  const collectDraft = createDraftCollector(services, queue);
 
   /**
    * The UIDs of the PveClusters that have already been checked for an unfinished node reboot. A previous
@@ -39,7 +41,10 @@ export function createMaintenanceController(services: Services): Controller {
     queue,
     deadline: PLANNING_DEADLINE,
     waitsForPeers: true,
-    reconcile: (key, context) => reconcileMaintenance(key, context, services).finally(() => notifyStep(key)),
+    async reconcile(key, context) {
+      await collectDraft(key, context);
+      return await reconcileMaintenance(key, context, services).finally(() => notifyStep(key));
+    },
     finish: () => handOverMaintenances(services, logger),
   };
 }

@@ -13,7 +13,11 @@ import { followOrphan } from '../../maintenance/follow-orphan.ts';
 import { retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
 import { hasOpenReboot, latestCopy, needsHold } from '../../maintenance/state/hold.ts';
-import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
+import {
+  type BaseMaintenanceContext,
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceServices,
+} from '../../maintenance/state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
 import { rebootingNode } from '../../maintenance/state/node-entries.ts';
 import {
@@ -22,6 +26,7 @@ import {
   REQUEUE_UNTIL_PROBED,
 } from '../../physical-cluster/find-cluster.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../../resources/kinds.ts';
+import { clearSuspendPatch, mayClearSuspend } from '../../resources/suspension-status.ts';
 import { confirmSuspension, runReconcile } from '../shared/run-reconcile.ts';
 import { storeFailedReconcile } from './failed-reconcile.ts';
 
@@ -62,6 +67,7 @@ export async function reconcileMaintenance(
     initialConditions: initialConditions('The maintenance has not been reconciled yet.', ['Complete']),
     async reconcile(ended) {
       await confirmSuspension(record);
+      if (await clearSuspend(shared)) return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
       trackSpecChange(shared);
       rejectUnknownAction(record.object);
       const isClusterGone = options.clusters.cluster(clusterKeyOf(object)) === undefined;
@@ -80,6 +86,23 @@ export async function reconcileMaintenance(
     },
     fail: (error) => storeFailedReconcile(shared, error),
   });
+}
+
+/**
+ * Finishes a stop whose command could not wait for the confirmation, or is older. Returns whether the spec has
+ * changed. A rejection is no failure, because the maintenance stays stopped either way.
+ */
+async function clearSuspend({ record, client, logger, signal }: BaseMaintenanceContext): Promise<boolean> {
+  const { object } = record;
+  if (!mayClearSuspend(object)) return false;
+  try {
+    await client.patch(NODE_MAINTENANCES, object.metadata, clearSuspendPatch(object), signal);
+    return true;
+  } catch (error) {
+    if (!isOperatorError(error, 'ApiServerRefused')) throw error;
+    logger.debug({ detail: error.message }, 'Could not clear spec.suspend of a stopped maintenance');
+    return false;
+  }
 }
 
 /** Reads the object. Returns the error instead if the operator's permissions are gone, as with its namespace. */

@@ -1,15 +1,16 @@
-import { APPROVE, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
+import { APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
+import { mayClearSuspend } from '../../resources/suspension-status.ts';
 import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
-export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED];
+export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED, DRAFT];
 
-/** Whether a watch event triggers a reconcile. Status updates are ignored, unless the status was removed. */
+/** Whether a watch event triggers a reconcile. Status updates are ignored, unless they remove the status or confirm a stop. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {
   if (change.kind !== 'Updated') return true;
   const { object, previous } = change;
@@ -17,6 +18,10 @@ function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMai
     ANNOTATIONS.some(
       (name) => object.metadata.annotations?.[name] !== previous.metadata.annotations?.[name],
     ) ||
+    (object.kind === 'NodeMaintenance' &&
+      previous.kind === object.kind &&
+      mayClearSuspend(object) &&
+      !mayClearSuspend(previous)) ||
     object.metadata.generation !== previous.metadata.generation ||
     object.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp ||
     (object.status?.conditions === undefined && previous.status?.conditions !== undefined)

@@ -11,9 +11,14 @@ import { openScenarioWorld, type ScenarioWorld } from '../scenarios/scenario-wor
 
 /** An operator, a simulated cluster and a real API server, for `kubectl cslb`. Time passes while a command waits. */
 export interface CommandWorld
-  extends Pick<ScenarioWorld, 'namespace' | 'simulator' | 'pass' | 'close' | 'policy'> {
+  extends Pick<
+    ScenarioWorld,
+    'namespace' | 'operators' | 'simulator' | 'pass' | 'patch' | 'close' | 'policy'
+  > {
   /** @param options `onWait` is called whenever the command waits, with what it has printed. */
   run(words: string, options?: RecordedIoOptions & { onWait?(stdout: string): void }): Promise<CommandResult>;
+  /** Runs a command up to its first wait, and abandons it there as SIGKILL would. */
+  runUntilItWaits(words: string): Promise<void>;
   maintenances(): Promise<readonly StoredMaintenance[]>;
 }
 
@@ -46,8 +51,17 @@ export async function openCommandWorld(
   const world = await openScenarioWorld(script, { controlPlane, client, namespace, document });
   world.startOperator();
   await world.pass(1_000);
+  const env = { KUBECONFIG: controlPlane.adminKubeconfig };
+  const start = (words: string, io: ReturnType<typeof recordedIo>) =>
+    runCommandLine([...words.split(' '), '--namespace', namespace], io, KUBECTL_COMMANDS, KUBECTL_CSLB);
   return {
     ...world,
+    runUntilItWaits: (words) =>
+      new Promise((resolve, reject) => {
+        const sleep = () => new Promise<void>(() => resolve());
+        const ended = start(words, recordedIo({ env, clock: { ...world.clock, sleep } }));
+        ended.then((code) => reject(new Error(`It has ended with ${code}.`)), reject);
+      }),
     async run(words, { onWait, ...options } = {}) {
       async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
         if (world.clock.monotonic() > MAX_VIRTUAL_MS) throw new Error(`It never ends:\n${io.written.stdout}`);
@@ -55,10 +69,8 @@ export async function openCommandWorld(
         signal?.throwIfAborted();
         await world.pass(milliseconds < 1_000 ? milliseconds : milliseconds * WATCH_FACTOR);
       }
-      const env = { KUBECONFIG: controlPlane.adminKubeconfig };
       const io = recordedIo({ ...options, env, clock: { ...world.clock, sleep } });
-      const args = [...words.split(' '), '--namespace', namespace];
-      const code = await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
+      const code = await start(words, io);
       return { code, ...io.written, text: io.written.stdout.replaceAll(/\s+/g, ' ') };
     },
     async maintenances() {

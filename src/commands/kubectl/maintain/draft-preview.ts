@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { findCondition } from '../../../api/condition-updates.ts';
+import { draftFields, isDisposableDraft, PREVIEW_TIMEOUT_MS } from '../../../api/draft.ts';
 import type { PreviewStatus } from '../../../api/generated/node-maintenance.ts';
-import { DRAFT } from '../../../api/resource.ts';
-import { isDraft } from '../../../api/suspension.ts';
+import { REQUESTED_AT } from '../../../api/resource.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../../lib/errors.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
 import { createMaintenance, type MaintenanceSession, type NewSpec } from './session.ts';
 
@@ -14,19 +15,17 @@ import { createMaintenance, type MaintenanceSession, type NewSpec } from './sess
  */
 
 const POLL_MS = 250;
-/** Longer than the operator may take for a preview. */
-const TIMEOUT_MS = 90_000;
-/** A draft of this age was left behind by a command that was killed. */
+/** A draft of this age was left behind by a command that was killed, and the operator may not delete it. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
 /** Creates a draft, waits for its preview, and deletes it again. */
 export async function previewOf(session: MaintenanceSession, spec: NewSpec): Promise<PreviewStatus> {
+  const draft = draftFields(spec.nodes);
   const metadata = {
     name: `draft-${randomBytes(4).toString('hex')}`,
-    annotations: { [DRAFT]: 'kubectl cslb' },
+    annotations: { ...draft.metadata.annotations, [REQUESTED_AT]: formatTime(session.io.clock.now()) },
   };
-  // An operator that knows no drafts obeys `suspend`.
-  await createMaintenance(session, metadata, { ...spec, suspend: true });
+  await createMaintenance(session, metadata, { ...spec, ...draft.spec });
   try {
     return await awaitPreview(session, metadata.name);
   } finally {
@@ -40,7 +39,8 @@ export async function deleteAbandonedDrafts(
 ): Promise<void> {
   const isOld = ({ metadata }: StoredMaintenance) =>
     session.io.clock.now() - Date.parse(metadata.creationTimestamp ?? '') > ABANDONED_AFTER_MS;
-  for (const draft of all.filter(isDraft).filter(isOld)) await deleteDraft(session, draft.metadata.name);
+  for (const draft of all.filter(isDisposableDraft).filter(isOld))
+    await deleteDraft(session, draft.metadata.name);
 }
 
 /** A failure is only reported, because a draft never starts. */
@@ -58,15 +58,17 @@ async function awaitPreview(
   { client, namespace, io, stop }: MaintenanceSession,
   name: string,
 ): Promise<PreviewStatus> {
-  const endsAt = io.clock.monotonic() + TIMEOUT_MS;
+  const endsAt = io.clock.monotonic() + PREVIEW_TIMEOUT_MS;
   for (;;) {
     const { status } = (await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop)) ?? {};
     if (status?.preview) return status.preview;
     // The operator stores the preview before the first condition that says anything.
     const ready = findCondition(status?.conditions, 'Ready');
-    if (ready?.status === 'False') throw invalidInput(`there is no preview. ${ready.message}`);
-    if (ready?.status === 'True')
+    // An older operator confirms no request, and looks for the draft's nodes in its spec.
+    const isOlder = ready?.reason === 'NodeNotFound' && status?.lastHandledReconcileAt === undefined;
+    if (ready?.status === 'True' || isOlder)
       throw invalidInput('the operator gave no preview: upgrade it and its CRDs.');
+    if (ready?.status === 'False') throw invalidInput(`there is no preview. ${ready.message}`);
     if (io.clock.monotonic() > endsAt)
       throw new OperatorError(
         'DeadlineExceeded',

@@ -2,6 +2,7 @@ import { findCondition } from '../../../api/condition-updates.ts';
 import { STOPPED } from '../../../api/resource.ts';
 import { isStopped, isSuspended } from '../../../api/suspension.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
+import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { indexBy } from '../../../lib/collections.ts';
@@ -14,7 +15,7 @@ import {
   type StoredMaintenance,
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
-import { suspensionCause } from '../../../resources/suspension-status.ts';
+import { clearSuspendPatch, mayClearSuspend, suspensionCause } from '../../../resources/suspension-status.ts';
 import type { KubernetesSession } from '../shared/kubernetes-options.ts';
 
 /** Suspends or resumes an object, and checks the result (docs/development/decisions/emergency-stop.md). */
@@ -31,15 +32,29 @@ export type Confirmation = 'Obeyed' | 'SpecOnly' | 'Unconfirmed';
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
+/** A patch conflicts if the operator writes the status at the same time. */
+const MAX_ATTEMPTS = 5;
 
 /** Patches the object, and leaves `spec.suspend` without an owner, so that any tool can set it again. */
-export async function setSuspend(
-  { client, io }: KubernetesSession,
+export function setSuspend(
+  session: KubernetesSession,
   object: Pausable,
   suspend: boolean,
 ): Promise<Pausable> {
-  const kind = object.kind === 'BalancePolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES;
-  const patch = suspend ? suspendPatch(object, io.clock.now()) : resumePatch(object);
+  const patch = suspend ? suspendPatch(object, session.io.clock.now()) : resumePatch(object);
+  return patchAndDisown(session, object, patch);
+}
+
+function kindOf({ kind }: Pausable): ResourceKind {
+  return kind === 'BalancePolicy' ? BALANCE_POLICIES : NODE_MAINTENANCES;
+}
+
+async function patchAndDisown(
+  { client }: KubernetesSession,
+  object: Pausable,
+  patch: object,
+): Promise<Pausable> {
+  const kind = kindOf(object);
   const changed = await client.patch<Pausable>(kind, object.metadata, patch, NEVER_ABORTED);
   // If the command kept its ownership, a Helm 4 upgrade that sets the field would fail with a conflict. Errors
   // are ignored, because the patch has already succeeded.
@@ -61,20 +76,51 @@ function suspendPatch(object: Pausable, now: number): object {
 }
 
 /**
- * Ends a stop and clears `spec.suspend`. A stopped object that Git suspends too keeps that field. Otherwise
- * ending an emergency would start work that was paused before it, until the next sync.
+ * Ends a stop and clears `spec.suspend`. An object that Git suspends keeps that field. Otherwise work that a commit
+ * has paused would start, and run until the next sync.
  */
 function resumePatch(object: Pausable): object {
-  const spec = { suspend: false };
-  if (!isStopped(object)) return { spec };
-  const metadata = { annotations: { [STOPPED]: null } };
-  return isSuspendedByTool(object) ? { metadata } : { metadata, spec };
+  return {
+    ...(isStopped(object) && { metadata: { annotations: { [STOPPED]: null } } }),
+    ...(!isSuspendedByTool(object) && { spec: { suspend: false } }),
+  };
+}
+
+/**
+ * Clears `spec.suspend` where a confirmed stop no longer needs it. A failure is ignored, because the object stays
+ * stopped, and `resume` warns of the field.
+ *
+ * @param list Reads the objects again, and possibly others of their kind.
+ */
+export async function clearSuspend(
+  session: KubernetesSession,
+  suspended: readonly Pausable[],
+  list: () => Promise<readonly Pausable[]>,
+): Promise<void> {
+  const isConfirmedStop = (object: Pausable) => isStopped(object) && confirmationOf(object) === 'Obeyed';
+  const pending = new Set(suspended.filter(isConfirmedStop).map(objectKey));
+  for (let attempt = 0; attempt < MAX_ATTEMPTS && pending.size > 0; attempt += 1) {
+    for (const object of await listOrNothing(list)) {
+      if (!pending.delete(objectKey(object)) || !mayClearSuspend(object)) continue;
+      await patchAndDisown(session, object, clearSuspendPatch(object)).catch((error: unknown) => {
+        if (!isOperatorError(error)) throw error;
+        if (error.code === 'Conflict') pending.add(objectKey(object));
+      });
+    }
+  }
+}
+
+function listOrNothing(list: () => Promise<readonly Pausable[]>): Promise<readonly Pausable[]> {
+  return list().catch((error: unknown) => {
+    if (!isOperatorError(error)) throw error;
+    return [];
+  });
 }
 
 /** Explains why an object is not as requested, although the API server has accepted the patch. */
 export function whyNotAsRequested(object: Pausable, suspend: boolean): string | undefined {
   if (isSuspended(object) === suspend) return undefined;
-  return suspend ? 'another client has resumed it at once.' : 'its stop has ended, but Git suspends it too.';
+  return suspend ? 'another client has resumed it at once.' : 'Git suspends it.';
 }
 
 export function confirmationOf(object: Pausable): Confirmation {
@@ -111,11 +157,7 @@ export async function awaitConfirmation(
   let objects = suspended;
   while (objects.some(isAwaited) && clock.monotonic() < endsAt) {
     await clock.sleep(POLL_MS);
-    const listed = await list().catch((error: unknown) => {
-      if (!isOperatorError(error)) throw error;
-      return [];
-    });
-    const latest = indexBy(listed, objectKey);
+    const latest = indexBy(await listOrNothing(list), objectKey);
     objects = objects.map((object) => latest.get(objectKey(object)) ?? object);
   }
   return objects;

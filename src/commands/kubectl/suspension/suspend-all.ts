@@ -1,4 +1,4 @@
-import { isSuspended } from '../../../api/suspension.ts';
+import { isDraft, isSuspended } from '../../../api/suspension.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
@@ -15,6 +15,7 @@ import { listObjects } from '../shared/objects.ts';
 import { type CommandOutput, type PolicyCommandInput, titleOf } from '../shared/policy-command.ts';
 import {
   awaitConfirmation,
+  clearSuspend,
   type Pausable,
   setSuspend,
   suspensionOutcome,
@@ -81,9 +82,9 @@ export async function setSuspendOnAll(request: PolicyCommandInput, suspend: bool
         ? [
             ...confirmationLines(changed, wrap),
             ...continuingLines(objects, wrap),
-            ...resumeAdvice(changed, request),
+            ...resumeAdvice(changed.filter(isResumable), request),
           ]
-        : resumeInGitLines(found)),
+        : resumeInGitLines(found.filter(isResumable), wrap)),
     ],
     reports: policies.results.map(report),
     maintenances: maintenances.results.map(report),
@@ -145,19 +146,30 @@ async function setSuspendOnKind(
       (changed) => ({ object: changed }),
       (error: unknown) => ({ object, error: messageOf(explainAuthError(error)) }),
     );
-  // When suspending, also patch objects that are already suspended, because another client may be resuming
-  // them.
-  const patched = await Promise.all(listed.found.filter((each) => suspend || isSuspended(each)).map(patch));
+  const patched = await Promise.all(listed.found.filter(suspend ? needsStop : isResumable).map(patch));
   const accepted = patched.flatMap(({ object, error }) => (error === undefined ? [object] : []));
   const latest = suspend
     ? await awaitConfirmation(accepted, () => list(listed.isPartial), io.clock)
     : accepted;
+  if (suspend) await clearSuspend(request, latest, () => list(listed.isPartial));
   const byKey = indexBy(latest, objectKey);
   const results = patched.map((result): Result => {
     const object = byKey.get(objectKey(result.object));
     return object ? { object, error: whyNotAsRequested(object, suspend) } : result;
   });
   return { ...listed, results };
+}
+
+/**
+ * An object that is already suspended is stopped too, because another client may be resuming it. A draft is stopped
+ * only if somebody has cleared its `suspend`, because an older operator then takes it for a maintenance.
+ */
+function needsStop(object: Pausable): boolean {
+  return !isDraft(object) || !object.spec.suspend;
+}
+
+function isResumable(object: Pausable): boolean {
+  return isSuspended(object) && !isDraft(object);
 }
 
 /** Returns a retry function whose requests share a five-minute deadline. It warns on the first retry. */

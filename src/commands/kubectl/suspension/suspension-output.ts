@@ -27,7 +27,11 @@ export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): r
   const atRisk = [...specOnly, ...unconfirmed].filter(isStopped);
   const reassurances = [
     ...say(obeyed, (names) => `The operator has confirmed that it starts nothing more for ${names}.`),
-    ...say(obeyed.filter(isStopped), (names) => `No sync or rollback resumes ${names}, so commit nothing.`),
+    ...say(
+      obeyed.filter(isStopped),
+      (names) =>
+        `No sync or rollback resumes ${names}, so commit nothing, unless you downgrade the operator.`,
+    ),
   ];
   const warnings = [
     ...say(
@@ -49,17 +53,19 @@ export function confirmationLines(suspended: readonly Pausable[], wrap: Wrap): r
 }
 
 /**
- * Advises a commit for objects whose manifest says `suspend: true`.
+ * Advises a commit for objects whose manifest says `suspend: true`, and warns where that is unknown.
  *
  * @param resumed The objects as they were before the command changed them.
  */
-export function resumeInGitLines(resumed: readonly Pausable[]): readonly OutputLine[] {
+export function resumeInGitLines(resumed: readonly Pausable[], wrap: Wrap): readonly OutputLine[] {
   const entries = gitEntries(
     resumed.filter(isSuspendedByTool),
     false,
-    'Git says `suspend: true`, which every sync restores. To resume for good, write this into Git:',
+    'Git says `suspend: true`. To resume, write this into Git:',
   );
-  return withLevel('warning', entries);
+  const masked = resumed.filter(({ masksSuspendInGit }) => masksSuspendInGit).map(objectKey);
+  const doubt = `It is not known whether Git has suspended ${abbreviateList(masked)} meanwhile. If it has, sync now, or work continues until the next sync.`;
+  return withLevel('warning', [...entries, ...(masked.length > 0 ? wrap(doubt) : [])]);
 }
 
 function gitEntries(objects: readonly Pausable[], suspend: boolean, title: string): readonly string[] {

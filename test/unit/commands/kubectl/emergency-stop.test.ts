@@ -159,6 +159,75 @@ describe('a stop with kubectl cslb', () => {
     });
   }
 
+  describe('of a policy that Flux applies', () => {
+    const SYNCED = ownedBy('kustomize-controller', 'Apply');
+
+    for (const line of ['suspend', 'stop --all']) {
+      it(`gives up spec.suspend once the operator obeys the annotation: ${line}`, async () => {
+        put(SYNCED, readyAt(0));
+        expect(await run(line, obeys)).to.include({ code: 0 });
+        expect(marks()).to.deep.equal([false, SINCE]);
+      });
+    }
+
+    for (const [operator, meanwhile] of Object.entries({
+      'is down': (policy: StoredPolicy) => policy,
+      'is older': (policy: StoredPolicy) => ({ ...policy, status: readyAt(1) }),
+    })) {
+      it(`keeps spec.suspend if the operator ${operator}`, async () => {
+        put(SYNCED, readyAt(0));
+        await run('stop --all', meanwhile);
+        expect(marks()).to.deep.equal([true, SINCE]);
+      });
+    }
+
+    it('is ended with a warning if its spec.suspend may have hidden a commit', async () => {
+      put({ ...SYNCED, annotations: STOP }, {}, true);
+      const { code, text } = await run('resume');
+      expect([code, ...marks()]).to.deep.equal([0, false, undefined]);
+      expect(text).to.include('It is not known whether Git has suspended proxmox/lab');
+    });
+  });
+
+  it('keeps spec.suspend on a policy that Helm applies, which takes that field even if it is equal', async () => {
+    put(ownedBy('helm-controller', 'Apply'), readyAt(0));
+    await run('stop --all', obeys);
+    expect(marks()).to.deep.equal([true, SINCE]);
+  });
+
+  describe('beside a draft that a dry run has left', () => {
+    function putDraft(suspend: boolean): void {
+      const { metadata, spec, ...rest } = demoMaintenance({});
+      const annotations = { 'pve-cslb.io/draft': 'kubectl cslb' };
+      server.put({ ...rest, metadata: { ...metadata, annotations }, spec: { ...spec, suspend } });
+    }
+    const isDraftSuspended = () => server.readMaintenance('proxmox/kernel')?.spec.suspend;
+
+    it('neither names nor resumes the draft, and exits with 0', async () => {
+      put({});
+      putDraft(true);
+      for (const line of ['stop --all', 'resume --all', 'resume --all']) {
+        const { code, text } = await run(line);
+        expect([code, isDraftSuspended()]).to.deep.equal([0, true]);
+        expect(text).to.not.include('kernel');
+      }
+    });
+
+    it('suspends the draft again if an older resume has armed it, and advises no resume', async () => {
+      putDraft(false);
+      expect((await run('stop --all')).text).to.not.include('cslb resume');
+      expect(isDraftSuspended()).to.equal(true);
+      expect((await run('suspend --maintenance kernel')).text).to.not.include('cslb resume');
+    });
+
+    it('refuses to resume the draft by its name', async () => {
+      putDraft(true);
+      const { code, stderr } = await runKubectlCslb(server, ['resume', '--maintenance', 'kernel']);
+      expect([code, isDraftSuspended()]).to.deep.equal([2, true]);
+      expect(stderr).to.include('is the draft of a preview');
+    });
+  });
+
   it('is shown by status, with its time and the way to resume, and blocks approve', async () => {
     const message = `Stopped since ${SINCE}. To resume: kubectl cslb resume lab --namespace proxmox`;
     const suspension = { cause: 'Stop', since: SINCE, message } as const;
