@@ -10,7 +10,7 @@ import { movesOf } from '../../src/policy/evaluation/approval.ts';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
-import { balancePolicy } from '../support/lab/lab-objects.ts';
+import { balancePolicy, nodeMaintenance } from '../support/lab/lab-objects.ts';
 import type { CommandResult } from '../support/processes/run-command.ts';
 
 const SYSTEM = 'pve-cslb-system';
@@ -172,6 +172,15 @@ describe('approval as a separate permission, on a real API server,', () => {
     expectRefused(await as('editor', 'patch', 'bpol/kept', '--type=json', `--patch=${patch}`));
     const names = await lab.kubectl(['get', 'bpol', `--namespace=${NAMESPACE}`, '--output=name']);
     expect(names).to.not.match(/\/(old|made)/);
+  });
+
+  it('lets the operator, but no editor, clear spec.suspend of a stopped maintenance', async () => {
+    const metadata = { name: 'held', namespace: NAMESPACE, annotations: { 'pve-cslb.io/stopped': 'now' } };
+    await lab.controlPlane.api.create(nodeMaintenance(metadata, { suspend: true }));
+    const clear = ['patch', 'nmaint/held', '--type=merge', '--patch={"spec":{"suspend":false}}'];
+    expect((await as('editor', ...clear)).stderr).to.match(/needs the verb `approve`/);
+    const operator = { namespace: SYSTEM, name: 'pve-cslb-operator' };
+    expectDone(await lab.kubectlAs(operator, [`--namespace=${NAMESPACE}`, ...clear]));
   });
 
   it('allows all other edits, including those that restrict the policy', async () => {

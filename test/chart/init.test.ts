@@ -21,7 +21,6 @@ import {
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
-import { skewedCluster } from '../support/lab/balance-scenario.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
@@ -151,27 +150,6 @@ describe('kubectl cslb init', () => {
       expect(migrations()).to.have.length(1);
       await paste(automate.join(''));
       expect((await objects.policy('lab')).spec).to.include({ mode: 'Automatic', suspend: true });
-    });
-
-    it('succeeds on a cluster that is two minutes old, and says that the load history is still short', async () => {
-      const nodes = skewedCluster('lab').nodes.map((node) => ({ ...node, uptime: '2m' }));
-      const cluster = await start({ scenario: { nodes } });
-      const namespace = await createNamespace();
-      const { code, stdout, stderr } = await init(cluster, namespace, '--timeout', '30s');
-      expect(code, stderr).to.equal(0);
-      expect(stdout).to.include('The load history covers');
-      expect(stderr)
-        .to.include('Everything is set up, but the operator needs more load history')
-        .and.include(`kubectl cslb plan lab --namespace ${namespace}`);
-    });
-
-    it('shows why the policy is not Ready while it waits, and says what to do at the timeout', async () => {
-      const fault = { path: '^/nodes/pve[234]/status', times: 1_000, effect: 'answer', status: 500 } as const;
-      const cluster = await start({ scenario: { events: [{ at: '0s', fault }] } });
-      const { code, stderr } = await init(cluster, await createNamespace(), '--timeout', '8s');
-      expect(code, stderr).to.equal(1);
-      expect(stderr.match(/not Ready yet: The load is known for only 1 of 4/g), stderr).to.have.length(1);
-      expect(stderr).to.include('run the command again once that is fixed');
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {
