@@ -101,11 +101,19 @@ export function startFailure(cluster: Cluster, guest: Guest, node: Node): StartF
   if (network !== undefined) {
     return guest.type === 'qemu' ? vmWithoutNetwork(guest, network) : containerWithoutNetwork(guest);
   }
+  if (guest.type === 'lxc' && !knowsCardOptions(node, guest)) return containerWithoutNetwork(guest);
   const hardware = guest.type === 'qemu' ? missingHardware(cluster, guest, node) : undefined;
   if (hardware !== undefined) return hardware;
   if (hasMemoryFor(cluster, node, guest)) return undefined;
   if (guest.type === 'lxc') return [`startup for container '${guest.vmid}' failed`];
   return qemuExit("kvm: cannot set up guest memory 'pc.ram': Cannot allocate memory");
+}
+
+/** Proxmox VE 8 rejects a card with `host-managed`, which every container from an OCI image has. */
+function knowsCardOptions({ profile }: Node, { config }: Guest): boolean {
+  const isHostManaged = ([key, value]: readonly [string, unknown]) =>
+    /^net\d+$/.test(key) && String(value).includes('host-managed=');
+  return profile.features.has('applicationContainers') || !Object.entries(config).some(isHostManaged);
 }
 
 export function qemuExit(...output: readonly string[]): StartFailure {

@@ -115,6 +115,8 @@ const STORAGE = derived(
   (storage) => ({ ...storage, usedBytes: storage.usedBytes ?? Math.round(storage.sizeBytes / 4) }),
 );
 
+const MTU = value({ type: 'integer', minimum: 1280, maximum: 65_520 });
+
 /** A network for guests. If it differs between nodes, list it once for each group of `nodes`. */
 const NETWORK = record(
   { name: NAME },
@@ -123,11 +125,15 @@ const NETWORK = record(
     type: or(value({ enum: ['bridge', 'OVSBridge', 'vnet'] }), 'bridge'),
     /** Makes the network VLAN-aware. The ports of a bridge then carry only these VLANs: `10 20 100-199`. */
     vlans: TEXT,
-    mtu: value({ type: 'integer', minimum: 1280, maximum: 65_520 }),
+    mtu: MTU,
     /** The MTU of a bridge's port. The bridge takes it over unless it has its own. */
-    portMtu: value({ type: 'integer', minimum: 1280, maximum: 65_520 }),
-    /** Whether a bridge is still waiting for the node's configuration to be applied. */
+    portMtu: MTU,
+    /** Whether the network is still waiting for the node's configuration to be applied, or a VNet for SDN's. */
     pending: or(FLAG, false),
+    /** Whether the node has failed to create a VNet when it applied the SDN configuration. */
+    failed: or(FLAG, false),
+    /** Edits of a bridge that nobody has applied. The API reports them, but guests get the values above. */
+    edited: record({}, { vlans: TEXT, mtu: MTU, isolated: FLAG }),
     /** Puts a VNet into a VLAN zone on this bridge. */
     uplink: record({ bridge: NAME, tag: value({ type: 'integer', minimum: 1, maximum: 4094 }) }, {}),
     /** Whether the network is local to each node: a bridge without ports, or a VNet in a simple zone. */
@@ -271,7 +277,12 @@ export const SCENARIO = record(
     pools: or(list(POOL), []),
     mappings: or(list(MAPPING), []),
     replication: or(
-      list(record({ guest: VMID, target: NAME }, { schedule: or(TEXT, '*/15'), removing: or(FLAG, false) })),
+      list(
+        record(
+          { guest: VMID, target: NAME },
+          { schedule: or(TEXT, '*/15'), removing: or(FLAG, false), disabled: or(FLAG, false) },
+        ),
+      ),
       [],
     ),
     backupJobs: or(list(BACKUP_JOB), []),

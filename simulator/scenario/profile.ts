@@ -53,6 +53,8 @@ export type Feature =
   | 'conntrackState'
   /** A VirtIO card without `mtu` takes the MTU of its bridge (§4.14). */
   | 'inheritedMtu'
+  /** A container's card may be `host-managed` (§6.6). */
+  | 'applicationContainers'
   /** Statistics include pressure (PSI) and `memhost`, and rrddata has a finer resolution (§4.6, §4.9). */
   | 'pressure'
   /** A node's status includes `memory.available` (§4.5). */
@@ -76,6 +78,7 @@ const PVE_9_FEATURES: readonly Feature[] = [
   'containerPreconditions',
   'conntrackState',
   'inheritedMtu',
+  'applicationContainers',
   'pressure',
   'availableMemory',
   'networkResources',

@@ -7,6 +7,7 @@ import { createGuest, type Guest } from './guest.ts';
 import type { Ha } from './ha.ts';
 import type { Harm } from './harm.ts';
 import { createNetwork, type Network } from './network.ts';
+import { asEdited } from './network-changes.ts';
 import { createNode, type Node } from './node.ts';
 import { createOptions, type Options } from './options.ts';
 import { createReplication, type Replication } from './replication.ts';
@@ -142,6 +143,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     networksOn: (name) =>
       scenario.networks
         .filter(isOnNode(name))
+        .map((each) => (nodes.get(name)?.boots ? asEdited(each) : each))
         .map((each) =>
           each.name === nodes.get(name)?.bootFault?.missingBridge ? { ...each, pending: true } : each,
         ),

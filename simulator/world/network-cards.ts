@@ -25,7 +25,9 @@ function isVirtio(card: Card): boolean {
 }
 
 function networkOf(cluster: Cluster, card: Card, node: string): NetworkSpecification | undefined {
-  return cluster.networksOn(node).find(({ name, pending }) => name === card.bridge && !pending);
+  return cluster
+    .networksOn(node)
+    .find(({ name, pending, failed }) => name === card.bridge && !pending && !failed);
 }
 
 function mtuOf(network: NetworkSpecification | undefined): number {

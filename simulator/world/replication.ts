@@ -17,14 +17,16 @@ export interface ReplicationJob {
   readonly schedule: string;
   /** Whether the job is marked for removal. */
   readonly removing: boolean;
+  /** Whether the job no longer runs on its schedule. A migration still runs it. */
+  readonly disabled: boolean;
 }
 
 export function createReplication(replication: Scenario['replication']): Replication {
   const numbers = new Map<number, number>();
-  let jobs = replication.map(({ guest, target, schedule, removing }): ReplicationJob => {
+  let jobs = replication.map(({ guest, target, schedule, removing, disabled }): ReplicationJob => {
     const number = numbers.get(guest) ?? 0;
     numbers.set(guest, number + 1);
-    return { guest, number, target, schedule, removing };
+    return { guest, number, target, schedule, removing, disabled };
   });
   return {
     jobs: () => jobs,

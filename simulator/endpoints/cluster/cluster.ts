@@ -43,6 +43,7 @@ function replication(call: Call) {
       type: 'local',
       target: job.target,
       schedule: job.schedule,
+      disable: job.disabled ? 1 : undefined,
       remove_job: job.removing ? 'full' : undefined,
     }));
   return call.shuffle(jobs);

@@ -6,6 +6,7 @@ import { usedBytesOn } from '../../world/storage-use.ts';
 import { guestEntry, lockAndTags, visibleGuests } from '../common/guest-entry.ts';
 import { hasStatistics, nodeEntry } from '../common/node-entry.ts';
 import { type Call, get, type Route } from '../common/route.ts';
+import { zoneStatuses } from '../nodes/sdn-status.ts';
 
 function resources(call: Call) {
   const type = call.parameters.text('type');
@@ -94,22 +95,23 @@ export function storageEntry(cluster: Cluster, node: Node, storage: StorageSpeci
   };
 }
 
-/** Returns each node's `localnetwork` zone. Before PVE 9.1 it is an `sdn` entry. */
+/** Returns each node's SDN zones. Before PVE 9.1 they are `sdn` entries. */
 function networks(call: Call) {
-  if (!call.hasPrivilege('/sdn/zones/localnetwork', 'SDN.Audit')) return [];
   return [...call.cluster.nodes.values()]
     .filter((node) => node.online)
-    .map(({ name, profile }) =>
-      call.profile.features.has('networkResources') && profile.features.has('networkResources')
-        ? {
-            id: `network/${name}/zone/localnetwork`,
-            type: 'network',
-            'network-type': 'zone',
-            network: 'localnetwork',
-            node: name,
-            status: 'ok',
-          }
-        : { id: `sdn/${name}/localnetwork`, type: 'sdn', sdn: 'localnetwork', node: name, status: 'ok' },
+    .flatMap(({ name, profile }) =>
+      zoneStatuses(call, name).map(({ zone, status }) =>
+        call.profile.features.has('networkResources') && profile.features.has('networkResources')
+          ? {
+              id: `network/${name}/zone/${zone}`,
+              type: 'network',
+              'network-type': 'zone',
+              network: zone,
+              node: name,
+              status,
+            }
+          : { id: `sdn/${name}/${zone}`, type: 'sdn', sdn: zone, node: name, status },
+      ),
     );
 }
 

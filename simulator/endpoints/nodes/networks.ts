@@ -1,10 +1,10 @@
 import type { NetworkSpecification } from '../../scenario/document.ts';
+import { asEdited, BRIDGE_PORT, networkChanges, portOptionsOf } from '../../world/network-changes.ts';
 import { parameterError } from '../common/api-error.ts';
 import { FLAG } from '../common/parameters.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+import { sdnStatusRoutes, zoneOf } from './sdn-status.ts';
 
-/** The port of every bridge that has one. */
-const PORT = 'eno1';
 const TYPES = 'bridge,bond,eth,alias,vlan,OVSBridge,any_bridge,any_local_bridge,vnet'.split(',');
 
 /**
@@ -20,7 +20,11 @@ function list(call: Call) {
         isVisible(call, network) &&
         (type === 'any_bridge' || type === network.type || isLocal(type, network)),
     );
-  return call.shuffle(wanted.map((network) => ({ iface: network.name, ...describe(call, network) })));
+  const data = call.shuffle(
+    wanted.map((network) => ({ iface: network.name, ...describe(call, asEdited(network)) })),
+  );
+  const changes = networkChanges(call.cluster.networksOn(call.node.name));
+  return changes === undefined ? data : { data, changes };
 }
 
 function isLocal(type: string, network: NetworkSpecification): boolean {
@@ -29,12 +33,6 @@ function isLocal(type: string, network: NetworkSpecification): boolean {
 
 function isVisible(call: Call, network: NetworkSpecification): boolean {
   return call.hasPrivilege(`/sdn/zones/${zoneOf(network)}/${network.name}`, 'SDN.Audit', 'SDN.Use');
-}
-
-function zoneOf({ type, isolated, uplink }: NetworkSpecification): string {
-  if (type !== 'vnet') return 'localnetwork';
-  if (uplink) return `on${uplink.bridge}`;
-  return isolated ? 'isolated' : 'simulated';
 }
 
 function allVnets({ cluster }: Call) {
@@ -64,10 +62,14 @@ function zones(call: Call) {
  */
 function readInterface(call: Call) {
   const name = call.parameters.text('iface');
-  const networks = call.cluster.networksOn(call.node.name);
-  if (name === PORT) {
+  const networks = call.cluster.networksOn(call.node.name).map(asEdited);
+  if (name === BRIDGE_PORT) {
     const mtu = networks.find(({ portMtu }) => portMtu !== undefined)?.portMtu?.toString();
-    return { type: 'eth', active: 1, exists: 1, method: 'manual', mtu };
+    const ovs = networks.find(({ type, isolated }) => type === 'OVSBridge' && !isolated);
+    const role = ovs
+      ? { type: 'OVSPort', ovs_type: 'OVSPort', ovs_bridge: ovs.name, ovs_options: portOptionsOf(ovs) }
+      : { type: 'eth' };
+    return { ...role, active: 1, exists: 1, method: 'manual', mtu };
   }
   const network = networks.find((each) => each.name === name);
   if (network === undefined || network.type === 'vnet')
@@ -79,7 +81,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
   if (type === 'vnet') return { type, active: '1', ipam: 0, vlanaware: vlans === undefined ? 0 : 1 };
   const linuxBridge = {
     bridge_fd: '0',
-    bridge_ports: isolated ? '' : PORT,
+    bridge_ports: isolated ? '' : BRIDGE_PORT,
     bridge_stp: 'off',
     ...(vlans !== undefined && { bridge_vlan_aware: 1, bridge_vids: vlans }),
   };
@@ -87,7 +89,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
     type,
     ...(!pending && { active: 1 }),
     autostart: 1,
-    ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : PORT }),
+    ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : BRIDGE_PORT }),
     cidr: cidr?.replace('{n}', String(call.node.number)),
     mtu: mtu?.toString(),
     families: ['inet'],
@@ -98,6 +100,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
 }
 
 export const networkRoutes: readonly Route[] = [
+  ...sdnStatusRoutes,
   get('/cluster/sdn/vnets', vnets, { parameters: { running: FLAG } }),
   get('/cluster/sdn/zones', zones, { parameters: { running: FLAG } }),
   get('/nodes/{node}/network', list, {

@@ -2,9 +2,15 @@ import { X509Certificate } from 'node:crypto';
 import { fingerprintOf } from '../../access/certificates.ts';
 import { machineVersions } from '../../scenario/profile.ts';
 import { nodeLoad, updateLoadAverage } from '../../world/load.ts';
-import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES, uptimeSeconds } from '../../world/node.ts';
+import { type Node, ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES, uptimeSeconds } from '../../world/node.ts';
 import { nodeEntry } from '../common/node-entry.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
+
+/** A node has an Intel CPU unless its model or its virtualisation flag is one of AMD's. */
+function vendorOf({ cpuModel, cpuFlags }: Node) {
+  const isAmd = cpuModel.includes('AMD') || cpuFlags.split(' ').includes('svm');
+  return isAmd ? { vendor: 'AuthenticAMD', family: '25' } : { vendor: 'GenuineIntel', family: '6' };
+}
 
 function list(call: Call) {
   return call.shuffle(
@@ -48,7 +54,7 @@ function status(call: Call) {
       sockets: node.sockets,
       flags: node.cpuFlags,
       hvm: '1',
-      ...(profile.features.has('cpuVendor') ? { vendor: 'GenuineIntel', family: '6' } : {}),
+      ...(profile.features.has('cpuVendor') ? vendorOf(node) : {}),
     },
     memory: {
       total: node.memoryBytes,
