@@ -5,7 +5,7 @@ import { envelopeOf, isSuccess } from '../client/http-response.ts';
 import { createRedaction } from '../client/redaction.ts';
 import type { Exchange, Transport } from '../client/transport.ts';
 import { type ClusterMember, clusterStatus, corosyncOf } from '../responses/cluster.ts';
-import { nodeOfPath, type Query } from '../responses/reader.ts';
+import { apiPath, nodeOfPath, type Query } from '../responses/reader.ts';
 import { matches, validateResponse } from '../responses/schema.ts';
 import { startScript, UNKNOWN_EXIT_CODE } from './detached-start.ts';
 import { runScript, type ScriptOutcome, type ScriptTarget } from './node-script.ts';
@@ -36,6 +36,8 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
 /** The timeout of the script that starts a task. It is only reached if the shell stops responding. */
 const START_TIMEOUT_SECONDS = 60;
 const CLUSTER_STATUS = '/cluster/status';
+/** `pvesh` prints only a response's data, so this finds the `changes` that the API sends with a node's interfaces. */
+const NETWORK_DIFF = ['diff', '-b', '-u', '/etc/network/interfaces', '/etc/network/interfaces.new'];
 
 /** Sends requests through `pvesh` on a node. */
 function createPveshTransport(shell: NodeShell): Transport {
@@ -52,10 +54,24 @@ function createPveshTransport(shell: NodeShell): Transport {
     return { endpoint, node };
   }
 
+  /** `diff` has to run on the node itself, so that node must be known. */
+  function listsInterfacesOfMember({ endpoint, path }: PveshRequest): boolean {
+    return (
+      nodesByEndpoint.get(endpoint)?.some(({ name }) => path === apiPath('nodes', name, 'network')) ?? false
+    );
+  }
+
   async function get(request: PveshRequest, signal: AbortSignal): Promise<Exchange> {
     const { endpoint, path, query } = request;
-    const outcome = await read({ ...targetOf(request), args: pveshArgs('get', path, query) }, signal);
-    const exchange = exchangeOf(request, outcome);
+    const [outcome, difference] = await Promise.all([
+      read({ ...targetOf(request), args: pveshArgs('get', path, query) }, signal),
+      listsInterfacesOfMember(request)
+        ? read({ ...targetOf(request), args: NETWORK_DIFF }, signal)
+        : undefined,
+    ]);
+    const exchange = difference
+      ? exchangeWithChanges(request, outcome, difference)
+      : exchangeOf(request, outcome);
     if (path === CLUSTER_STATUS && exchange.kind === 'Answered' && isSuccess(exchange.response)) {
       const status = envelopeOf(exchange.response)?.data;
       if (matches(clusterStatus, status)) nodesByEndpoint.set(endpoint, corosyncOf(status).nodes);
@@ -94,6 +110,19 @@ function pveshArgs(command: 'get' | 'create' | 'set' | 'delete', path: string, p
   const options = Object.entries(parameters).map(([name, value]) => `--${name}=${value}`);
   const plainPath = path.split('/').map(decodeURIComponent).join('/');
   return [command, plainPath, ...options, '--output-format=json'];
+}
+
+/** `diff` exits with 1 if the files differ. The edited file exists only while there are changes. */
+function exchangeWithChanges(
+  request: PveshRequest,
+  listed: ScriptOutcome,
+  difference: ScriptOutcome,
+): Exchange {
+  if (listed.kind !== 'Ended') return exchangeOf(request, listed);
+  if (difference.kind !== 'Ended') return exchangeOf(request, difference);
+  const { exitCode, stdout, stderr } = difference.result;
+  if (exitCode === 1) return { kind: 'Answered', response: toHttpResponse(request, listed.result, stdout) };
+  return exchangeOf(request, exitCode === 0 || stderr.includes('No such file') ? listed : difference);
 }
 
 function exchangeOf(request: PveshRequest, outcome: ScriptOutcome): Exchange {

@@ -27,11 +27,14 @@ const FILE_SYSTEM_DOWN = /^ipcc_send_rec\S* failed: /;
 /**
  * Converts a `pvesh` result to the HTTP response that pveproxy would have sent, so that callers can treat
  * both transports alike (docs/development/proxmox-api.md §13).
+ *
+ * @param changes A node's unapplied network changes, which belong beside the data.
  */
-export function toHttpResponse(request: PveshRequest, result: ScriptResult): HttpResponse {
+export function toHttpResponse(request: PveshRequest, result: ScriptResult, changes = ''): HttpResponse {
   const failure = result.exitCode === 0 ? undefined : failureOf(request, result);
   const { endpoint, method, path } = request;
   const { status = 200, ...details } = failure ?? {};
+  const besideData = changes === '' ? '' : `,"changes":${JSON.stringify(changes)}`;
   return {
     endpoint,
     method,
@@ -42,7 +45,9 @@ export function toHttpResponse(request: PveshRequest, result: ScriptResult): Htt
     server: 'pve-api-daemon',
     contentType: 'application/json',
     date: result.time,
-    body: failure ? JSON.stringify({ data: null, ...details }) : `{"data":${dataOf(result.stdout)}}`,
+    body: failure
+      ? JSON.stringify({ data: null, ...details })
+      : `{"data":${dataOf(result.stdout)}${besideData}}`,
   };
 }
 

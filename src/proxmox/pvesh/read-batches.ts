@@ -5,9 +5,9 @@ import { createConcurrencyLimit } from '../client/concurrency-limit.ts';
 import { runScript, type ScriptOutcome, type ScriptResult, type ScriptTarget } from './node-script.ts';
 import { commandLine, type NodeShell } from './node-shell.ts';
 
-/** A read-only `pvesh` call. */
+/** A read-only `pvesh` call, or a call of `diff`. */
 interface PveshRead extends ScriptTarget {
-  /** The arguments to `pvesh`. */
+  /** The arguments to `pvesh`, or the whole command line if it begins with `diff`. */
   readonly args: readonly string[];
 }
 
@@ -152,6 +152,7 @@ sub begin {
   open STDOUT, ">&", $out;
   open STDERR, ">&", $err;
   @ARGV = @{$calls[$number]};
+  exec @ARGV or exit 127 if $ARGV[0] eq "diff";
   exec $pvesh, @ARGV if !$is_loaded;
   $0 = $pvesh;
   do $pvesh;

@@ -42,6 +42,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   // The priority stays the same, because concurrent tests would starve the process.
   nice: 'exec "$@"',
   date: 'exec cat "$PVE_FOLDER/clock"',
+  // A test writes a node's unapplied network changes into this file.
+  diff: `cat "$PVE_FOLDER/changes-$PVE_NODE" && exit 1
+exit 2`,
   // The service is a child of systemd, not of the caller.
   'systemd-run': `while [ "\${1#-}" != "$1" ]; do shift; done
 setsid "$@" </dev/null >/dev/null 2>&1 &
