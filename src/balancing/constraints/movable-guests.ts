@@ -2,6 +2,7 @@ import { describeGuestBlock, type GuestBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import { pursues } from '../model/goals.ts';
+import { isStoppedAtRest } from '../model/guest-activity.ts';
 import type { SkippedGuest } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
@@ -39,7 +40,7 @@ export function leavesForDrain({ vmid, node }: Pick<Guest, 'vmid' | 'node'>, ind
   const guest = index.guest(vmid);
   if (!placement.leavesStoppedGuests || guest === undefined) return true;
   // HA moves a stopped guest along with its running companions.
-  return [guest, ...companionsOf(guest, index)].some(({ status }) => status !== 'stopped');
+  return [guest, ...companionsOf(guest, index)].some((each) => !isStoppedAtRest(each));
 }
 
 /**

@@ -2,6 +2,7 @@ import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.t
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { hasTaskLock, isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
@@ -31,12 +32,12 @@ export interface NodeGuests {
   readonly leftToHa: readonly Guest[];
 }
 
-/** Templates always stay. For a reboot, stopped guests stay too. */
+/** Templates always stay. For a reboot, stopped guests stay too, unless they may be stopped only for a moment. */
 export function guestsOn({ node, spec }: DrainQuestion, { guests }: Cluster): readonly Guest[] {
   const { movesStoppedGuests } = ACTIONS[spec.action];
   return guests
     .filter((guest) => guest.node === node && !guest.template)
-    .filter(({ status }) => movesStoppedGuests || status !== 'stopped')
+    .filter((guest) => movesStoppedGuests || !isStoppedAtRest(guest))
     .sort(ascending(({ vmid }) => vmid));
 }
 
@@ -122,9 +123,6 @@ function maintenanceModeAdvice({ ha, node }: Guest, { nodes }: Cluster): string 
   return `end that with \`ha-manager crm-command node-maintenance disable ${node}\``;
 }
 
-/** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
-const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
-
 /**
  * Returns the commands that let a guest migrate again, if its problem will not clear by itself.
  *
@@ -132,10 +130,10 @@ const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snaps
  */
 function unblockAdvice(guest: Guest, tasks: readonly string[]): string | undefined {
   if (guest.ha?.state === 'error') return `it is in the HA error state: ${haErrorCommands(guest)}`;
-  const { lock = '', activeTask, type, vmid, status } = guest;
+  const { lock, activeTask, type, vmid, status } = guest;
   if (status === 'paused') return `resume it with \`qm resume ${vmid}\`, or shut it down`;
   // Assume that any backup task on the node may hold the guest's lock. A multi-guest backup task has no VMID.
   const isBackupRunning = lock === 'backup' && tasks.some((task) => task.startsWith('vzdump'));
-  if (isBackupRunning || activeTask !== undefined || !TASK_LOCKS.test(lock)) return undefined;
+  if (isBackupRunning || activeTask !== undefined || !hasTaskLock(guest)) return undefined;
   return `it has no running task, so remove the lock: \`${type === 'qemu' ? 'qm' : 'pct'} unlock ${vmid}\``;
 }

@@ -3,6 +3,7 @@ import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
+import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { descending } from '../../lib/collections.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -134,8 +135,8 @@ function hasGuests(name: string, { cluster }: Inventory): boolean {
 }
 
 /** Whether the guest is stopped, and its `onboot` decides whether a boot starts it. HA guests ignore `onboot`. */
-export function startsOnlyByOnboot({ status, template, ha }: Guest): boolean {
-  return status === 'stopped' && !template && !ha;
+export function startsOnlyByOnboot(guest: Guest): boolean {
+  return isStoppedAtRest(guest) && !guest.template && !guest.ha;
 }
 
 /**

@@ -1,0 +1,17 @@
+import type { Guest } from './cluster.ts';
+
+/** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
+const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
+
+export function hasTaskLock({ lock = '' }: Pick<Guest, 'lock'>): boolean {
+  return TASK_LOCKS.test(lock);
+}
+
+/**
+ * Whether a guest is stopped, and nothing is at work that may start it. A guest with a task or a task's lock may be
+ * stopped only for a moment, as in a backup in stop mode. The lock of a hibernated VM belongs to no task.
+ */
+export function isStoppedAtRest(guest: Guest): boolean {
+  const { status, activeTask, settling } = guest;
+  return status === 'stopped' && activeTask === undefined && !settling && !hasTaskLock(guest);
+}
