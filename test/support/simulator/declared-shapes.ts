@@ -216,6 +216,10 @@ export const declaredShapes: Readonly<Record<string, object>> = {
     type: 'array',
     items: record({ iface: TEXT, ...INTERFACE }, ['iface', 'type']),
   }),
+  'GET /nodes/{node}/sdn/zones/{zone}/content': data({
+    type: 'array',
+    items: record({ vnet: TEXT, status: TEXT, statusmsg: TEXT }, ['vnet']),
+  }),
   'GET /nodes/{node}/network/{iface}': data(record(INTERFACE, ['type'])),
   'GET /nodes/{node}/capabilities/qemu/machines': data({ type: 'array', minItems: 1, items: MACHINE }),
   'GET /nodes/{node}/certificates/info': data({ type: 'array', items: CERTIFICATE }),
@@ -252,6 +256,7 @@ export const declaredShapes: Readonly<Record<string, object>> = {
   'GET /nodes/{node}/ceph/crush': data(TEXT),
   'GET /nodes/{node}/report': data(TEXT),
   'GET /nodes/{node}/ceph/mon': data({ type: 'array', items: CEPH_SERVICE }),
+  'GET /nodes/{node}/ceph/mgr': data({ type: 'array', items: CEPH_SERVICE }),
   'GET /nodes/{node}/ceph/mds': data({ type: 'array', items: CEPH_SERVICE }),
   'GET /nodes/{node}/ceph/cmd-safety': data(record({ safe: { type: 'boolean' }, status: TEXT }, ['safe'])),
   'GET /cluster/ceph/metadata': data({ type: 'object', required: ['node', 'mgr', 'mon', 'mds', 'osd'] }),

@@ -165,6 +165,7 @@ export async function getAllEndpoints(
 
 function pathsOf(simulator: Simulator, path: string): string[] {
   if (path.includes('{iface}')) return pathsOf(simulator, path.replace('{iface}', 'vmbr0'));
+  if (path.includes('{zone}')) return pathsOf(simulator, path.replace('{zone}', 'simulated'));
   if (path.includes('{userid}')) return [path.replace('{userid}', 'balancer@pve')];
   if (path.includes('{storage}')) return pathsOf(simulator, path.replace('{storage}', 'local'));
   if (path.includes('{id}')) {
