@@ -22,3 +22,27 @@ describe('--yes of kubectl cslb drain and reboot', function () {
     });
   }
 });
+
+describe('kubectl cslb reboot of a node that serves a storage', function () {
+  this.timeout(300_000);
+  let world: CommandWorld;
+  before(async () => {
+    const guests = [vm(200, 'pve2', 2, { disks: [{ storage: 'tank', size: '8Gi' }] })];
+    const storages = [{ name: 'tank', type: 'nfs', content: 'images', shared: true, server: 'pve1' }];
+    world = await openCommandWorld(ordinaryCluster(guests, { storages }));
+  });
+  after(() => world.close());
+
+  it('starts nothing with --yes alone, and names the flag that accepts the outage', async () => {
+    const { code, text } = await world.run('reboot pve1 --yes --shut-down-guests');
+    expect(text).to.include('200 (vm-200)').and.include('--storage-may-be-off tank');
+    expect(await world.maintenances()).to.deep.equal([]);
+    expect(code).to.equal(3);
+  });
+
+  it('exports a maintenance that accepts the outage with --storage-may-be-off', async () => {
+    const { code, stdout } = await world.run('reboot pve1 --storage-may-be-off tank --export');
+    expect(stdout).to.match(/storagesThatMayBeOff:\s+- tank/);
+    expect(code).to.equal(0);
+  });
+});
