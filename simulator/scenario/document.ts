@@ -102,6 +102,10 @@ const STORAGE = derived(
       /** The nodes that have the storage. Defaults to all. */
       nodes: list(NAME, 1),
       disabled: or(FLAG, false),
+      /** The host of an NFS or CIFS storage, the portal of an iSCSI storage, and the volume below an LVM. */
+      server: TEXT,
+      portal: TEXT,
+      base: TEXT,
       size: or(SIZE, '1000Gi'),
       /** The used space. Defaults to a quarter of `size`. */
       used: SIZE,

@@ -91,6 +91,7 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
     autostart: 1,
     ...(type === 'bridge' ? linuxBridge : { ovs_type: type, ovs_ports: isolated ? undefined : BRIDGE_PORT }),
     cidr: cidr?.replace('{n}', String(call.node.number)),
+    address: cidr?.replace('{n}', String(call.node.number)).split('/')[0],
     mtu: mtu?.toString(),
     families: ['inet'],
     method: cidr === undefined ? 'manual' : 'static',
@@ -101,8 +102,8 @@ function describe(call: Call, { type, isolated, cidr, vlans, mtu, pending }: Net
 
 export const networkRoutes: readonly Route[] = [
   ...sdnStatusRoutes,
-  get('/cluster/sdn/vnets', vnets, { parameters: { running: FLAG } }),
-  get('/cluster/sdn/zones', zones, { parameters: { running: FLAG } }),
+  get('/cluster/sdn/vnets', vnets, { parameters: { running: FLAG, pending: FLAG } }),
+  get('/cluster/sdn/zones', zones, { parameters: { running: FLAG, pending: FLAG } }),
   get('/nodes/{node}/network', list, {
     parameters: { type: { type: 'string', values: TYPES, optional: true } },
   }),

@@ -41,6 +41,7 @@ function zoneContent(call: Call) {
 }
 
 export const sdnStatusRoutes: readonly Route[] = [
+  get('/nodes/{node}/sdn/zones', (call) => zoneStatuses(call, call.node.name)),
   get('/nodes/{node}/sdn/zones/{zone}/content', zoneContent, {
     permission: { path: '/sdn/zones/{zone}', anyOf: ['SDN.Audit'] },
   }),

@@ -23,6 +23,9 @@ function configuration(call: Call) {
       shared: storage.shared ? 1 : undefined,
       disable: storage.disabled ? 1 : undefined,
       nodes: storage.nodes?.join(','),
+      server: storage.server,
+      portal: storage.portal,
+      base: storage.base,
       digest: digestOf('storage.cfg'),
     })),
   );

@@ -1,0 +1,238 @@
+// @extended: It reboots simulated nodes.
+
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import {
+  answerWith,
+  failReads,
+  type HostWorld,
+  hostWorlds,
+  MINUTE_MS,
+  outdatedCluster,
+} from '../../support/maintenance/host-world.ts';
+import { HA, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const PVE1 = { nodes: ['pve1'], onlyIf: 'Always' };
+const PACKAGES = /^\/nodes\/pve1\/apt\/versions$/;
+const HALF_INSTALLED = [
+  { Package: 'proxmox-ve', CurrentState: 'UnPacked' },
+  { Package: 'pve-manager', CurrentState: 'HalfConfigured' },
+  { Package: 'ifupdown', CurrentState: 'ConfigFiles' },
+];
+
+const blockersOf = (world: HostWorld) =>
+  world
+    .status()
+    .preview?.blockers.map(({ message }) => message)
+    .join(' ');
+const notesOf = (world: HostWorld) =>
+  world
+    .status()
+    .preview?.notes.map(({ message }) => message)
+    .join(' ');
+const untilReboot = (world: HostWorld, minutes = 5) =>
+  world.pass(minutes * MINUTE_MS, () => world.rebooted().length > 0);
+
+describe('a node with half-installed packages', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+
+  it('waits, stalls with the remedy after the drain timeout, and reboots once the upgrade has finished', async () => {
+    const world = await open(outdatedCluster([]), { ...PVE1, timeouts: { drain: '10m', reboot: '30m' } });
+    answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
+    expect(await untilReboot(world)).to.equal(false);
+    expect(world.ready()?.reason).to.equal('UpgradeUnfinished');
+    expect(world.stalled()).to.equal(undefined);
+    expect(blockersOf(world)).to.include('proxmox-ve, pve-manager.');
+    await world.settle(10);
+    expect(world.stalled()?.message).to.include('`dpkg --configure -a`');
+    world.simulator.control.clearFaults();
+    expect(await untilReboot(world)).to.equal(true);
+  });
+
+  it('does not reboot if its upgrade begins during its drain', async () => {
+    const world = await open(outdatedCluster([vm(100, 'pve1', 4)]), PVE1);
+    await world.pass(10 * MINUTE_MS, () => world.entry('pve1')?.state === 'Draining');
+    answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
+    expect(await untilReboot(world, 6)).to.equal(false);
+    expect(world.ready()?.reason).to.equal('UpgradeUnfinished');
+  });
+
+  it('lets another node go first', async () => {
+    const world = await open(outdatedCluster([]), { onlyIf: 'Always' });
+    answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
+    await untilReboot(world);
+    expect(world.rebooted()).to.deep.equal(['pve2']);
+  });
+
+  it('is not ruled out while the packages cannot be read, so the node does not reboot', async () => {
+    const world = await open(outdatedCluster([]), PVE1);
+    failReads(world.simulator, PACKAGES);
+    expect(await untilReboot(world, 3)).to.equal(false);
+  });
+});
+
+describe('a node that serves a storage', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+  const withTank = (guest: Partial<GuestDocument>) =>
+    outdatedCluster([vm(200, 'pve2', 4, { disks: [{ storage: 'tank', size: '8Gi' }], ...guest })], {
+      storages: [{ name: 'tank', type: 'nfs', content: 'images', shared: true, server: 'pve1' }],
+    });
+
+  it("does not reboot under other nodes' guests until the maintenance accepts that", async () => {
+    const world = await open(withTank({}), PVE1);
+    await world.settle(3);
+    expect(world.stalled()).to.include({ reason: 'ServesStorage' });
+    expect(blockersOf(world)).to.include('the storage tank').and.include('200 (vm-200)');
+    expect(world.rebooted()).to.deep.equal([]);
+    world.edit({ storagesThatMayBeOff: ['tank'] });
+    expect(await untilReboot(world)).to.equal(true);
+    expect(notesOf(world)).to.include('the storage tank');
+  });
+
+  it('reboots if only stopped guests use the storage', async () => {
+    expect(await untilReboot(await open(withTank({ status: 'stopped' }), PVE1))).to.equal(true);
+  });
+
+  it('does not reboot while the storages cannot be read', async () => {
+    const world = await open(withTank({}), PVE1);
+    failReads(world.simulator, /^\/storage$/);
+    expect(await untilReboot(world, 3)).to.equal(false);
+    expect(world.ready()?.message).to.include('It is unknown which storages it serves');
+  });
+
+  it('is drained, because a drain leaves the node running', async () => {
+    const world = await open(withTank({}), { nodes: ['pve1'], action: 'Drain' });
+    expect(await world.finish(5)).to.equal(true);
+  });
+});
+
+describe('a node with network changes that nobody has applied', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+  const changes =
+    '@@ -9,3 +9,3 @@\n iface vmbr0 inet static\n-\tbridge-ports eno1\n+\tbridge-ports secret2\n';
+  const edit = (world: HostWorld) => answerWith(world.simulator, /^\/nodes\/pve1\/network$/, [], { changes });
+
+  it('has the interfaces named in the preview, without the lines, and the pending SDN changes too', async () => {
+    const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
+    edit(world);
+    answerWith(world.simulator, /^\/cluster\/sdn\/vnets$/, [
+      { vnet: 'office', state: 'changed' },
+      { vnet: 'lab' },
+    ]);
+    await world.pass(MINUTE_MS);
+    expect(notesOf(world))
+      .to.include('activates network changes of vmbr0')
+      .and.include('changes of office for');
+    expect(notesOf(world)).not.to.include('secret2');
+  });
+
+  it('has changes named during its reboot that were made during its drain', async () => {
+    const world = await open(outdatedCluster([vm(100, 'pve1', 4)]), PVE1);
+    await world.pass(10 * MINUTE_MS, () => world.entry('pve1')?.state === 'Draining');
+    edit(world);
+    await untilReboot(world, 10);
+    await world.pass(MINUTE_MS);
+    expect(world.entry('pve1')?.state).to.equal('Rebooting');
+    expect(world.entry('pve1')?.message).to.include('activates network changes of vmbr0');
+  });
+});
+
+describe('a node whose guests HA moves under shutdown_policy=migrate', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+
+  function preferringPve1(
+    priorities: readonly string[],
+    guests: readonly GuestDocument[],
+    changes: Partial<ScenarioDocument> = {},
+  ) {
+    const resources = guests.filter(({ ha }) => ha).map(({ vmid }) => `vm:${vmid}`);
+    return outdatedCluster(guests, {
+      options: { ha: { shutdown_policy: 'migrate' } },
+      ha: { rules: [{ name: 'home', type: 'node-affinity', resources, nodes: priorities }] },
+      ...changes,
+    });
+  }
+  const RANKED = ['pve1:3', 'pve2:2', 'pve3:1'];
+  const EQUAL = ['pve1:2', 'pve2:1', 'pve3:1'];
+
+  it('does not reboot if the next node by priority is full, although a third has room', async () => {
+    const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(200, 'pve2', 60)]), PVE1);
+    expect(await untilReboot(world, 3)).to.equal(false);
+    expect(blockersOf(world)).to.include('HA may move it to pve2, which has no room');
+  });
+
+  it('does not reboot if that node has room for each guest, but not for both', async () => {
+    const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
+    const world = await open(preferringPve1(RANKED, guests), PVE1);
+    expect(await untilReboot(world, 3)).to.equal(false);
+    expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA may move it to pve2');
+  });
+
+  it("does not reboot if one of two equal nodes lacks the guest's bridge", async () => {
+    const guests = [vm(100, 'pve1', 4, { ...HA, config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1' } })];
+    const networks = [{ name: 'vmbr0' }, { name: 'vmbr1', nodes: ['pve1', 'pve2'] }];
+    const world = await open(preferringPve1(EQUAL, guests, { networks }), PVE1);
+    expect(await untilReboot(world, 3)).to.equal(false);
+    expect(blockersOf(world)).to.include('HA may move it to pve3').and.include('vmbr1');
+  });
+
+  it('reboots if HA spreads the guests over two nodes that each have room for one', async () => {
+    const guests = [
+      vm(100, 'pve1', 30, HA),
+      vm(101, 'pve1', 30, HA),
+      vm(200, 'pve2', 40),
+      vm(300, 'pve3', 40),
+    ];
+    expect(await untilReboot(await open(preferringPve1(EQUAL, guests), PVE1))).to.equal(true);
+  });
+
+  it('reboots if only a node of a lower priority is full', async () => {
+    const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(300, 'pve3', 60)]), PVE1);
+    expect(await untilReboot(world)).to.equal(true);
+  });
+});
+
+describe('a node with a stopped HA guest', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+
+  const withStopped = (policy: 'failover' | 'conditional', state: 'stopped' | 'disabled', more = {}) =>
+    outdatedCluster([vm(100, 'pve1', 4, { status: 'stopped', ha: { state }, ...more })], {
+      nodes: nodes(3, 16, '64Gi').map((node) => ({ ...node, bootTime: '5m' })),
+      options: { ha: { shutdown_policy: policy } },
+    });
+  const nodeOfGuest = (world: HostWorld) => world.simulator.cluster.guests()[0]?.node;
+
+  it('does not reboot under failover if the guest has local disks', async () => {
+    const world = await open(withStopped('failover', 'stopped', ON_ZFS), PVE1);
+    await world.settle(3);
+    expect(world.stalled()?.message).to.include('`ha-manager set vm:100 --state disabled`');
+    expect(world.rebooted()).to.deep.equal([]);
+  });
+
+  it('reboots under failover if its disks are shared, and says beforehand that HA moves the guest', async () => {
+    const world = await open(withStopped('failover', 'stopped'), PVE1);
+    await untilReboot(world);
+    expect(notesOf(world))
+      .to.include('HA gives the stopped guests of pve1 to other nodes')
+      .and.include('100');
+    await world.pass(6 * MINUTE_MS);
+    expect(nodeOfGuest(world)).not.to.equal('pve1');
+  });
+
+  for (const [policy, state] of [
+    ['failover', 'disabled'],
+    ['conditional', 'stopped'],
+  ] as const) {
+    it(`reboots under ${policy} if the guest is ${state}, and the guest stays with its local disks`, async () => {
+      const world = await open(withStopped(policy, state, ON_ZFS), PVE1);
+      expect(await world.finish(15)).to.equal(true);
+      expect(nodeOfGuest(world)).to.equal('pve1');
+    });
+  }
+});
