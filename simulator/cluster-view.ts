@@ -111,6 +111,8 @@ function viewOfNode(cluster: Cluster, node: Node) {
     memoryTotalBytes: node.memoryBytes,
     memoryFreeBytes: load.memoryFreeBytes,
     ksmSharedBytes: load.ksmSharedBytes,
+    /** The part of the used memory that is ZFS cache. */
+    zfsCacheBytes: load.zfsCacheBytes,
     guests: [...cluster.guestsOn(name)].length,
   };
 }

@@ -1,6 +1,7 @@
 import type { JudgeSpecification } from '../scenario/document.ts';
 import type { Cluster } from '../world/cluster.ts';
 import { type Guest, hostMemoryBytes } from '../world/guest.ts';
+import { nodeLoad } from '../world/load.ts';
 import type { Node } from '../world/node.ts';
 import type { GuestMove } from '../world/tasks/task.ts';
 import { countViolations } from './rule-violations.ts';
@@ -56,7 +57,9 @@ function checkMemory(cluster: Cluster, node: Node, inFlight: readonly GuestMove[
     guests.reduce((sum, guest) => sum + hostMemoryBytes(guest, cluster.elapsedMs()), 0);
   // Stopped guests need no memory, so they may go to a node that is already too full.
   if (bytes(arriving) === 0) return;
-  const need = node.base.memoryBytes + bytes([...cluster.guestsOn(node.name)]) + bytes(arriving);
+  // KSM saves memory among the guests that are there. An arriving VM brings separate pages.
+  const present = bytes([...cluster.guestsOn(node.name)]) - nodeLoad(cluster, node).ksmSharedBytes;
+  const need = node.base.memoryBytes + present + bytes(arriving);
   const capacityBytes = node.memoryBytes * (1 - reserve);
   if (need > capacityBytes) {
     const vmids = arriving.map(({ vmid }) => vmid).join(', ');

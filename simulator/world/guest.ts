@@ -56,7 +56,9 @@ export interface GuestStatistics {
   readonly uptimeSeconds: number;
   /** CPU usage, as a fraction of the guest's own CPUs. */
   readonly cpu: number;
+  /** PVE's `mem`: the guest's own view, or the host's view of a VM without a balloon device. */
   readonly memoryBytes: number;
+  /** The host's view of a VM. On Proxmox VE 9 it is `memhost`, which leaves out what KSM has merged. */
   readonly hostMemoryBytes: number;
   readonly counters: Counters;
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster.ts';
 import { demandedCores, type Guest, hostMemoryBytes } from './guest.ts';
+import { mergeableBytes } from './guest-memory.ts';
 import type { Node } from './node.ts';
 
 /** The present load of a node. */
@@ -10,11 +11,15 @@ export interface NodeLoad {
   readonly cpu: number;
   /** How much of its CPU demand each guest gets, 0 to 1. */
   readonly granted: number;
-  /** The memory demand before deduplication by KSM. A node is out of memory if this exceeds its total. */
+  /** The memory demand before deduplication by KSM. */
   readonly memoryNeedBytes: number;
   /** The fraction of time in which some process waits for memory. */
   readonly memoryPressure: number;
+  /** The fraction of each VM's mergeable memory that KSM saves at present. */
+  readonly mergedFraction: number;
   readonly ksmSharedBytes: number;
+  /** The memory that is free or only holds caches. It is negative if the node is out of memory. */
+  readonly memoryLeftBytes: number;
   /** The used memory, including the ZFS cache. */
   readonly memoryUsedBytes: number;
   readonly zfsCacheBytes: number;
@@ -35,16 +40,16 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   let memory = node.base.memoryBytes;
   let mergeable = 0;
   for (const guest of cluster.guestsOn(node.name)) {
-    const bytes = hostMemoryBytes(guest, elapsed);
     cores += demandedCores(guest, elapsed);
-    memory += bytes;
-    if (guest.type === 'qemu') mergeable += bytes;
+    memory += hostMemoryBytes(guest, elapsed);
+    mergeable += mergeableBytes(guest, elapsed);
   }
   for (const arrival of cluster.arrivals.values()) {
     if (arrival.target === node.name) memory += arrival.arrivedBytes();
   }
   const need = Math.round(memory);
-  const shared = need > KSM_THRESHOLD * node.memoryBytes ? Math.round(mergeable * node.ksmShare) : 0;
+  const mergedFraction = need > KSM_THRESHOLD * node.memoryBytes ? node.ksmShare : 0;
+  const shared = Math.round(mergeable * mergedFraction);
   const needed = Math.min(node.memoryBytes, need - shared);
   const zfsCacheBytes = Math.min(node.zfsCacheBytes, node.memoryBytes - needed);
   const used = needed + zfsCacheBytes;
@@ -54,7 +59,9 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
     granted: Math.min(1, node.cpus / cores),
     memoryNeedBytes: need,
     memoryPressure: Math.max(0, 1 - (node.thrashesAboveBytes ?? need) / Math.max(1, need)),
+    mergedFraction,
     ksmSharedBytes: shared,
+    memoryLeftBytes: node.memoryBytes - need + shared,
     memoryUsedBytes: used,
     zfsCacheBytes,
     memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - CACHE_FRACTION)),
@@ -66,12 +73,12 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
  * memory.
  */
 export function hasMemoryFor(cluster: Cluster, node: Node, guest: Guest): boolean {
-  let need = nodeLoad(cluster, node).memoryNeedBytes;
+  let left = nodeLoad(cluster, node).memoryLeftBytes;
   for (const [vmid, arrival] of cluster.arrivals) {
     if (arrival.target === node.name && vmid !== guest.vmid)
-      need += arrival.totalBytes - arrival.arrivedBytes();
+      left -= arrival.totalBytes - arrival.arrivedBytes();
   }
-  return need + hostMemoryBytes({ ...guest, status: 'running' }, cluster.elapsedMs()) <= node.memoryBytes;
+  return hostMemoryBytes({ ...guest, status: 'running' }, cluster.elapsedMs()) <= left;
 }
 
 const WINDOWS_MS = [60_000, 300_000, 900_000] as const;

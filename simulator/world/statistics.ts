@@ -1,12 +1,6 @@
 import type { Cluster } from './cluster.ts';
-import {
-  countersOf,
-  demandedCores,
-  type Guest,
-  type GuestStatistics,
-  guestMemoryBytes,
-  hostMemoryBytes,
-} from './guest.ts';
+import { countersOf, demandedCores, type Guest, type GuestStatistics } from './guest.ts';
+import { reportedMemory } from './guest-memory.ts';
 import { type NodeLoad, nodeLoad, updateLoadAverage } from './load.ts';
 import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 
@@ -34,7 +28,7 @@ export function startStatistics(cluster: Cluster): void {
 function reportStatistics(cluster: Cluster, node: Node, first: boolean): void {
   updateLoadAverage(cluster, node);
   const load = nodeLoad(cluster, node);
-  if (load.memoryNeedBytes > node.memoryBytes) {
+  if (load.memoryLeftBytes < 0) {
     cluster.recordViolation(`node ${node.name} needs more memory than it has`);
   }
   node.statistics = {
@@ -46,7 +40,7 @@ function reportStatistics(cluster: Cluster, node: Node, first: boolean): void {
   };
   recordHistory(cluster, node, load);
   for (const guest of cluster.guestsOn(node.name)) {
-    const current = liveStatistics(cluster, guest, load.granted);
+    const current = liveStatistics(cluster, guest, load);
     const known =
       first || (guest.statistics?.node === node.name && guest.statistics.startTime === guest.startTime);
     guest.statistics = known ? current : { ...current, cpu: 0 };
@@ -72,10 +66,12 @@ function recordHistory(cluster: Cluster, node: Node, load: NodeLoad): void {
   if (history.length > HISTORY_LENGTH) history.shift();
 }
 
-/**
- * Returns the guest's live statistics. `granted` is the fraction of its CPU demand that the node can serve.
- */
-export function liveStatistics(cluster: Cluster, guest: Guest, granted: number): GuestStatistics {
+/** Returns the guest's live statistics, given the load of its node. */
+export function liveStatistics(
+  cluster: Cluster,
+  guest: Guest,
+  { granted, mergedFraction }: NodeLoad,
+): GuestStatistics {
   const elapsed = cluster.elapsedMs();
   const uptime = guest.status === 'stopped' ? 0 : uptimeSeconds(guest.startTime, cluster.now());
   const workingSeconds = Math.min(uptime, uptimeSeconds(guest.startTime, guest.haltedSince ?? cluster.now()));
@@ -85,8 +81,7 @@ export function liveStatistics(cluster: Cluster, guest: Guest, granted: number):
     status: reportedStatus(guest),
     uptimeSeconds: uptime,
     cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
-    memoryBytes: guestMemoryBytes(guest, elapsed),
-    hostMemoryBytes: guest.type === 'qemu' ? hostMemoryBytes(guest, elapsed) : 0,
+    ...reportedMemory(guest, cluster.node(guest.node), mergedFraction, elapsed),
     counters: countersOf(guest, workingSeconds),
   };
 }

@@ -51,8 +51,8 @@ function afterAskingQemu(guests: readonly Guest[], data: unknown): unknown {
 
 /** Returns the guest's live statistics. `full` adds the details that QEMU reports. */
 function describe(call: Call, guest: Guest, full: boolean) {
-  const { granted, memoryPressure } = nodeLoad(call.cluster, call.node);
-  const statistics = liveStatistics(call.cluster, guest, granted);
+  const load = nodeLoad(call.cluster, call.node);
+  const statistics = liveStatistics(call.cluster, guest, load);
   const running = guest.status !== 'stopped';
   const { netin, netout, diskread, diskwrite } = statistics.counters;
   const common = {
@@ -73,7 +73,7 @@ function describe(call: Call, guest: Guest, full: boolean) {
     ...lockAndTags(guest),
   };
   // CPU pressure is the fraction of the guests' demand that the node cannot serve.
-  const pressures = pressuresOf(1 - granted, memoryPressure);
+  const pressures = pressuresOf(1 - load.granted, load.memoryPressure);
   const reportsPressure = call.profile.features.has('pressure');
   if (guest.type === 'lxc') {
     return {
@@ -91,29 +91,18 @@ function describe(call: Call, guest: Guest, full: boolean) {
   }
   return {
     ...common,
-    mem: full
-      ? statistics.memoryBytes
-      : listedMemoryBytes(guest, statistics.hostMemoryBytes, reportsPressure),
+    mem: full ? statistics.memoryBytes : statistics.hostMemoryBytes,
     memhost: reportsPressure ? statistics.hostMemoryBytes : undefined,
     ...(running && reportsPressure ? pressures : {}),
     ...(full ? qemuDetails(call, guest, statistics) : {}),
   };
 }
 
-/**
- * Returns `mem` of a VM in a list. A release without `memhost` multiplies the VM's size by the resident share
- * of QEMU's address space, which also holds libraries, and a stack and heap for each thread.
- */
-function listedMemoryBytes({ memoryBytes, cpus }: Guest, residentBytes: number, hasMemhost: boolean): number {
-  const virtualBytes = 1.01 * memoryBytes + (640 + 72 * cpus) * 1024 ** 2;
-  return hasMemhost ? residentBytes : Math.floor((residentBytes / virtualBytes) * memoryBytes);
-}
-
 /** Returns the VM options that PVE includes in guest lists, if they are set. */
 function configured(guest: Guest) {
   const { balloon, shares, serial0 } = guest.config;
   return {
-    ...(balloon === undefined || balloon === 0
+    ...(balloon === undefined || Number(balloon) === 0
       ? {}
       : { balloon_min: Number(balloon) * 1024 ** 2, shares: Number(shares ?? 1000) }),
     serial: serial0 === undefined ? undefined : 1,

@@ -1,4 +1,5 @@
 import type { Guest, GuestStatistics } from '../../world/guest.ts';
+import { hasBalloonDevice } from '../../world/guest-memory.ts';
 import type { Call } from '../common/route.ts';
 
 /** Returns the statistics that QEMU reports about a VM (docs/development/proxmox-api.md §4.6). */
@@ -15,22 +16,21 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
     diskwrite,
     blockstat: { scsi0: blockStatistics(diskread, diskwrite) },
     nics: { [`tap${guest.vmid}i0`]: { netin, netout } },
-    balloon: guest.memoryBytes,
-    freemem: guest.memoryBytes - statistics.memoryBytes,
-    ballooninfo:
-      Number(guest.config.balloon) === 0
-        ? undefined
-        : {
-            actual: guest.memoryBytes,
-            max_mem: guest.memoryBytes,
-            total_mem: guest.memoryBytes,
-            free_mem: guest.memoryBytes - statistics.memoryBytes,
-            last_update: lastBalloonReport(guest, call.cluster.now()),
-            major_page_faults: 900,
-            minor_page_faults: 8_800_000,
-            mem_swapped_in: 0,
-            mem_swapped_out: 0,
-          },
+    ...(hasBalloonDevice(guest) && {
+      balloon: guest.memoryBytes,
+      freemem: guest.memoryBytes - statistics.memoryBytes,
+      ballooninfo: {
+        actual: guest.memoryBytes,
+        max_mem: guest.memoryBytes,
+        total_mem: guest.memoryBytes,
+        free_mem: guest.memoryBytes - statistics.memoryBytes,
+        last_update: lastBalloonReport(guest, call.cluster.now()),
+        major_page_faults: 900,
+        minor_page_faults: 8_800_000,
+        mem_swapped_in: 0,
+        mem_swapped_out: 0,
+      },
+    }),
     'proxmox-support': {
       'backup-max-workers': true,
       'pbs-dirty-bitmap': true,

@@ -1,5 +1,7 @@
 import { demandAt } from '../../scenario/demand.ts';
-import { type Guest, hostMemoryBytes } from '../../world/guest.ts';
+import type { Guest } from '../../world/guest.ts';
+import { reportedMemory } from '../../world/guest-memory.ts';
+import { nodeLoad } from '../../world/load.ts';
 import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES } from '../../world/node.ts';
 import { diskBytes, usedDiskBytes } from '../common/guest-entry.ts';
 import { hasStatistics } from '../common/node-entry.ts';
@@ -86,22 +88,23 @@ function guestRows(call: Call, type: GuestType) {
   const { cluster } = call;
   const guest = cluster.guests.get(call.parameters.number('vmid') ?? 0);
   const known = guest?.type === type && hasStatistics(cluster, cluster.node(guest.node));
+  const mergedFraction = guest ? nodeLoad(cluster, cluster.node(guest.node)).mergedFraction : 0;
   return times(call).map((time) => {
     const since = Math.floor((guest?.historyStartTime ?? 0) / 1000);
     if (!guest || !known || guest.status === 'stopped' || time < since) return { time };
-    return row(call, guest, time);
+    return row(call, guest, time, mergedFraction);
   });
 }
 
-function row(call: Call, guest: Guest, time: number) {
+function row(call: Call, guest: Guest, time: number, mergedFraction: number) {
   const elapsed = Math.max(0, time * 1000 - (call.cluster.now() - call.cluster.elapsedMs()));
-  const memory = Math.round(Math.min(guest.memoryBytes, demandAt(guest.memoryDemand, elapsed)));
+  const memory = reportedMemory(guest, call.cluster.node(guest.node), mergedFraction, elapsed);
   return {
     time,
     maxcpu: guest.cpus,
     cpu: Math.min(1, demandAt(guest.cpuDemand, elapsed) / guest.cpus),
     maxmem: guest.memoryBytes,
-    mem: memory,
+    mem: memory.memoryBytes,
     maxdisk: diskBytes(guest),
     disk: usedDiskBytes(guest),
     netin: 38_000,
@@ -110,7 +113,7 @@ function row(call: Call, guest: Guest, time: number) {
     diskwrite: 88_000,
     ...(call.profile.features.has('pressure') ? pressuresOf(0, 0) : {}),
     ...(call.profile.features.has('pressure') && guest.type === 'qemu'
-      ? { memhost: hostMemoryBytes(guest, elapsed) }
+      ? { memhost: memory.hostMemoryBytes }
       : {}),
   };
 }

@@ -109,6 +109,42 @@ describe('the simulated load', () => {
     expect(load.memoryUsedBytes + load.ksmSharedBytes).to.equal(load.memoryNeedBytes);
   });
 
+  describe('the reported memory of a VM of 48 GiB that uses 40 GiB, of which KSM merges half', () => {
+    function reported(version: '8.4' | '9.1', config: Readonly<Record<string, number>>) {
+      const cluster = createWorld({
+        cluster: { version },
+        nodes: [{ name: 'pve1', cpus: 16, memory: '48Gi', ksmShare: 0.5 }],
+        guests: [
+          {
+            vmid: 100,
+            type: 'qemu',
+            node: 'pve1',
+            cpus: 4,
+            memory: '48Gi',
+            demand: { memory: '40Gi' },
+            config,
+          },
+        ],
+      });
+      const { memoryBytes = 0, hostMemoryBytes = 0 } = cluster.guests.get(100)?.statistics ?? {};
+      return { mem: Math.round(memoryBytes / GIB), host: Math.round(hostMemoryBytes / GIB) };
+    }
+
+    it("leaves the merged pages out of the host's view on Proxmox VE 9, but not on 8", () => {
+      expect(reported('9.1', {})).to.deep.equal({ mem: 40, host: 20 });
+      expect(reported('8.4', {})).to.deep.equal({ mem: 40, host: 39 });
+    });
+
+    it("is the host's view in `mem` too if the VM has no balloon device", () => {
+      expect(reported('9.1', { balloon: 0 })).to.deep.equal({ mem: 20, host: 20 });
+      expect(reported('8.4', { balloon: 0 })).to.deep.equal({ mem: 39, host: 39 });
+    });
+
+    it('is whole if the VM does not allow KSM', () => {
+      expect(reported('9.1', { 'allow-ksm': 0 })).to.deep.equal({ mem: 40, host: 41 });
+    });
+  });
+
   it('load averages start settled and approach a new load over 1, 5 and 15 minutes', () => {
     const cluster = createWorld({
       guests: [

@@ -44,6 +44,7 @@ function momentOf(changes: {
       memoryTotalBytes: 64 * GIB,
       memoryFreeBytes: 50 * GIB,
       ksmSharedBytes: 0,
+      zfsCacheBytes: 0,
       guests: 6,
       ...changes.nodes?.[name],
     }),

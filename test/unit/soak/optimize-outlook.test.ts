@@ -73,6 +73,7 @@ function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Inve
       memoryTotalBytes: 32 * GIB,
       memoryFreeBytes: 32 * GIB - usedBytes,
       ksmSharedBytes: 0,
+      zfsCacheBytes: 0,
       guests: here.length,
     };
   });

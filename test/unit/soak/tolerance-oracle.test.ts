@@ -61,6 +61,7 @@ function momentOf(evenly: boolean): Moment {
       memoryTotalBytes: 64 * GIB,
       memoryFreeBytes: (60 - 8 * load) * GIB,
       ksmSharedBytes: 0,
+      zfsCacheBytes: 0,
       guests: 2,
     };
   });
