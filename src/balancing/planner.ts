@@ -5,8 +5,7 @@ import { planWithinDailyLimit } from './daily-limit.ts';
 import { planKeepingTies, withHomeRules } from './keep-ties.ts';
 import { planWithLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
-import { withSwappedMemory } from './load/load.ts';
-import { withoutZfsCache } from './load/zfs-cache.ts';
+import { accountMemory } from './load/memory-account.ts';
 import type { Cluster } from './model/cluster.ts';
 import { sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
@@ -31,7 +30,7 @@ export function makePlan(
   shouldStop: TimeCheck = () => false,
 ): Plan {
   const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
-    planWithinDailyLimit(given, wanted, (each, limited) =>
+    planWithinDailyLimit(accountMemory(given, wanted), wanted, (each, limited) =>
       planKeepingTies(
         each,
         limited,
@@ -51,8 +50,8 @@ export function makePlan(
 }
 
 function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
-  const known = withoutZfsCache(sortCluster(cluster), settings);
+  const known = sortCluster(cluster);
   if (settings.strategy === 'Cslb') return planCslb(known, settings);
-  const loaded = withUrgentMemory(withSwappedMemory(known), settings);
+  const loaded = withUrgentMemory(known, settings);
   return planWithLastResort(settings, (each) => planOptimize(loaded, each, shouldStop));
 }

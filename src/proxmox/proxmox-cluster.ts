@@ -53,7 +53,7 @@ export function createProxmoxCluster(
   const cacheAccounts = openCacheAccount && groupAccounts(openCacheAccount);
   const targetChecks = createTargetChecks(client, cacheAccounts?.open);
   const loads = createLoadStore(client, cacheAccounts?.open, readsInBackground);
-  const hostMemory = createHostMemory();
+  const hostMemory = createHostMemory(async (node) => loads.nodeHistories.get(node)?.zfsCacheBytes);
   const tokenExpiry = cacheTokenExpiry();
   const closed = new AbortController();
   // Background reads go one at a time, so that a hanging node cannot tie up all connections.

@@ -1,7 +1,7 @@
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
-import { memoryDemandBytes } from '../load/load.ts';
+import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { FailoverModel } from './model/failover-model.ts';
 import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
@@ -22,7 +22,7 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement): stri
   const take = (node: string, bytes: number) => free.set(node, freeOn(node) - bytes);
   for (const { guest, node } of restarts) take(node, memoryDemandBytes(guest));
   for (const { guest, source, target } of migrations) {
-    take(source, -memoryDemandBytes(guest));
+    take(source, -freedMemoryBytes(guest));
     take(target, memoryDemandBytes(guest));
   }
   const bestNodeFor = ({ guest }: UnplacedGuest) => {

@@ -1,5 +1,5 @@
 import { matchesShortened } from '../../lib/text/shortened-text.ts';
-import { withoutZfsCache } from '../load/zfs-cache.ts';
+import { accountMemory } from '../load/memory-account.ts';
 import { describeGuestBlock, describeTargetBlock } from '../model/block.ts';
 import { type Cluster, examined as examinedGuest, type Guest, hasHugepages } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
@@ -18,7 +18,7 @@ export function whyNoLongerPossible(
   given: Cluster,
   settings: BalanceSettings,
 ): string | undefined {
-  const cluster = withoutZfsCache(given, settings);
+  const cluster = accountMemory(given, settings);
   const guest = cluster.guests.find(({ vmid }) => vmid === migration.vmid);
   if (!guest) return 'the guest is gone, or the operator cannot read it';
   if (!isSameGuest(guest, migration)) {

@@ -126,9 +126,11 @@ export function availableMemoryBytes(
   index: ClusterIndex,
   { memoryReserveFraction }: Placement = index.settings.placement,
 ): number {
-  const { memoryTotalBytes, memoryUsedBytes } = target.stats;
+  const { memoryTotalBytes, memoryUsedBytes, memoryDoubtfulBytes = 0 } = target.stats;
   const reserved = memoryTotalBytes * memoryReserveFraction;
-  return memoryTotalBytes - memoryUsedBytes - reserved - index.incomingBytes(target.name);
+  return (
+    memoryTotalBytes - memoryUsedBytes - memoryDoubtfulBytes - reserved - index.incomingBytes(target.name)
+  );
 }
 
 function examinedBlock(

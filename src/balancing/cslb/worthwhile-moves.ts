@@ -1,6 +1,6 @@
 import { nodeUtilization } from '../diagnostics/node-assessment.ts';
+import { freedMemoryBytes } from '../load/load.ts';
 import { isBelowMinimumGain } from '../load/minimum-gain.ts';
-import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { PlannedLoad, Resource } from '../model/plan.ts';
 import { type CslbContext, type CslbMove, chooseMoves, isAboveLimit } from './moves.ts';
 import {
@@ -115,7 +115,8 @@ export function plannedLoads(
 /**
  * Predicts the node loads after the moves. Each move transfers the guest's memory and all of its busy CPUs,
  * measured at the source's clock speed. (CSLB's own formula counts every guest as one CPU.) The KSM stats
- * stay unchanged, because it is unknown which pages the guest shares.
+ * stay unchanged and merged pages do not move, because an estimate must not overrule pve-cslb's choice. They do
+ * count in the check that the target has room.
  */
 function predictNodes(
   moves: readonly CslbMove[],
@@ -124,7 +125,7 @@ function predictNodes(
   const loads = new Map(participants.map(({ node, load }) => [node.name, load]));
   for (const { guest, source, target } of moves) {
     const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.stats));
-    const memory = requiredMemoryBytes(guest);
+    const memory = Math.max(guest.memoryBytes, freedMemoryBytes(guest));
     const add = ({ node, load }: Participant, sign: number) =>
       loads.set(node.name, addLoad(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
     add(source, -1);

@@ -11,6 +11,7 @@ import { dependsOnOtherGuests, keepsTogether, RULE_TYPES } from '../rules/rule-t
 import { findNodeProblems } from './node-problems.ts';
 import { findUnhonouredTags } from './unhonoured-tags.ts';
 import { findUnmatchedExclusions, listProblem, missingNodes } from './unmatched-exclusions.ts';
+import { findUnstatedCache } from './unstated-cache.ts';
 
 /**
  * Finds exclusions that match nothing, and rules and drains that cannot be satisfied. Problems with
@@ -23,7 +24,7 @@ export function findPlacementProblems(index: ClusterIndex): readonly PlacementPr
     ...findUnhonouredTags(index),
     ...findUnmatchedExclusions(cluster, settings.exclusions),
   ];
-  const nodeProblems = findNodeProblems(cluster, settings);
+  const nodeProblems = [...findNodeProblems(cluster, settings), ...findUnstatedCache(cluster, settings)];
   if (rules.length === 0 && !proxlbTags) return [...exclusionProblems, ...nodeProblems];
   const names = cluster.nodes.map(({ name }) => name);
   const context = {

@@ -1,9 +1,19 @@
+import { getOrCreate } from '../../lib/collections.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { type Cluster, type Guest, type Load, onlineNodes } from '../model/cluster.ts';
+import { type Cluster, type Guest, hasHugepages, type Load, onlineNodes } from '../model/cluster.ts';
 import { isOpen } from '../model/exclusions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { comparedLoad, currentLoad, currentNodeLoad, sumOfLoads } from './load.ts';
-import { averageLoads, type LoadSample, type Loads, packLoads, splitLoads } from './load-history.ts';
+import { currentLoad, currentNodeLoad, heldLoad, retainedMemoryBytes, sumOfLoads } from './load.ts';
+import {
+  averageLoads,
+  type LoadKey,
+  type LoadSample,
+  type Loads,
+  packLoads,
+  type SampledPlacement,
+  samplePlacement,
+  splitLoads,
+} from './load-history.ts';
 
 /**
  * How long a sudden imbalance must last before it causes migrations, as a fraction of the averaging window.
@@ -29,30 +39,63 @@ export function withAverageLoads(
   if (milliseconds === 0) return cluster;
   const samplesUntil = (end: number) =>
     history.filter(({ time }) => time > end - milliseconds && time <= end);
-  const averages = averageLoads([...samplesUntil(now), packLoads(now, currentLoads(cluster))]);
-  const earlier = averageLoads(samplesUntil(now - LASTING_FRACTION * milliseconds));
+  const placement = currentPlacement(cluster);
+  const present = packLoads(now, currentLoads(cluster));
+  const averageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
+  const earlierOf = averager(samplesUntil(now - LASTING_FRACTION * milliseconds), placement);
+  const guestAverage = (guest: Guest) => averageOf(guest.vmid, guest.node, currentHeldLoad(guest));
   const guests = cluster.guests.map((guest) => {
-    const average = averages.get(guest.vmid);
-    return average === undefined ? guest : { ...guest, average: rounded(average) };
+    const held = guestAverage(guest);
+    if (held === undefined) return guest;
+    const average = { ...held, memoryBytes: held.memoryBytes + retainedMemoryBytes(guest) };
+    return { ...guest, average: rounded(average) };
   });
-  const byNode = Map.groupBy(guests, ({ node }) => node);
+  const byNode = Map.groupBy(cluster.guests.filter(isActive), ({ node }) => node);
   const nodes = cluster.nodes.map((node) => {
-    const own = averages.get(node.name);
+    const { name } = node;
+    const own = averageOf(name, name);
     if (node.availability !== 'Online' || own === undefined) return node;
-    const here = byNode.get(node.name) ?? [];
+    const here = byNode.get(name) ?? [];
     // A guest without history counts with its current load.
-    const pastLoad = (guest: Guest) =>
-      guest.status === 'stopped' ? [] : (earlier.get(guest.vmid) ?? comparedLoad(guest));
+    const loadOf = (guest: Guest) => rounded(guestAverage(guest) ?? currentHeldLoad(guest));
+    const pastLoad = (guest: Guest) => earlierOf(guest.vmid, name, loadOf(guest)) ?? loadOf(guest);
     return {
       ...node,
-      average: rounded(sumOfLoads([own, ...here.map(comparedLoad)])),
-      earlier: rounded(sumOfLoads([earlier.get(node.name) ?? own, ...here.flatMap(pastLoad)])),
+      average: rounded(sumOfLoads([own, ...here.map(loadOf)])),
+      earlier: rounded(sumOfLoads([earlierOf(name, name, own) ?? own, ...here.map(pastLoad)])),
     };
   });
   const known = now - (history[0]?.time ?? now);
   const needed = Math.min(milliseconds, MIN_HISTORY_MS);
   const unsettledLoad = `The load history covers ${formatDuration(known)}, and comparing nodes needs ${formatDuration(needed)}`;
   return { ...cluster, guests, nodes, ...(known < needed && { unsettledLoad }) };
+}
+
+/**
+ * Returns a function that gives the average load of a guest on `node`, or of that node's overhead.
+ *
+ * If any guest's memory is an estimate, a node's memory is averaged only since its guests last changed. The error
+ * of an estimate is offset in the node's overhead, and would stay there after the guest has left. If no sample
+ * since then has the key, the memory is that of `latest`.
+ */
+function averager(samples: readonly LoadSample[], present: SampledPlacement) {
+  const hasEstimates = present.hasEstimates || samples.some(({ placement }) => placement?.hasEstimates);
+  const [starts, byStart] = [new Map<string, number>(), new Map<number, Loads>()];
+  const averagesFrom = (start: number) =>
+    getOrCreate(byStart, start, () => averageLoads(samples.slice(start)));
+  // A sample lacks a node's overhead while the statistics lag behind such a change.
+  const lastChangeOn = (node: string) =>
+    samples.findLastIndex(
+      ({ placement, keys }) =>
+        placement !== undefined &&
+        (placement.checksums.get(node) !== present.checksums.get(node) || !keys.includes(node)),
+    );
+  return (key: LoadKey, node: string, latest?: Load): Load | undefined => {
+    const whole = averagesFrom(0).get(key);
+    if (whole === undefined || !hasEstimates) return whole;
+    const start = getOrCreate(starts, node, () => lastChangeOn(node) + 1);
+    return { ...whole, memoryBytes: (averagesFrom(start).get(key) ?? latest ?? whole).memoryBytes };
+  };
 }
 
 const CPU_STEP = 0.001;
@@ -69,10 +112,25 @@ function rounded({ busyCpus, memoryBytes }: Load): Load {
 export function currentLoads(cluster: Cluster): Loads {
   return splitLoads(
     new Map(onlineNodes(cluster).map((node) => [node.name, currentNodeLoad(node)])),
-    cluster.guests
-      .filter(({ status }) => status !== 'stopped')
-      .map((guest) => ({ ...guest, load: currentLoad(guest) })),
+    cluster.guests.filter(isActive).map((guest) => ({ ...guest, load: currentHeldLoad(guest) })),
   );
+}
+
+export function currentPlacement({ guests }: Cluster): SampledPlacement {
+  const isEstimated = (guest: Guest) => guest.memoryRetainedBytes !== undefined || hasHugepages(guest);
+  return samplePlacement(
+    guests
+      .filter(isActive)
+      .map((guest) => ({ vmid: guest.vmid, node: guest.node, isEstimated: isEstimated(guest) })),
+  );
+}
+
+function currentHeldLoad(guest: Guest): Load {
+  return heldLoad(guest, currentLoad(guest));
+}
+
+function isActive({ status }: Guest): boolean {
+  return status !== 'stopped';
 }
 
 /**

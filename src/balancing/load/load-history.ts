@@ -1,8 +1,9 @@
+import { addTo } from '../../lib/collections.ts';
 import type { Load } from '../model/cluster.ts';
 
 /**
  * The VMID of a guest, or the name of a node. The load stored under a node's name is the node's overhead: its
- * total load minus the load of its guests. The overhead can be negative if guests share memory.
+ * total load minus the load of its guests. A guest's memory is what its node would get back without it.
  */
 export type LoadKey = number | string;
 
@@ -18,6 +19,25 @@ export interface LoadSample {
   readonly keys: readonly LoadKey[];
   /** Two values for each key: the busy CPUs and the memory in bytes. */
   readonly values: Float32Array;
+  readonly placement?: SampledPlacement;
+}
+
+/** Where the guests ran at the time of a sample. */
+export interface SampledPlacement {
+  /** A checksum of the guests that each node ran, by node name. A node without guests is absent. */
+  readonly checksums: ReadonlyMap<string, number>;
+  /** Whether the memory of any guest was an estimate. */
+  readonly hasEstimates: boolean;
+}
+
+/** Summarises which of the running guests are on which node. */
+export function samplePlacement(
+  guests: readonly Pick<GuestWithLoad, 'vmid' | 'node' | 'isEstimated'>[],
+): SampledPlacement {
+  const checksums = new Map<string, number>();
+  // Unlike a sum of VMIDs, a sum of their cubic roots differs when 101 and 104 take the place of 102 and 103.
+  for (const { vmid, node } of guests) addTo(checksums, node, Math.round(Math.cbrt(vmid) * 2 ** 28));
+  return { checksums, hasEstimates: guests.some(({ isEstimated }) => isEstimated) };
 }
 
 /** Packs loads into a sample. It reuses the key list of the earlier sample `before` if possible. */
@@ -60,6 +80,8 @@ export interface GuestWithLoad {
   readonly load: Load;
   /** Whether the guest arrived or started so recently that its stats and its node's stats are stale. */
   readonly settling: boolean;
+  /** Whether the memory in `load` is an estimate. The node's overhead then holds the opposite error. */
+  readonly isEstimated?: boolean;
 }
 
 /**

@@ -1,12 +1,11 @@
+import { addTo } from '../../lib/collections.ts';
 import {
-  type Cluster,
   type ClusterNode,
   type Guest,
   hasHugepages,
   type Load,
   type OnlineNode,
   requiredMemoryBytes,
-  withStats,
 } from '../model/cluster.ts';
 
 const NO_LOAD: Load = { busyCpus: 0, memoryBytes: 0 };
@@ -49,21 +48,45 @@ export function sumOfLoads(loads: readonly Load[]): Load {
   );
 }
 
-/**
- * Counts swapped memory as used on nodes that are actively swapping. Such a node is short of memory even if
- * its stats show some as free.
- */
-export function withSwappedMemory(cluster: Cluster): Cluster {
-  return withStats(cluster, ({ stats: { memoryUsedBytes, swappedBytes = 0 } }) => ({
-    memoryUsedBytes: memoryUsedBytes + swappedBytes,
-  }));
-}
-
-/** Returns the memory that the guest frees on its source and uses on its target, or 0 if it is stopped. */
+/** Returns the memory that the guest will use on a target, or 0 if it is stopped. */
 export function memoryDemandBytes(guest: Guest): number {
   if (guest.status === 'stopped') return 0;
   if (hasHugepages(guest)) return requiredFreeBytes(guest);
   return Math.min(MAX_BYTES, guest.memoryHostBytes > 0 ? guest.memoryHostBytes : guest.memoryBytes);
+}
+
+/** Returns the memory that the guest's node gets back if the guest leaves, or 0 if it is stopped. */
+export function freedMemoryBytes(guest: Guest): number {
+  return memoryDemandBytes(guest) - retainedMemoryBytes(guest);
+}
+
+/** Returns how much less memory the guest frees on its node than it will use on a target. */
+export function retainedMemoryBytes(guest: Guest): number {
+  const { status, memoryRetainedBytes = 0 } = guest;
+  return memoryRetainedBytes === 0 || status === 'stopped' || hasHugepages(guest) ? 0 : memoryRetainedBytes;
+}
+
+/** Converts the load that a guest brings to a target into the load that it puts on its own node. */
+export function heldLoad(guest: Guest, load: Load): Load {
+  return { ...load, memoryBytes: load.memoryBytes - retainedMemoryBytes(guest) };
+}
+
+/** Returns the guest as it is after a migration, which separates its pages from those of other VMs. */
+export function asMigrated(guest: Guest, target: string): Guest {
+  const { memoryRetainedBytes: _, ...separate } = guest;
+  return { ...separate, node: target };
+}
+
+/** Returns how much more memory each node uses after the moves, by node name. It is negative for a source. */
+export function memoryChanges(
+  moves: readonly { readonly guest: Guest; readonly target: string }[],
+): ReadonlyMap<string, number> {
+  const changes = new Map<string, number>();
+  for (const { guest, target } of moves) {
+    addTo(changes, guest.node, -freedMemoryBytes(guest));
+    addTo(changes, target, memoryDemandBytes(guest));
+  }
+  return changes;
 }
 
 /** Returns the memory that must be free on the guest's target, or 0 if the guest is stopped. */

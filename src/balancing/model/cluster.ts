@@ -104,6 +104,12 @@ export interface NodeStats {
    * nor free (docs/development/proxmox-api.md §4.5).
    */
   readonly memoryFreeBytes: number;
+  /**
+   * Memory that counts as ZFS cache, but that the VMs may hold instead. It is no load, but no guest may count on
+   * it. Only `accountMemory` sets it, for a node whose cache size is stated and not measured.
+   */
+  readonly memoryDoubtfulBytes?: number;
+  /** What KSM saves. It is not part of `memoryUsedBytes`. */
   readonly ksmSharedBytes: number;
   /** The size of the ZFS ARC, which PVE counts as used memory. Undefined if the node does not report it. */
   readonly zfsCacheBytes?: number;
@@ -141,9 +147,17 @@ export interface Guest {
   readonly cpuUsedShare: number;
   /** The number of configured CPUs. A container's CPU limit may be fractional. */
   readonly cpuCount: number;
+  /** The used memory as the guest sees it. A VM without a balloon driver has the host's view here. */
   readonly memoryBytes: number;
-  /** The host memory that a running VM uses, or 0 if unknown. Before PVE 9, it may be an estimate. */
+  /** The host memory that a running VM uses once KSM shares none of its pages, or 0 if unknown. */
   readonly memoryHostBytes: number;
+  /**
+   * The part of `memoryHostBytes` that the VM's node may not get back if the VM leaves, such as pages that other
+   * VMs share. It is set only if `memoryHostBytes` is an estimate: with KSM, and before PVE 9.
+   */
+  readonly memoryRetainedBytes?: number;
+  /** The most that the VM can need on a target, if it is unknown how many of the merged pages are its own. */
+  readonly memoryCeilingBytes?: number;
   readonly memoryMaxBytes: number;
   /** The average load, which Optimize balances. Capacity checks use the current stats instead. */
   readonly average?: Load;
@@ -286,11 +300,14 @@ export function examined({ examination }: Guest): ExaminedGuest | undefined {
   return examination?.kind === 'Examined' ? examination : undefined;
 }
 
-/** Returns how much free memory the guest needs on a target. */
+/** Returns how much memory must be free on a target before the guest may migrate there. */
 export function requiredMemoryBytes(guest: Guest): number {
-  const { memoryBytes, memoryHostBytes, memoryMaxBytes } = guest;
-  return Math.max(memoryBytes, memoryHostBytes, hasHugepages(guest) ? memoryMaxBytes : 0);
+  const { memoryBytes, memoryHostBytes, memoryCeilingBytes = 0, memoryMaxBytes } = guest;
+  return Math.max(memoryBytes, memoryHostBytes, memoryCeilingBytes, hasHugepages(guest) ? memoryMaxBytes : 0);
 }
+
+/** A VM probably has hugepages if its own view of its memory exceeds the host's view by this factor. */
+export const HUGEPAGES_RATIO = 4;
 
 /**
  * Whether a VM allocates all of its configured memory as hugepages. If the VM's configuration has not been
@@ -300,7 +317,7 @@ export function requiredMemoryBytes(guest: Guest): number {
 export function hasHugepages(guest: Guest): boolean {
   const { type, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
   if (examination?.kind === 'Examined') return examination.needs?.hugepages !== undefined;
-  const isHidden = memoryHostBytes > 0 && memoryBytes > 4 * memoryHostBytes;
+  const isHidden = memoryHostBytes > 0 && memoryBytes > HUGEPAGES_RATIO * memoryHostBytes;
   return type === 'qemu' && isHidden && memoryBytes <= memoryMaxBytes;
 }
 
@@ -317,12 +334,13 @@ const MIN_HUGEPAGE_SUSPECT_BYTES = 8 * 2 ** 30;
  */
 export function mayHideHugepages(guest: Guest): boolean {
   const { type, status, memoryBytes, memoryHostBytes, memoryMaxBytes, examination } = guest;
+  const { memoryRetainedBytes = 0 } = guest;
   return (
     type === 'qemu' &&
     status === 'running' &&
     examination === undefined &&
     memoryMaxBytes >= MIN_HUGEPAGE_SUSPECT_BYTES &&
-    Math.max(memoryBytes, memoryHostBytes) < MIN_USED_FRACTION * memoryMaxBytes
+    Math.max(memoryBytes, memoryHostBytes - memoryRetainedBytes) < MIN_USED_FRACTION * memoryMaxBytes
   );
 }
 

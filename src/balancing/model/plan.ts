@@ -237,7 +237,8 @@ export interface PlacementProblem {
    * - `Unhonoured`: guests have ProxLB tags that plans do not follow;
    * - `Overfill`: a drain pushes the memory of other nodes above `relieveAbove`;
    * - `Overload`: a drain pushes only their CPU above it, which slows guests down but does not kill them;
-   * - `Unreported`: `relieveAbove` limits a metric that some nodes do not report.
+   * - `Unreported`: `relieveAbove` limits a metric that some nodes do not report;
+   * - `UnstatedCache`: a node may have a ZFS cache that it does not report and that the policy does not state.
    */
   readonly kind:
     | 'Conflict'
@@ -246,7 +247,8 @@ export interface PlacementProblem {
     | 'Unhonoured'
     | 'Overfill'
     | 'Overload'
-    | 'Unreported';
+    | 'Unreported'
+    | 'UnstatedCache';
   /** A phrase that follows the subject. */
   readonly reason: string;
 }

@@ -1,6 +1,6 @@
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { nodeWithGuest } from '../load/load.ts';
-import { withoutZfsCache } from '../load/zfs-cache.ts';
+import { accountMemory } from '../load/memory-account.ts';
 import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
 import { sortCluster } from '../model/order.ts';
 import type { BalanceSettings, Utilization } from '../model/plan.ts';
@@ -51,7 +51,7 @@ export function findCapacityForGuest(
   };
   const { memoryOvercommitRatio, cpuOvercommitRatio, ...placement } = settings.placement;
   const waiting = {
-    cluster: withoutZfsCache(sortCluster(cluster), settings),
+    cluster: accountMemory(sortCluster(cluster), settings),
     guest: { ...guest, node: PLACEHOLDER_NODE },
   };
   const found = search(waiting, settings, shouldStop);

@@ -3,7 +3,7 @@ import { placementTargetBlock } from '../constraints/placement-block.ts';
 import { targetBlock } from '../constraints/target-block.ts';
 import { nodeUtilization } from '../diagnostics/node-assessment.ts';
 import { nodeWithGuest } from '../load/load.ts';
-import { withoutZfsCache } from '../load/zfs-cache.ts';
+import { accountMemory } from '../load/memory-account.ts';
 import { describeTargetBlock, type TargetBlock } from '../model/block.ts';
 import type { ClusterNode, OnlineNode } from '../model/cluster.ts';
 import { compareNames, sortCluster } from '../model/order.ts';
@@ -60,7 +60,7 @@ export function chooseNode(
   shouldStop: TimeCheck = () => false,
 ): NodeChoice {
   const settings: BalanceSettings = { ...given, strategy: 'Optimize' };
-  const expected = { cluster: withoutZfsCache(sortCluster(cluster), settings), guest };
+  const expected = { cluster: accountMemory(sortCluster(cluster), settings), guest };
   const { free, blocked } = partitionNodes(expected, settings);
   const later = withStoppedRunning(expected);
   const ranked = rank(later, free, settings);

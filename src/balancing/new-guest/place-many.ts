@@ -1,4 +1,4 @@
-import { memoryDemandBytes } from '../load/load.ts';
+import { memoryDemandBytes, retainedMemoryBytes } from '../load/load.ts';
 import type { Guest } from '../model/cluster.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
@@ -71,6 +71,7 @@ function merge(one: Guest, other: Guest): Guest {
     cpuUsedShare: (one.cpuCount * one.cpuUsedShare + other.cpuCount * other.cpuUsedShare) / (cpuCount || 1),
     memoryBytes,
     memoryHostBytes: memoryBytes,
+    memoryRetainedBytes: retainedMemoryBytes(one) + retainedMemoryBytes(other),
     memoryMaxBytes: one.memoryMaxBytes + other.memoryMaxBytes,
   };
 }

@@ -95,7 +95,8 @@ export function warningsOf({ plan, doubts, maintenances }: PlanPreview): readonl
   return present([
     ...doubts,
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
-    ...plan.problems.map(describeProblem),
+    // That a node has a ZFS cache is only a guess, and no mistake in the policy.
+    ...plan.problems.filter(({ kind }) => kind !== 'UnstatedCache').map(describeProblem),
     ...maintenances.filter(cannotFinish).map(describeMaintenance),
   ]);
 }

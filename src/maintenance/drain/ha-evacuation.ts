@@ -2,6 +2,7 @@ import { addUsage, createHaScheduler, toHaNode } from '../../balancing/capacity/
 import { haCandidates } from '../../balancing/capacity/recovery/ha-recovery.ts';
 import { withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { availableMemoryBytes, ownTargetBlock } from '../../balancing/constraints/target-block.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, isUp, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { byName } from '../../balancing/model/order.ts';
@@ -80,7 +81,7 @@ export function checkHaEvacuation(source: string, index: ClusterIndex): (guest: 
     const [refusal] = candidates.flatMap((name) => refusalOn(guest, name, name === preferred.name) ?? []);
     if (refusal) return refusal;
     addUsage(preferred, guest, 1);
-    addTo(takenBytes, preferred.name, requiredMemoryBytes(guest));
+    addTo(takenBytes, preferred.name, memoryDemandBytes(guest));
     places.set(guest.vmid, preferred.name);
     return undefined;
   };

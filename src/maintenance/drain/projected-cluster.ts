@@ -1,12 +1,7 @@
 import { withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
-import {
-  type Cluster,
-  examined,
-  type Guest,
-  requiredMemoryBytes,
-  withStats,
-} from '../../balancing/model/cluster.ts';
+import { asMigrated, memoryChanges } from '../../balancing/load/load.ts';
+import { type Cluster, examined, type Guest, withStats } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { sumBy } from '../../lib/collections.ts';
@@ -49,8 +44,9 @@ export function afterMoves(cluster: Cluster, targets: ReadonlyMap<number, string
       return { ...storage, ...(fills && { fills }) };
     }),
   };
+  const addedBytes = memoryChanges(moves);
   return withStats(moved, ({ name, stats }) => {
-    const bytes = gain(name, (guest) => (guest.status === 'stopped' ? 0 : requiredMemoryBytes(guest)));
+    const bytes = addedBytes.get(name) ?? 0;
     const busyCpus = gain(name, ({ cpuUsedShare, cpuCount }) => cpuUsedShare * cpuCount);
     return {
       memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + bytes),
@@ -66,8 +62,7 @@ function movedTo(guest: Guest, target: string): Guest {
   const swapped = (nodes: readonly string[]) => nodes.map((node) => (node === target ? guest.node : node));
   const examination = examined(guest);
   return {
-    ...guest,
-    node: target,
+    ...asMigrated(guest, target),
     replicationTargets: guest.replicationTargets && swapped(guest.replicationTargets),
     ...(examination?.allowedNodes && {
       examination: { ...examination, allowedNodes: swapped(examination.allowedNodes) },

@@ -2,7 +2,8 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/no
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
-import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
@@ -81,7 +82,7 @@ export function inTurnOrder<T extends { readonly name: string }>(
     guests.filter(({ status }) => status !== 'stopped'),
     ({ node }) => node,
   );
-  const memoryOn = ({ name }: T) => sumBy(runningOn.get(name) ?? [], requiredMemoryBytes);
+  const memoryOn = ({ name }: T) => sumBy(runningOn.get(name) ?? [], memoryDemandBytes);
   return nodes.toSorted(
     (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
   );

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { MAX_COMPANIONS } from '../../balancing/constraints/guest-block.ts';
-import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
+import { memoryDemandBytes } from '../../balancing/load/load.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -97,7 +98,7 @@ function adoptedEntry(
     name: shorten(guest?.name ?? '', MAX_NAME_LENGTH),
     source: node,
     target,
-    ...(guest && { memory: formatBytes(sumBy([guest, ...companions], requiredMemoryBytes)) }),
+    ...(guest && { memory: formatBytes(sumBy([guest, ...companions], memoryDemandBytes)) }),
     ...companionsField(companions),
     state: 'Running',
     identity,

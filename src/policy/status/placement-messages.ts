@@ -21,6 +21,7 @@ export function ruleConflictIn({ problems, result }: Plan): string | undefined {
  * Returns warnings about:
  * - guest tags that the policy ignores
  * - nodes that a drain would overload
+ * - a ZFS cache that counts as load
  * - exclusions and rules that match nothing
  * - `relieveAbove` thresholds on metrics that the nodes do not report
  */
@@ -28,19 +29,38 @@ export function describeSpecWarnings(
   { problems }: Pick<Plan, 'problems'>,
   terms = SPEC_TERMS,
 ): readonly string[] {
-  return (['Unhonoured', 'Overfill', 'Overload', 'Unmatched', 'NoGuests', 'Unreported'] as const).flatMap(
-    (wanted) => {
-      const found = problems.filter(({ kind }) => kind === wanted);
-      const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
-      return found.length === 0 ? [] : [`In ${field}, ${listOf(found)}.`];
-    },
-  );
+  return WARNINGS.flatMap((wanted) => {
+    const found = problems.filter(({ kind }) => kind === wanted);
+    const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
+    return found.length === 0 ? [] : [`In ${field}, ${listOf(found)}.`];
+  });
 }
 
+/** The kinds of problems that are warnings, in the order in which they are shown. */
+const WARNINGS = [
+  'Unhonoured',
+  'Overfill',
+  'Overload',
+  'UnstatedCache',
+  'Unmatched',
+  'NoGuests',
+  'Unreported',
+] as const;
+
+const FIELDS = {
+  Conflict: 'placement',
+  NoGuests: 'placement',
+  Overfill: 'placement',
+  Overload: 'placement',
+  Unhonoured: 'placement',
+  Unmatched: 'exclusions',
+  Unreported: 'relieveAbove',
+  UnstatedCache: 'load',
+} as const satisfies Record<PlacementProblem['kind'], string>;
+
 /** The part of the spec that a problem is about. */
-export function fieldOf(kind: PlacementProblem['kind']): 'exclusions' | 'placement' | 'relieveAbove' {
-  if (kind === 'Unreported') return 'relieveAbove';
-  return kind === 'Unmatched' ? 'exclusions' : 'placement';
+export function fieldOf(kind: PlacementProblem['kind']): string {
+  return FIELDS[kind];
 }
 
 /**

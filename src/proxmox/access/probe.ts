@@ -70,7 +70,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     nodes: { total: nodes.length, online: online.length },
     /** The names of the nodes that are not online, sorted. */
     offlineNodes: nodes.flatMap((node) => (node.isOnline ? [] : node.name)).toSorted(),
-    loads: observeLoads(hostMemory?.apply(resources) ?? resources),
+    loads: observeLoads(resources, hostMemory?.estimate(resources)),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,

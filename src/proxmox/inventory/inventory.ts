@@ -101,11 +101,11 @@ export async function readInventory(
     if (failure === undefined) return node;
     return unreadNode(name, uptimeSeconds, `the memory of its VMs could not be read: ${failure}`);
   });
-  const { guests, unreadable } = readGuests(
-    { ...reads, resources: hostMemory.apply(reads.resources, present) },
-    nodes,
-    running,
-  );
+  await hostMemory.observeNodes(present);
+  // A node in maintenance may run VMs, but is not read.
+  const unread = present.filter(({ availability }) => availability === 'Maintenance').map(({ name }) => name);
+  const { guests: listed, unreadable } = readGuests(reads, nodes, running);
+  const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
   const ha = reads.ha.clusterHa(nodes);
   rejectOversizedRules({ nodes, ha });
   return {

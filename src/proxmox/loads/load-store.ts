@@ -1,17 +1,20 @@
-import { currentLoads } from '../../balancing/load/average-load.ts';
+import { currentLoads, currentPlacement } from '../../balancing/load/average-load.ts';
 import {
   type GuestWithLoad,
   type LoadKey,
   type LoadSample,
   type Loads,
   packLoads,
+  type SampledPlacement,
+  samplePlacement,
   splitLoads,
 } from '../../balancing/load/load-history.ts';
 import type { Cluster, Load } from '../../balancing/model/cluster.ts';
 import { type CpuHistory, INTERVAL_MS } from '../../balancing/model/cpu-history.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { getOrCreate } from '../../lib/collections.ts';
+import { getOrCreate, sumBy } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
+import type { VmMemories } from '../inventory/host-memory.ts';
 import { taskList } from '../responses/cluster.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
@@ -27,6 +30,7 @@ import {
   type NodeMinute,
   readNodeMinutes,
   summarizeHistory,
+  uncachedBytes,
 } from './node-history.ts';
 
 /**
@@ -40,6 +44,8 @@ const HISTORY_INTERVAL_MS = 600_000;
  */
 const MIN_SAMPLE_INTERVAL_MS = 30_000;
 const MAX_SAMPLES = 60;
+/** What one node's checksum adds to a sample. */
+const CHECKSUM_BYTES = 32;
 
 export type LoadStore = ReturnType<typeof createLoadStore>;
 
@@ -51,6 +57,8 @@ export type LoadStore = ReturnType<typeof createLoadStore>;
 export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount, takesSamples = true) {
   const readTimes = new Map<string, number>();
   const nodeHistories = new Map<string, NodeHistory>();
+  /** The last three readings of what each node uses besides its guests and its ZFS cache, oldest first. */
+  const hostReadings = new Map<string, readonly number[]>();
   const stored: { readonly sample: LoadSample; readonly reservation: Reservation }[] = [];
   let nodeByVmid = new Map<number, string>();
   const samples = (): readonly LoadSample[] => stored.map(({ sample }) => sample);
@@ -59,31 +67,46 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
   // CPU history is recorded only once a policy has asked for it.
   let recordsCpu = false;
 
-  function store(time: number, loads: Loads): void {
-    const sample = packLoads(time, loads, stored.at(-1)?.sample);
+  function store(time: number, loads: Loads, placement: SampledPlacement): void {
+    const sample = { ...packLoads(time, loads, stored.at(-1)?.sample), placement };
     const sharesKeys = sample.keys === stored.at(-1)?.sample.keys;
-    const bytes = sample.values.byteLength + (sharesKeys ? 0 : 8 * sample.keys.length);
+    const keyBytes = sharesKeys ? 0 : 8 * sample.keys.length;
+    const bytes = sample.values.byteLength + keyBytes + CHECKSUM_BYTES * placement.checksums.size;
     const reservation = reserveMemory(openAccount, bytes);
     if (!reservation) {
       // If the memory budget is exhausted, evict the oldest sample so that averages stay current.
       const oldest = stored.shift();
       oldest?.reservation.close();
-      if (oldest) store(time, loads);
+      if (oldest) store(time, loads, placement);
       return;
     }
     stored.push({ sample, reservation });
     if (stored.length > MAX_SAMPLES) stored.shift()?.reservation.close();
   }
 
-  async function readHistories(nodes: readonly string[], now: number, signal: AbortSignal) {
+  /**
+   * Records what a node uses besides its guests and its ZFS cache, and returns the median of the last readings.
+   * A single reading is off by a guest's size if that guest has just migrated.
+   */
+  function recordHostBytes(node: string, minutes: readonly NodeMinute[], { guests }: ObservedLoads) {
+    const usedBytes = uncachedBytes(minutes);
+    if (usedBytes === undefined) return {};
+    const guestsBytes = sumBy(guests, (guest) => (guest.node === node ? guest.load.memoryBytes : 0));
+    const readings = [...(hostReadings.get(node) ?? []).slice(-2), Math.max(0, usedBytes - guestsBytes)];
+    hostReadings.set(node, readings);
+    const [hostBytes = 0] = readings.length < 3 ? readings : readings.toSorted((a, b) => a - b).slice(1);
+    return { hostBytes };
+  }
+
+  async function readHistories(observed: ObservedLoads, now: number, signal: AbortSignal) {
     const histories = new Map<string, readonly NodeMinute[]>();
-    const due = nodes.filter(
+    const due = [...observed.nodes.keys()].filter(
       (node) => !isRecent(readTimes.get(node) ?? Number.NEGATIVE_INFINITY, now, HISTORY_INTERVAL_MS),
     );
     for (const node of due) readTimes.set(node, now);
     const read = async (node: string) => {
       const minutes = await readNodeMinutes(bind(reader, signal), node);
-      nodeHistories.set(node, summarizeHistory(minutes));
+      nodeHistories.set(node, { ...summarizeHistory(minutes), ...recordHostBytes(node, minutes, observed) });
       histories.set(node, minutes);
     };
     // A failure here must not fail a successful probe.
@@ -101,7 +124,7 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
     async readCpuHistory(cluster: Cluster, now: number, signal: AbortSignal): Promise<CpuHistory> {
       // With a long `probeInterval`, the last sample may be too old to represent the current load.
       const isStale = now - (stored.at(-1)?.sample.time ?? 0) >= INTERVAL_MS;
-      if (isStale) store(now, currentLoads(cluster));
+      if (isStale) store(now, currentLoads(cluster), currentPlacement(cluster));
       if (isStale || !recordsCpu) cpu.record(samples());
       recordsCpu = true;
       const unread = await restoreCpu(cluster.guests, now, bind(reader, signal));
@@ -117,18 +140,21 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
       for (const known of [...readTimes.keys()].filter((name) => !observed.nodes.has(name))) {
         readTimes.delete(known);
         nodeHistories.delete(known);
+        hostReadings.delete(known);
       }
-      const histories = await readHistories([...observed.nodes.keys()], now, signal);
+      const histories = await readHistories(observed, now, signal);
       if (!takesSamples) return;
       while ((stored.at(-1)?.sample.time ?? now) > now) stored.pop()?.reservation.close();
       const last = stored.at(-1)?.sample;
       if (last !== undefined && now - last.time < MIN_SAMPLE_INTERVAL_MS) return;
+      const placement = samplePlacement(observed.guests);
       if (last === undefined) {
         const since = await readSettledTime(bind(reader, signal), now);
         if (since > now) return;
-        for (const [time, loads] of estimatePastLoads(observed, histories, since, now)) store(time, loads);
+        for (const [time, loads] of estimatePastLoads(observed, histories, since, now))
+          store(time, loads, placement);
       }
-      store(now, splitObservedLoads(observed, nodeByVmid));
+      store(now, splitObservedLoads(observed, nodeByVmid), placement);
       if (recordsCpu) cpu.record(samples());
       nodeByVmid = new Map(observed.guests.map(({ vmid, node }) => [vmid, node]));
     },
@@ -195,19 +221,22 @@ function ratio(pastValue: number, now: number): number {
 export type ObservedLoads = ReturnType<typeof observeLoads>;
 
 /** Extracts the loads of online nodes and active guests from /cluster/resources. Skips malformed entries. */
-export function observeLoads(resources: readonly ResourceEntry[]) {
+export function observeLoads(resources: readonly ResourceEntry[], memories?: VmMemories) {
   const nodes = resources.flatMap((entry) => {
     if (!matches(loadedNodeResource, entry)) return [];
     const { node, uptime, cpu, maxcpu, mem } = entry;
     const load = { busyCpus: Math.min(1, cpu) * maxcpu, memoryBytes: mem };
     return [[node, { load, cpus: maxcpu, uptimeSeconds: uptime }] as const];
   });
-  const guests = resources.flatMap((entry) => {
+  const guests = resources.flatMap((entry): readonly GuestWithLoad[] => {
     if (!matches(guestResource, entry)) return [];
     const { vmid, node, status, cpu = 0, maxcpu = 0, mem = 0, memhost = 0, uptime = 0 } = entry;
     if (status === 'stopped' || status === 'unknown') return [];
-    const load = { busyCpus: cpu * Number(maxcpu), memoryBytes: memhost > 0 ? memhost : mem };
-    return [{ vmid, node, load, settling: uptime < SETTLE_SECONDS }];
+    const { memoryHostBytes = memhost, memoryRetainedBytes } = memories?.get(vmid) ?? {};
+    const memoryBytes = memoryHostBytes > 0 ? memoryHostBytes - (memoryRetainedBytes ?? 0) : mem;
+    const load = { busyCpus: cpu * Number(maxcpu), memoryBytes };
+    const isEstimated = memoryRetainedBytes !== undefined;
+    return [{ vmid, node, load, settling: uptime < SETTLE_SECONDS, isEstimated }];
   });
   return { nodes: new Map(nodes), guests };
 }

@@ -1,10 +1,18 @@
-import { type Cluster, type NodeStats, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import {
+  type Cluster,
+  type Guest,
+  type NodeStats,
+  type OnlineNode,
+  onlineNodes,
+} from '../../balancing/model/cluster.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
-import { sum } from '../../lib/collections.ts';
+import { getOrCreate, sum, sumBy } from '../../lib/collections.ts';
+import { createHostMemory } from '../inventory/host-memory.ts';
 import { type Inventory, readInventory } from '../inventory/inventory.ts';
 import { withIoWait } from '../inventory/node-availability.ts';
 import { apiPath, type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
 import { BYTES, CPU_FRACTION, type Infer, integer, list, number, object } from '../responses/schema.ts';
+import { createTargetCache } from '../tasks/task-log.ts';
 
 /** One minute of a node's statistics. A row without data has only `time`, in seconds since the epoch. */
 export type NodeMinute = Infer<typeof nodeMinutes>[number];
@@ -35,6 +43,8 @@ export type NodeHistory = Pick<NodeStats, 'zfsCacheBytes'> &
   Pick<OnlineNode, 'pressures'> & {
     /** The average I/O wait over the last ten minutes. It is available on every PVE version. */
     readonly ioWaitFraction?: number;
+    /** What the node uses besides its guests and its ZFS cache. Only a `LoadStore` knows it. */
+    readonly hostBytes?: number;
   };
 
 /** Node histories by node name. */
@@ -69,10 +79,12 @@ export function summarizeHistory(minutes: readonly NodeMinute[]): NodeHistory {
 }
 
 export function withNodeHistories(cluster: Cluster, histories: NodeHistories): Cluster {
+  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
   const nodes = cluster.nodes.map((node) => {
     const history = histories.get(node.name);
     if (node.availability !== 'Online' || history === undefined) return node;
-    const { zfsCacheBytes, pressures, ioWaitFraction } = history;
+    const { pressures, ioWaitFraction } = history;
+    const zfsCacheBytes = presentCacheBytes(history, node, byNode.get(node.name) ?? []);
     const stats = ioWaitFraction === undefined ? node.stats : withIoWait(node.stats, ioWaitFraction);
     return {
       ...node,
@@ -83,13 +95,40 @@ export function withNodeHistories(cluster: Cluster, histories: NodeHistories): C
   return { ...cluster, nodes };
 }
 
+/**
+ * Returns the present size of a node's ZFS cache. The history may be minutes old, and the cache shrinks as guests
+ * arrive or grow. It cannot exceed what the host and the guests leave of the used memory.
+ */
+function presentCacheBytes(
+  { zfsCacheBytes, hostBytes }: NodeHistory,
+  { stats }: OnlineNode,
+  guests: readonly Guest[],
+): number | undefined {
+  if (zfsCacheBytes === undefined || hostBytes === undefined) return zfsCacheBytes;
+  const leftBytes = stats.memoryUsedBytes - hostBytes - sumBy(guests, reportedMemoryBytes);
+  return Math.max(0, Math.min(zfsCacheBytes, leftBytes));
+}
+
+/** Returns a guest's memory as `observeLoads` counts it. Hugepages are then part of the host's own memory. */
+function reportedMemoryBytes({ memoryBytes, memoryHostBytes, memoryRetainedBytes = 0 }: Guest): number {
+  return memoryHostBytes > 0 ? memoryHostBytes - memoryRetainedBytes : memoryBytes;
+}
+
+/** Returns the newest usage of a node without its ZFS cache, if the node reports the cache. */
+export function uncachedBytes(minutes: readonly NodeMinute[]): number | undefined {
+  const { memused, arcsize } = minutes.findLast((minute) => minute.arcsize !== undefined) ?? {};
+  return memused === undefined || arcsize === undefined ? undefined : memused - arcsize;
+}
+
 /** Reads an inventory for a one-off plan. It includes node history, which costs one more call per node. */
 export async function readInventoryOnce(reader: ProxmoxReader, signal = NEVER_ABORTED): Promise<Inventory> {
-  const inventory = await readInventory(reader, signal);
+  const reads = new Map<string, Promise<NodeHistory>>();
+  const historyOf = (node: string) =>
+    getOrCreate(reads, node, () => readNodeMinutes(bind(reader, signal), node).then(summarizeHistory));
+  const hostMemory = createHostMemory(async (node) => (await historyOf(node)).zfsCacheBytes);
+  const inventory = await readInventory(reader, signal, createTargetCache(), hostMemory);
   const histories = await Promise.all(
-    onlineNodes(inventory.cluster).map(async ({ name }) => {
-      return [name, summarizeHistory(await readNodeMinutes(bind(reader, signal), name))] as const;
-    }),
+    onlineNodes(inventory.cluster).map(async ({ name }) => [name, await historyOf(name)] as const),
   );
   return { ...inventory, cluster: withNodeHistories(inventory.cluster, new Map(histories)) };
 }

@@ -1,7 +1,6 @@
 import { getOrCreate } from '../../../lib/collections.ts';
 import { availableMemoryBytes, TARGET_UPTIME_SECONDS } from '../../constraints/target-block.ts';
-import { withSwappedMemory } from '../../load/load.ts';
-import { withoutZfsCache } from '../../load/zfs-cache.ts';
+import { accountMemory } from '../../load/memory-account.ts';
 import { type Cluster, type Guest, isUp, onlineNodes } from '../../model/cluster.ts';
 import { isOpen } from '../../model/exclusions.ts';
 import type { HaSchedulerName } from '../../model/high-availability.ts';
@@ -16,8 +15,9 @@ import { type Sizing, spillOver, withSizing } from './sizing.ts';
 export type FailoverModel = ReturnType<typeof buildFailoverModel>;
 
 export function buildFailoverModel(given: Cluster, settings: BalanceSettings, sizing: Sizing = {}) {
+  const accounted = accountMemory(sortCluster(given), settings, { countsSwap: true });
   const { cluster: sized, resized } = withSizing(
-    withSwappedMemory(withoutZfsCache(sortCluster(given), settings)),
+    { ...accounted, guests: accounted.guests.map(withoutCeiling) },
     sizing,
   );
   // Clear whatever blocks migrations only temporarily, such as locks and cooldowns, because it does not
@@ -87,6 +87,16 @@ export function runningOn({ guests, index }: FailoverModel, nodes: readonly stri
       if (guest.status !== 'stopped' && !guest.template) running.push(guest);
   }
   return running;
+}
+
+/**
+ * Drops the VM's `memoryCeilingBytes`. All VMs of a lost node restart, and their sum is known, whichever of them
+ * had the merged pages.
+ */
+function withoutCeiling(guest: Guest): Guest {
+  if (guest.memoryCeilingBytes === undefined) return guest;
+  const { memoryCeilingBytes: _, ...estimated } = guest;
+  return estimated;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { addTo, descending } from '../../../lib/collections.ts';
 import { guestBlock } from '../../constraints/guest-block.ts';
 import { availableMemoryBytes, targetBlock } from '../../constraints/target-block.ts';
-import { memoryDemandBytes } from '../../load/load.ts';
+import { freedMemoryBytes, memoryDemandBytes } from '../../load/load.ts';
 import {
   type Cluster,
   type Guest,
@@ -88,7 +88,7 @@ export function spillOver(cluster: Cluster, settings: BalanceSettings) {
       if (target === undefined) continue;
       migrations.push({ guest, source: name, target: target.name });
       addTo(free, target, -memoryDemandBytes(guest));
-      excessBytes -= memoryDemandBytes(guest);
+      excessBytes -= freedMemoryBytes(guest);
     }
   }
   const targets = new Map(migrations.map(({ guest, target }) => [guest.vmid, target]));

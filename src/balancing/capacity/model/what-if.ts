@@ -1,5 +1,5 @@
-import { addTo, maxBy } from '../../../lib/collections.ts';
-import { memoryDemandBytes } from '../../load/load.ts';
+import { maxBy } from '../../../lib/collections.ts';
+import { asMigrated, memoryChanges } from '../../load/load.ts';
 import {
   type Cluster,
   examined,
@@ -17,15 +17,18 @@ export interface NewNode {
 
 /** Returns the cluster after migrations, if nothing else changes. `targets` maps VMIDs to node names. */
 export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, string>): Cluster {
-  const added = new Map<string, number>();
+  const added = memoryChanges(
+    cluster.guests.flatMap((guest) => {
+      const target = targets.get(guest.vmid);
+      return target === undefined ? [] : [{ guest, target }];
+    }),
+  );
   const guests = cluster.guests.map((guest) => {
     const target = targets.get(guest.vmid);
     if (target === undefined) return guest;
-    addTo(added, guest.node, -memoryDemandBytes(guest));
-    addTo(added, target, memoryDemandBytes(guest));
     // If a guest moves to its replication target, Proxmox reverses the direction of the replication job.
     const replicationTargets = guest.replicationTargets?.map((name) => (name === target ? guest.node : name));
-    return { ...guest, node: target, replicationTargets };
+    return { ...asMigrated(guest, target), replicationTargets };
   });
   const services = cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node }));
   return withStats({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, stats }) => ({

@@ -3,7 +3,7 @@ import { formatPercent } from '../../../lib/percent.ts';
 import { abbreviateList } from '../../../lib/text/listing.ts';
 import { RESOURCE_NAMES } from '../../load/load-messages.ts';
 import type { PlacementProblem } from '../../model/plan.ts';
-import { resourceIndex, slotOf } from '../problem/problem.ts';
+import { demandOn, resourceIndex, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, isMisplaced } from '../state/assignment.ts';
 import { fullResources } from '../state/full-nodes.ts';
@@ -30,7 +30,7 @@ export function overfillProblems(now: Assignment, end: Assignment): readonly Pla
     [...problem.units.keys()].filter((unit) => isMisplaced(end, unit) && !problem.memoryBudget.stopped[unit]),
   );
   for (const { node, position, usedShare, relieveAbove } of filled) {
-    const demandOf = (unit: number) => at(problem.demand, slotOf(problem, unit, position));
+    const demandOf = (unit: number) => demandOn(problem, unit, position, node);
     let excess = (usedShare - relieveAbove) * at(problem.capacity, slotOf(problem, node, position));
     const there = [...place.keys()].filter((unit) => at(place, unit) === node && !chosen.has(unit));
     // Pick the largest guests first, and finish with the smallest guest that covers the remaining excess.

@@ -1,6 +1,6 @@
 import { measureOvercommitment } from '../../constraints/overcommitment.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
-import { memoryDemandBytes, requiredFreeBytes } from '../../load/load.ts';
+import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
 import type { Cluster, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
@@ -15,7 +15,7 @@ import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
 import { findRules, type Rules, withoutRepairs } from './rules.ts';
 import { countedFractions, spreadGoals } from './spread-goals.ts';
-import { interleaved } from './typed-arrays.ts';
+import { at, interleaved } from './typed-arrays.ts';
 import { migrationCostBytes, mustRestart, sumsOf, type Unit, unitGuests } from './unit.ts';
 
 /**
@@ -120,8 +120,10 @@ export interface MemoryBudget {
   readonly reserved: Float64Array;
   /** The memory that must be free on a target before each unit arrives. */
   readonly demand: Float64Array;
-  /** The memory that each unit uses on its target and frees on its source. It may be less than `demand`. */
+  /** The memory that each unit uses on its target. It may be less than `demand`. */
   readonly taken: Float64Array;
+  /** The part of `taken` that each unit's initial node does not get back (see `Guest.memoryRetainedBytes`). */
+  readonly retained: Float64Array;
   /** Whether all guests of each unit are stopped. */
   readonly stopped: readonly boolean[];
 }
@@ -183,6 +185,7 @@ export function buildProblem(
       ),
       demand: sumsOf(units, requiredFreeBytes),
       taken: sumsOf(units, memoryDemandBytes),
+      retained: sumsOf(units, retainedMemoryBytes),
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
     },
     tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
@@ -237,6 +240,22 @@ export function resourceIndex({ resources }: Problem, resource: Resource | undef
 /** Returns the index of a node's or a unit's value in the arrays that have one for each resource. */
 export function slotOf({ resources }: Problem, row: number, resource: number): number {
   return row * resources.length + resource;
+}
+
+/** Returns how much of a resource the unit's arrival on the node takes, which is what its departure frees. */
+export function demandOn(problem: Problem, unit: number, resource: number, node: number): number {
+  const amount = at(problem.demand, slotOf(problem, unit, resource));
+  const isShared = node === at(problem.origin, unit) && problem.resources[resource]?.name === 'memory';
+  return isShared ? amount - at(problem.memoryBudget.retained, unit) : amount;
+}
+
+/** Like `demandOn`, for `MemoryBudget.free`. */
+export function takenOn(
+  { memoryBudget: { taken, retained }, origin }: Problem,
+  unit: number,
+  node: number,
+): number {
+  return at(taken, unit) - (node === at(origin, unit) ? at(retained, unit) : 0);
 }
 
 /** Whether a guest of the unit is down while it migrates. */

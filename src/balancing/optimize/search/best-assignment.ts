@@ -122,7 +122,13 @@ function startingFrom(
     ...problem,
     origin: Int16Array.from(place),
     misplaced: problem.misplaced.map((count, unit) => (place[unit] === problem.origin[unit] ? count : 0)),
-    memoryBudget: { ...problem.memoryBudget, free: Float64Array.from(free) },
+    memoryBudget: {
+      ...problem.memoryBudget,
+      free: Float64Array.from(free),
+      retained: problem.memoryBudget.retained.map((bytes, unit) =>
+        place[unit] === problem.origin[unit] ? bytes : 0,
+      ),
+    },
     committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
     committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
     used: Float64Array.from(used),

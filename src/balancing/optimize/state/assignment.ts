@@ -1,5 +1,5 @@
 import { sum } from '../../../lib/collections.ts';
-import type { Problem } from '../problem/problem.ts';
+import { demandOn, type Problem, takenOn } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
 import {
@@ -91,10 +91,11 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   place[unit] = target;
   const count = problem.resources.length;
   for (let resource = 0; resource < count; resource += 1) {
-    const amount = at(problem.demand, unit * count + resource);
-    shift(used, amount, target * count + resource, source * count + resource);
+    add(used, target * count + resource, demandOn(problem, unit, resource, target));
+    add(used, source * count + resource, -demandOn(problem, unit, resource, source));
   }
-  shift(free, at(problem.memoryBudget.taken, unit), source, target);
+  add(free, source, takenOn(problem, unit, source));
+  add(free, target, -takenOn(problem, unit, target));
   shift(uncommittedBytes, at(problem.committedMemory.demand, unit), source, target);
   shift(uncommittedCpus, at(problem.committedCpus.demand, unit), source, target);
   moveGuests(rules.separations, unit, source, target);
@@ -106,8 +107,12 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
 }
 
 function shift(values: Float64Array, amount: number, to: number, from: number): void {
-  values[to] = at(values, to) + amount;
-  values[from] = at(values, from) - amount;
+  add(values, to, amount);
+  add(values, from, -amount);
+}
+
+function add(values: Float64Array, position: number, amount: number): void {
+  values[position] = at(values, position) + amount;
 }
 
 /** Returns the change in `unmet` if the unit moves to the target. */

@@ -1,5 +1,5 @@
 import type { FullNode } from '../../model/plan.ts';
-import { type Problem, slotOf } from '../problem/problem.ts';
+import { demandOn, type Problem, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
@@ -43,7 +43,7 @@ export function relievedBy(assignment: Assignment, unit: number): number {
   let sum = 0;
   for (let resource = 0; resource < count; resource += 1) {
     const slot = at(place, unit) * count + resource;
-    const amount = at(problem.demand, unit * count + resource);
+    const amount = demandOn(problem, unit, resource, at(place, unit));
     sum += overfullWith(assignment, slot, 0) - overfullWith(assignment, slot, amount);
   }
   return sum;

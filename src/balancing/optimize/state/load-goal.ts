@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/collections.ts';
-import { type Problem, slotOf } from '../problem/problem.ts';
+import { demandOn, type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, isOnDrainedNode } from './assignment.ts';
 
@@ -138,12 +138,11 @@ export function penaltyWith(
   unit: number,
   times: number,
 ): number {
-  const { demand } = problem;
   const count = weight.length;
   let sum = 0;
   for (let resource = 0; resource < count; resource += 1) {
     const here = node * count + resource;
-    const amount = at(used, here) + times * at(demand, unit * count + resource);
+    const amount = at(used, here) + times * demandOn(problem, unit, resource, node);
     sum += outside(amount, at(low, here), at(high, here)) * at(weight, resource);
   }
   return sum;

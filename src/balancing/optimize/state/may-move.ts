@@ -1,6 +1,6 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
-import type { Problem } from '../problem/problem.ts';
+import { type Problem, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
@@ -22,7 +22,7 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
     const before = Math.min(0, at(problem.memoryBudget.free, target));
     return (
       !mustLeave(problem, unit) &&
-      at(free, target) - at(problem.memoryBudget.taken, unit) >= before - SLACK_BYTES &&
+      at(free, target) - takenOn(problem, unit, target) >= before - SLACK_BYTES &&
       isWithinOvercommit(assignment, unit, target) &&
       keepsSeparations(assignment, unit, target)
     );

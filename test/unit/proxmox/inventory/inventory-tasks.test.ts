@@ -150,7 +150,8 @@ describe('inventory', () => {
           target: 'pve3',
         },
       ]);
-      expect(inventory.cluster.incoming).to.deep.equal([{ node: 'pve3', vmid: 102, bytes: 17221812224 }]);
+      // KSM has merged pages on pve1, so the VM may need all of its 16 GiB and QEMU's own memory.
+      expect(inventory.cluster.incoming).to.deep.equal([{ node: 'pve3', vmid: 102, bytes: 17485885604 }]);
       expect(inventory.apiCalls).to.equal(8 + 3 + 1);
     });
 
@@ -159,8 +160,8 @@ describe('inventory', () => {
 
       expect(inventory.runningMigrations[0]?.target).to.equal(undefined);
       expect(inventory.cluster.incoming).to.deep.equal([
-        { node: 'pve2', vmid: 102, bytes: 17221812224 },
-        { node: 'pve3', vmid: 102, bytes: 17221812224 },
+        { node: 'pve2', vmid: 102, bytes: 17485885604 },
+        { node: 'pve3', vmid: 102, bytes: 17485885604 },
       ]);
     });
 

@@ -71,7 +71,9 @@ describe('inventory', () => {
         examination: undefined,
         cpuCount: 4,
         memoryBytes: 6757023744,
-        memoryHostBytes: 8537505792,
+        // The VM's `memhost` is 8537505792. The rest is its share of what KSM has merged on pve1.
+        memoryHostBytes: 8711400109,
+        memoryRetainedBytes: 8711400109 - 8537505792,
       });
       expect(guest(inventory, 103)).to.deep.include({ lock: 'backup', ha: undefined });
       expect(guest(inventory, 105)).to.deep.include({ status: 'paused' });

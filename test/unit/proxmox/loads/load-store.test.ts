@@ -185,7 +185,7 @@ describe('the load store', () => {
   });
 
   it('keeps fewer samples if there is no memory for more, and gives all of it back', async () => {
-    const memory = createMemoryBudget(400);
+    const memory = createMemoryBudget(800);
     const accounts = groupAccounts((bytes) => memory.open('lab', bytes));
     const loads = createLoadStore(fakeReader(answers()), accounts.open);
     await loads.observe(observeLoads(RESOURCES), START, signal);
@@ -193,6 +193,6 @@ describe('the load store', () => {
     expect(loads.samples()).to.have.length(6);
     expect(loads.samples().at(-1)?.time).to.equal(START);
     accounts.close();
-    expect(() => memory.open('lab', 400).charge(200)).not.to.throw();
+    expect(() => memory.open('lab', 800).charge(400)).not.to.throw();
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { whyNoLongerPossible } from '../../../../src/balancing/constraints/recheck.ts';
-import type { Cluster } from '../../../../src/balancing/model/cluster.ts';
+import { type Cluster, withStats } from '../../../../src/balancing/model/cluster.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
 import { cluster, gib, node, settings } from '../../../support/balancing/cluster-model.ts';
 import { vm } from '../../../support/balancing/loaded-cluster.ts';
@@ -58,5 +58,29 @@ describe('the cache of ZFS', () => {
     const grown = { ...model, guests: [...model.guests, vm(201, 'pve2', 85)] };
 
     expect(migrationsTo(grown)).to.equal(0);
+  });
+
+  it('is no capacity if its size is only stated and the VMs may hold that memory instead', () => {
+    const model = cachingCluster(90, undefined);
+    const stated = { zfsCacheBytes: gib(80) };
+    const beside = (mostGib: number) => {
+      const estimated = { memoryHostBytes: gib(mostGib), memoryRetainedBytes: gib(mostGib - 10) };
+      return { ...model, guests: [...model.guests, { ...vm(201, 'pve2', 10), ...estimated }] };
+    };
+
+    expect(migrationsTo(beside(10), stated)).to.be.above(0);
+    expect(migrationsTo(beside(85), stated)).to.equal(0);
+  });
+});
+
+describe('the preflight check of a migration to a node that has begun to swap', () => {
+  it('counts the swapped memory as used, except under the strategy Cslb', () => {
+    const model = cachingCluster(50, 0);
+    const [migration] = makePlan(model, optimize()).migrations;
+    if (!migration) throw new Error('there is something to migrate');
+    const swapping = withStats(model, ({ name }) => (name === 'pve2' ? { swappedBytes: gib(40) } : {}));
+
+    expect(whyNoLongerPossible(migration, swapping, optimize())).to.equal('pve2 has no room for its memory');
+    expect(whyNoLongerPossible(migration, swapping, settings())).to.equal(undefined);
   });
 });

@@ -1,0 +1,70 @@
+import { sumBy } from '../../lib/collections.ts';
+import type { Cluster, Guest, Load, OnlineNode } from '../model/cluster.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { comparedLoad, freedMemoryBytes, heldLoad, memoryDemandBytes } from './load.ts';
+import { MIN_HOST_BYTES } from './vm-memory.ts';
+
+/** The default minimum size of the ZFS ARC, as a fraction of the node's memory. */
+const MIN_ARC_FRACTION = 1 / 32;
+
+/**
+ * Returns the cluster with the memory that each node truly uses. Every decision about memory starts here, and
+ * then asks `freedMemoryBytes` and `requiredMemoryBytes` about the guests. Apply it once, to the stats as read.
+ *
+ * - What KSM saves is not in use, as in Proxmox.
+ * - The ZFS cache is free, because ZFS releases it when guests need it.
+ * - Swap is in use on a node that is actively swapping, which is short of memory whatever its stats show.
+ *
+ * @param options By default, `countsSwap` is false for the strategy Cslb, because pve-cslb ignores swap.
+ */
+export function accountMemory(
+  cluster: Cluster,
+  settings: Pick<BalanceSettings, 'zfsCacheBytes' | 'strategy'>,
+  { countsSwap = settings.strategy !== 'Cslb' } = {},
+): Cluster {
+  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
+  const nodes = cluster.nodes.map((node) => {
+    if (node.availability !== 'Online') return node;
+    const uncached = withoutCache(node, byNode.get(node.name) ?? [], settings.zfsCacheBytes);
+    return countsSwap ? withSwap(uncached) : uncached;
+  });
+  return { ...cluster, nodes };
+}
+
+/**
+ * Takes the ZFS cache out of the node's usage. The cache may have shrunk since it was measured, and a stated size
+ * is only its maximum. So the usage never falls below what the guests, the host and the smallest cache hold.
+ */
+function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 0): OnlineNode {
+  const { stats, average, earlier } = node;
+  const minCacheBytes = MIN_ARC_FRACTION * stats.memoryTotalBytes;
+  const releasedBytes = (stats.zfsCacheBytes ?? statedBytes) - minCacheBytes;
+  if (releasedBytes <= 0) return node;
+  const inUse = (usedBytes: number, guestsBytes: number) =>
+    Math.max(usedBytes - releasedBytes, Math.min(usedBytes, guestsBytes + MIN_HOST_BYTES + minCacheBytes));
+  const averageGuestsBytes = sumBy(guests, (guest) => heldLoad(guest, comparedLoad(guest)).memoryBytes);
+  const averageInUse = (load: Load) => ({
+    ...load,
+    memoryBytes: inUse(load.memoryBytes, averageGuestsBytes),
+  });
+  const memoryUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, freedMemoryBytes));
+  const mostUsedBytes = inUse(stats.memoryUsedBytes, sumBy(guests, memoryDemandBytes) - stats.ksmSharedBytes);
+  const isStated = stats.zfsCacheBytes === undefined;
+  return {
+    ...node,
+    stats: {
+      ...stats,
+      memoryUsedBytes,
+      memoryFreeBytes: stats.memoryFreeBytes + stats.memoryUsedBytes - memoryUsedBytes,
+      ...(isStated && { memoryDoubtfulBytes: Math.max(0, mostUsedBytes - memoryUsedBytes) }),
+    },
+    ...(average && { average: averageInUse(average) }),
+    ...(earlier && { earlier: averageInUse(earlier) }),
+  };
+}
+
+function withSwap(node: OnlineNode): OnlineNode {
+  const { memoryUsedBytes, swappedBytes } = node.stats;
+  if (swappedBytes === undefined) return node;
+  return { ...node, stats: { ...node.stats, memoryUsedBytes: memoryUsedBytes + swappedBytes } };
+}
