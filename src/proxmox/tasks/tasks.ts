@@ -2,12 +2,13 @@ import { descending } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { isRunning, type TaskEntry, taskList, timeIfNodeRemoved } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
-import { apiPath, type BoundReader, type Query } from '../responses/reader.ts';
+import { apiPath, type BoundReader, ifReadable, type Query } from '../responses/reader.ts';
 import { object, oneOf, TIME, text } from '../responses/schema.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
-import { impactOf, progressOf } from './migration-log.ts';
-import { readLogTail, timeIfPruned } from './task-log.ts';
+import { type Downtime, type GuestImpact, impactOf, progressOf } from './migration-log.ts';
+import { relocationDowntime } from './relocation-downtime.ts';
+import { readLogTail, targetInLog, timeIfPruned } from './task-log.ts';
 
 /**
  * GET /nodes/{node}/tasks/{upid}/status (docs/development/proxmox-api.md §7.2). PVE itself reads no more than
@@ -34,13 +35,15 @@ export interface MigrateTask {
 }
 
 const MAX_LISTED_TASKS = 100;
+/** The user of the tasks that Proxmox HA runs. */
+const HA_USER = 'root@pam';
 
 /**
  * Reads a task's state from the node that ran the task. No other node has this information
  * (docs/development/proxmox-api.md §7.2).
  */
 export async function readTask(reader: BoundReader, upid: string) {
-  const { node, type } = parseUpid(upid) ?? {};
+  const { node, type, id, user } = parseUpid(upid) ?? {};
   if (node === undefined) {
     throw new OperatorError('InvalidInput', `'${upid.slice(0, 100)}' is not the UPID of a task.`);
   }
@@ -62,20 +65,48 @@ export async function readTask(reader: BoundReader, upid: string) {
     const exitStatus = data.exitstatus || 'unexpected status';
     const isOk = succeeded(exitStatus);
     // Read further back if the log tail of a successful VM migration lacks the downtime. Cleanup messages for
-    // many local disks can follow the line that reports it.
+    // many local disks can follow the line that reports it. For a container, the target is needed instead.
     const isEnough = (tail: readonly string[]) =>
-      !isOk || type !== 'qmigrate' || 'downtime' in impactOf(tail);
+      !isOk || 'downtime' in impactOf(tail) || (type !== 'qmigrate' && targetInLog(tail, node) !== undefined);
     const needsLog = !isOk || type === 'qmigrate' || type === 'vzmigrate';
     const lines = needsLog ? await readLogTail(reader, upid, isEnough) : [];
     /** Why the task failed. Undefined if it succeeded or the log gives no cause. */
     const errorText = isOk ? undefined : failureCause(lines);
-    return { kind: 'Stopped', startTime, exitStatus, errorText, ...impactOf(lines), proxmoxTime } as const;
+    const logged = impactOf(lines);
+    const target = targetInLog(lines, node);
+    const mayBeRelocation = isOk && type === 'vzmigrate' && user === HA_USER && !logged.downtime;
+    const downtime =
+      mayBeRelocation && target !== undefined
+        ? await readRelocationDowntime(
+            reader,
+            { node, vmid: Number(id), type: 'lxc' },
+            target,
+            data.starttime,
+          )
+        : undefined;
+    const impact: GuestImpact = { ...logged, ...(downtime && { downtime }) };
+    return { kind: 'Stopped', startTime, exitStatus, errorText, ...impact, proxmoxTime } as const;
   } catch (error) {
     const proxmoxTime = timeIfPruned(error) ?? (await timeIfNodeRemoved(reader, node, error));
     if (proxmoxTime === undefined) throw error;
     // Nothing is left of the task: PVE deleted its log, or its node left the cluster.
     return { kind: 'Pruned', proxmoxTime } as const;
   }
+}
+
+/** Returns undefined if a task list cannot be read, because the migration's outcome does not depend on it. */
+async function readRelocationDowntime(
+  reader: BoundReader,
+  guest: GuestOnNode,
+  target: string,
+  migratedAt: number,
+): Promise<Downtime | undefined> {
+  const successesOn = async (node: string) => {
+    const { entries = [] } =
+      (await ifReadable(readTaskList(reader, { ...guest, node }), reader.signal)) ?? {};
+    return entries.filter(({ id, status }) => id === String(guest.vmid) && succeeded(status));
+  };
+  return relocationDowntime(migratedAt, await successesOn(guest.node), await successesOn(target));
 }
 
 /**

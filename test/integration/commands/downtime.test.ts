@@ -38,6 +38,13 @@ describe('what cslb balance reports of the cost to a guest', () => {
     });
   }
 
+  it('is the time from the shutdown to the end of the start for a container that HA moves', async () => {
+    const quick = await migrate({ type: 'lxc', haState: 'started', shutdown: '5s' });
+    const slow = await migrate({ type: 'lxc', haState: 'started', shutdown: '45s' });
+    expect(quick.downtimeSeconds).to.be.within(6, 40);
+    expect(slow.downtimeSeconds).to.be.within(46, 80);
+  });
+
   for (const [title, traits] of [
     ['a busy VM', {}],
     ['a busy VM that HA moves', { haState: 'started' }],
