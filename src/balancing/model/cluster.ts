@@ -218,6 +218,8 @@ export interface ClusterStorage {
   readonly name: string;
   /** Whether all nodes with this storage see the same content. */
   readonly shared: boolean;
+  /** Set for RBD and CephFS, which have no single server. */
+  readonly isCeph?: true;
   /** The nodes on which the storage is enabled and available. */
   readonly nodes: readonly string[];
   /** The nodes on which a shared storage is enabled, but not available at the moment. */

@@ -50,6 +50,8 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
   return [1, '1', true].some((yes) => style['case-sensitive'] === yes);
 }
 
+const CEPH_TYPES: readonly unknown[] = ['rbd', 'cephfs'];
+
 /**
  * Collects storages from /cluster/resources, which has an entry for each node where a storage is enabled.
  * Skips malformed ones.
@@ -68,7 +70,14 @@ export function storagesOf(resources: readonly ResourceEntry[]): readonly Cluste
       );
       if (!shared) return { name, shared, nodes, fills };
       const inactiveNodes = storageEntries.flatMap(({ node }) => (nodes.includes(node) ? [] : [node]));
-      return { name, shared, nodes, ...(inactiveNodes.length > 0 && { inactiveNodes }) };
+      const isCeph = storageEntries.some((entry) => CEPH_TYPES.includes(fieldsOf(entry).plugintype));
+      return {
+        name,
+        shared,
+        nodes,
+        ...(isCeph && { isCeph }),
+        ...(inactiveNodes.length > 0 && { inactiveNodes }),
+      };
     },
   );
 }

@@ -63,7 +63,7 @@ export async function readServedStorages(
 
 /** Returns the server of each storage that can hold a guest's volumes, sorted by storage. */
 async function readServers(reader: BoundReader, { storages }: Cluster) {
-  if (storages.every(({ shared }) => !shared)) return [];
+  if (storages.every(({ shared, isCeph }) => !shared || isCeph)) return [];
   const configs = (await unlessError(reader.read(storageConfigs, '/storage'), 'Forbidden'))?.data ?? [];
   return configs
     .filter(({ disable, content = 'images' }) => !isSet(disable) && GUEST_CONTENT.test(content))

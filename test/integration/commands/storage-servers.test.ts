@@ -71,6 +71,12 @@ describe('a storage that a node of the cluster serves', () => {
     expect((await runCslb(['check'], { env })).code).to.equal(0);
   });
 
+  it('is not searched for in a cluster whose only shared storage is Ceph', async () => {
+    const { env, simulator } = await start({ ...TANK, type: 'rbd' });
+    failReads(simulator, /^\/storage$/);
+    expect((await runCslb(['check'], { env })).code).to.equal(0);
+  });
+
   it('is recognized by any spelling of an IPv6 address in corosync.conf', async () => {
     const { env, simulator } = await start({ ...TANK, server: '[FD00:0::1]' });
     const members = [1, 2, 3].map((at) => ({ node: `pve${at}`, ring1_addr: `fd00::${at}` }));

@@ -135,7 +135,7 @@ describe('inventory', () => {
         });
 
       expect((await inventoryOf(responses)).cluster.storages).to.deep.equal([
-        { name: 'ceph-vm', shared: true, nodes: ['pve1', 'pve2', 'pve3'] },
+        { name: 'ceph-vm', shared: true, isCeph: true, nodes: ['pve1', 'pve2', 'pve3'] },
         { name: 'local', shared: false, nodes: ['pve1', 'pve2'], fills: fills('local', 'pve1', 'pve2') },
         {
           name: 'local-lvm',
