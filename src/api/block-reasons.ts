@@ -13,7 +13,7 @@ export const BLOCK_REASONS = {
   Template: 'It is a template.',
   NotRunning: 'It is paused, suspended or similar.',
   Locked: 'It is locked, for example by a backup or a snapshot.',
-  BusyWithTask: 'It has a running task, such as a backup.',
+  BusyWithTask: 'It has a running task, or a backup job of several guests runs on its node.',
   CoolingDown: 'It is in cooldown after a migration or a failed attempt.',
   Settling: 'It has just migrated or started, so its statistics are stale.',
   KubernetesNode: 'Its Kubernetes node, or a fellow control-plane node, is cordoned or not Ready.',
@@ -42,7 +42,8 @@ export const BLOCK_REASONS = {
 
   // Dependencies on the guest's current node, and unsuitable target nodes
   Passthrough: 'It uses devices of its node.',
-  TiedToNode: 'It could lose its backups, a snippet, its network or another host resource.',
+  TiedToNode:
+    'It could lose its backups, a snippet, its network or another host resource, or would go to an older release or another CPU vendor.',
   LocalImage: 'It uses a CD image, a directory or a device of its node, which Proxmox does not copy.',
   FixedDisk: 'A local disk is a linked clone or belongs to another VMID, as CSI volumes do.',
   LocalSnapshot: 'It has a snapshot of a disk on local storage.',
@@ -50,6 +51,7 @@ export const BLOCK_REASONS = {
   NotReplicated: 'It is replicated, but to none of the targets.',
   CpuIncompatible:
     'Its CPU type has features that no target has. With the type `host`, it needs the same CPU model.',
+  ReleaseTooOld: 'Every target runs a release of Proxmox VE that does not know an option of the container.',
   QemuTooOld: 'The QEMU of every target is too old for its machine version.',
   TooFewCpus: 'It has more vCPUs than any target has CPUs.',
   TooLittleMemory: 'It has more configured memory than any target has.',

@@ -60,7 +60,7 @@ export function createProxmoxCluster(
   const inTurn = createConcurrencyLimit(1, 0);
   const background: ProxmoxReader = { get: (...request) => inTurn(() => client.get(...request)) };
   const cache = createExaminationCache(
-    (guest) => examineGuest(background, guest, closed.signal, targetChecks),
+    (guest) => examineGuest(background, { ...guest, isRoutine: true }, closed.signal, targetChecks),
     cacheAccounts?.open,
   );
 

@@ -18,6 +18,9 @@ import { isLocal, localDisks } from './volumes.ts';
  */
 export const MAX_COMPANIONS = 16;
 
+/** The block of every guest on a node where a backup job of several guests runs. */
+export const IN_BACKUP_JOB: GuestBlock = { kind: 'BusyWithTask', task: 'vzdump', isOfNode: true };
+
 /** Returns the first reason why a guest may not leave its node now, or undefined if it may. */
 export function guestBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   return ownBlock(guest, index) ?? companionBlock(guest, index, ownBlock);
@@ -58,6 +61,7 @@ function passingBlock(guest: Guest): GuestBlock | undefined {
   const { lock, activeTask: task, kubernetesNode, cooldownUntil } = guest;
   if (lock !== undefined) return { kind: 'Locked', lock };
   if (task !== undefined) return { kind: 'BusyWithTask', task };
+  if (guest.mayAwaitBackup) return IN_BACKUP_JOB;
   if (guest.settling) return { kind: 'Settling' };
   if (kubernetesNode?.unfit !== undefined)
     return { kind: 'KubernetesNode', name: kubernetesNode.name, why: kubernetesNode.unfit };

@@ -14,6 +14,7 @@ import {
   type ExaminedGuest,
   type HardwareRequirements,
   isNeededToStart,
+  type NeededRelease,
 } from '../model/guest-examination.ts';
 import { NO_PLACEMENT, type Placement } from '../model/placement.ts';
 import type { BalanceSettings } from '../model/plan.ts';
@@ -205,6 +206,8 @@ function startBlock(
   // actual usage is still checked by `hasFreeMemory`.
   const fitsNow = source === undefined || guest.memoryMaxBytes <= source.memoryTotalBytes;
   if (fitsNow && guest.memoryMaxBytes > stats.memoryTotalBytes) return { kind: 'TooLittleMemory' };
+  const needed = examined?.neededRelease;
+  if (needed && isTooOld(stats, needed, source)) return { kind: 'ReleaseTooOld', ...needed };
   const missing = examined?.needs && missingHardware(examined.needs, source, stats);
   if (missing !== undefined) return { kind: 'HardwareMissing', what: missing };
   // No API reports which nodes reserved 1 GiB pages at boot. So require a Pin rule that names the target, as
@@ -221,6 +224,24 @@ function startBlock(
   return lack.kind === 'Network'
     ? { kind: 'NetworkMissing', network: lack.network, ...(lack.defect && { defect: lack.defect }) }
     : { kind: 'QemuTooOld', machine: lack.machine, newest: lack.newest };
+}
+
+/**
+ * Whether the target is too old for an option. Options reach the packages shortly before their release, so a target
+ * with the source's release counts as new enough.
+ */
+function isTooOld(target: NodeStats, { release }: NeededRelease, source: NodeStats | undefined): boolean {
+  const isOlderThan = (version: string) => releaseNumber(target.pveVersion) < releaseNumber(version);
+  return (
+    isOlderThan(release) &&
+    (source === undefined || source.pveVersion === '' || isOlderThan(source.pveVersion))
+  );
+}
+
+/** Turns a version such as `9.1.2` into a number that orders its release. An unknown version is NaN. */
+function releaseNumber(version: string): number {
+  const [major = Number.NaN, minor = 0] = version.split('.').map((part) => Number.parseInt(part, 10));
+  return major * 1_000 + minor;
 }
 
 function missingHardware(

@@ -89,6 +89,8 @@ export interface NodeStats {
   readonly cpuModel: string;
   /** The CPU features (`cpuinfo.flags`). The list is empty if they are unknown, as on ARM. */
   readonly cpuFlags: readonly string[];
+  /** The CPU's maker, such as `Intel` or `AMD`. Absent if unknown. */
+  readonly cpuVendor?: string;
   /** The kernel's architecture, such as `x86_64` or `aarch64`, or '' if unknown. */
   readonly architecture: string;
   /** The Proxmox VE version, such as `9.1.2`, or '' if unknown. */
@@ -141,8 +143,12 @@ export interface Guest {
   readonly ha: HaService | undefined;
   /** The target nodes of the guest's replication jobs, or undefined if it has no such jobs. */
   readonly replicationTargets: readonly string[] | undefined;
+  /** Those of `replicationTargets` whose job is disabled. A migration still runs such a job. */
+  readonly disabledReplicationTargets?: readonly string[];
   /** The type of the Proxmox task that is running on the guest, such as a backup or a migration. */
   readonly activeTask: string | undefined;
+  /** Set while a backup job of several guests runs on the guest's node, and may have yet to save this one. */
+  readonly mayAwaitBackup?: true;
   /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */
   readonly cpuUsedShare: number;
   /** The number of configured CPUs. A container's CPU limit may be fractional. */
@@ -187,6 +193,8 @@ export interface Guest {
   readonly homeTies?: readonly string[];
   /** The only nodes to which this plan may take a tied guest (see `keep-ties.ts`). */
   readonly onlyTargets?: readonly string[];
+  /** Set if the guest would start anew on its target after its node has failed, instead of migrating. */
+  readonly isRecovered?: true;
   /** The Kubernetes node that runs in this guest, if the operator knows of one. */
   readonly kubernetesNode?: KubernetesNodeRole;
   /** Set if the guest does not exist yet. It then has no node whose CPU architecture would be its own. */
@@ -234,6 +242,13 @@ export interface StorageUsage {
   readonly usedBytes: number;
 }
 
+/** An SDN zone that is visible to the operator's Proxmox user. */
+export interface SdnZone {
+  readonly name: string;
+  /** The zone's status on each node that reports one: `available`, `pending` or `error`. */
+  readonly statuses: readonly { readonly node: string; readonly status: string }[];
+}
+
 export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** Every guest that could be read, in no particular order. */
@@ -249,6 +264,8 @@ export interface Cluster {
   readonly incoming: readonly IncomingMemory[];
   readonly ha: ClusterHa;
   readonly storages: readonly ClusterStorage[];
+  /** Absent if there are none. */
+  readonly zones?: readonly SdnZone[];
   /** Whether Proxmox treats tags as case-sensitive. By default it does not. */
   readonly caseSensitiveTags: boolean;
   /**

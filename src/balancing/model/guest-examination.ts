@@ -41,6 +41,8 @@ export interface ExaminedGuest {
   readonly cpu: GuestCpu | undefined;
   /** The VM's hardware requirements. Undefined for a container. */
   readonly needs: HardwareRequirements | undefined;
+  /** Absent unless a container has an option that older releases do not know. */
+  readonly neededRelease?: NeededRelease;
   /** What individual nodes lack in order to start the guest, such as a network bridge. */
   readonly lacks: readonly UnmetRequirement[];
   /** The guest's dependencies on its node. Absent if there are none. */
@@ -49,6 +51,12 @@ export interface ExaminedGuest {
    * The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned.
    */
   readonly sharedMount?: string;
+}
+
+/** The first release of Proxmox VE, such as `9.1`, that knows an option of a container. */
+export interface NeededRelease {
+  readonly release: string;
+  readonly option: string;
 }
 
 export const TIE_KINDS = ['BackupJob', 'Snippet', 'LocalNetwork', 'HostResource'] as const;
@@ -62,7 +70,7 @@ export interface NodeTie {
    * - `Outage`: a running guest would certainly be down or cut off on the target;
    * - `Later`: the guest keeps running, but its next start or backup fails;
    * - `Possible`: the API cannot show whether the target suits the guest;
-   * - `Unread`: the request that checks the target has failed.
+   * - `Unread`: the request that checks the target has failed, or SDN is in the middle of being applied.
    */
   readonly harm: 'Outage' | 'Later' | 'Possible' | 'Unread';
   /** Set by `tiesAtRestart` if the outage is possible but not certain. */

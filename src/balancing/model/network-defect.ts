@@ -1,11 +1,13 @@
-/** What a bridge lacks for a guest's network card, although the node has a network of the right name. */
+/** What a bridge or VNet lacks for a guest's network card, although the node has a network of the right name. */
 export type BridgeDefect =
   /** The bridge is down, has not been applied yet, or is some other kind of interface. */
   | { readonly kind: 'Inactive' }
   | { readonly kind: 'NotVlanAware' }
   /** `vlans` has the IDs and ranges that the bridge's ports do not carry, such as `30` or `100-199`. */
   | { readonly kind: 'Vlans'; readonly vlans: string; readonly isSeveral: boolean }
-  | { readonly kind: 'Mtu'; readonly mtu: number };
+  | { readonly kind: 'Mtu'; readonly mtu: number }
+  /** The node lists the VNet, but Proxmox reports it there with this state. */
+  | { readonly kind: 'Vnet'; readonly state: 'pending' | 'error' };
 
 export type NetworkDefect = BridgeDefect & {
   /**
@@ -14,6 +16,8 @@ export type NetworkDefect = BridgeDefect & {
    * - `FailsLiveMigration`: the guest can start there, but a running VM cannot arrive.
    */
   readonly effect: 'FailsStart' | 'CutsOff' | 'FailsLiveMigration';
+  /** Set if an edit of the node's network configuration would cure the defect, but nobody has applied it. */
+  readonly isUnapplied?: true;
 };
 
 /** A network that does not work on a node. Without `defect`, the node has no such bridge or VNet. */
@@ -23,7 +27,11 @@ export interface NetworkLack {
 }
 
 /** Names what the node lacks, such as `VLAN 30 on vmbr0`. */
-export function describeLack({ network, defect }: NetworkLack): string {
+export function describeLack(lack: NetworkLack): string {
+  return describeNeed(lack) + (lack.defect?.isUnapplied ? ' (its network changes are not applied)' : '');
+}
+
+function describeNeed({ network, defect }: NetworkLack): string {
   switch (defect?.kind) {
     case undefined:
       return network;
@@ -35,11 +43,14 @@ export function describeLack({ network, defect }: NetworkLack): string {
       return `${describeVlans(defect)} on ${network}`;
     case 'Mtu':
       return `an MTU of ${defect.mtu} on ${network}`;
+    case 'Vnet':
+      return `a working VNet ${network} (its SDN status is ${defect.state})`;
   }
 }
 
 /** Says how to make the network work on the node. */
 export function lackRemedy({ network, defect }: NetworkLack, node: string): string {
+  if (defect?.isUnapplied) return `apply the network changes of ${node}`;
   switch (defect?.kind) {
     case undefined:
       return `create ${network} on ${node}`;
@@ -51,6 +62,8 @@ export function lackRemedy({ network, defect }: NetworkLack, node: string): stri
       return `add ${describeVlans(defect)} to ${network} on ${node}`;
     case 'Mtu':
       return `set the MTU of ${network} on ${node} to ${defect.mtu}`;
+    case 'Vnet':
+      return `apply the SDN configuration, and check that ${network} is available on ${node}`;
   }
 }
 

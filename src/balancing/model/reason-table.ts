@@ -1,7 +1,7 @@
 import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { UnavailableNode } from './cluster.ts';
-import type { GuestVolume } from './guest-examination.ts';
+import type { GuestVolume, NeededRelease } from './guest-examination.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 
 import { reason, reasonTable } from './reason-row.ts';
@@ -15,8 +15,9 @@ import { reason, reasonTable } from './reason-row.ts';
 const TIED_TO_NODE = reason(
   'Lasting',
   'Ties',
-  ({ detail, setting }: { detail: string; setting: string; isUncertain?: boolean }) =>
+  ({ detail, setting }: { detail: string; setting: string; isUncertain?: boolean; isUnread?: true }) =>
     `${detail} (${setting} allows the move)`,
+  ({ isUnread }) => isUnread && { nature: 'Passing', group: 'Ties' },
 );
 
 /** The reasons that rule out every target. */
@@ -31,7 +32,10 @@ export const GUEST_REASONS = reasonTable({
   NotRunning: reason('Passing', 'Momentary', ({ status }: { status: string }) => `not running but ${status}`),
   Excluded: reason('Excluded', 'Excluded', ({ by }: { by: string }) => `excluded by ${by}`),
   Locked: reason('Passing', 'Momentary', ({ lock }: { lock: string }) => `locked (${lock})`),
-  BusyWithTask: reason('Passing', 'Momentary', ({ task }: { task: string }) => `busy with a task (${task})`),
+  /** `isOfNode` is set for a backup job of several guests, which names none of them. */
+  BusyWithTask: reason('Passing', 'Momentary', ({ task, isOfNode }: { task: string; isOfNode?: true }) =>
+    isOfNode ? `a backup job that may include it runs on its node (${task})` : `busy with a task (${task})`,
+  ),
   CoolingDown: reason('Passing', 'Momentary', ({ until }: { until: string }) => `in cooldown until ${until}`),
   HardToMigrate: reason(
     'Passing',
@@ -243,6 +247,12 @@ export const TARGET_REASONS = reasonTable({
     'NoTarget',
     ({ machine, newest }: { machine: string; newest: string }, target) =>
       `its machine version ${machine} is newer than the QEMU of ${target} (${newest})`,
+  ),
+  ReleaseTooOld: reason(
+    'Lasting',
+    'NoTarget',
+    ({ option, release }: NeededRelease, target) =>
+      `its option ${option} needs Proxmox VE ${release}, and ${target} runs an older release`,
   ),
   TooFewCpus: reason(
     'Lasting',

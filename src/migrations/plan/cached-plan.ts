@@ -55,8 +55,11 @@ export async function makeCachedPlan(
   const earlier = new Map(proxmox.cachedExaminations());
   await awaitBackground(context);
   const examinations = new Map<number, GuestExamination>();
+  /** The guests that the background has read, which leaves out some checks that a migration needs. */
+  const routine = new Set<number>();
   for (const [vmid, cached] of proxmox.cachedExaminations()) {
     examinations.set(vmid, cached.examination);
+    if (cached.isRoutine) routine.add(vmid);
     if (earlier.get(vmid)?.time !== cached.time) earlier.delete(vmid);
   }
   const ageOf = ({ vmid }: Guest) => Math.abs(proxmoxTime - (earlier.get(vmid)?.time ?? proxmoxTime));
@@ -66,16 +69,18 @@ export async function makeCachedPlan(
     const examination = await proxmox.examineGuest(guest, signal);
     examinations.set(guest.vmid, examination);
     earlier.delete(guest.vmid);
+    routine.delete(guest.vmid);
     return examination;
   }
 
   /**
-   * Rereads guests whose cache entry is at least `minAgeMs` old, oldest first. Returns whether any guest has
-   * changed.
+   * Rereads guests whose cache entry is at least `minAgeMs` old, oldest first, and those that would move on a
+   * routine examination. Returns whether any guest has changed.
    */
-  async function reread(guests: readonly Guest[], minAgeMs: number): Promise<boolean> {
+  async function reread(guests: readonly Guest[], minAgeMs: number, moves: (vmid: number) => boolean) {
+    const isStale = (guest: Guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs;
     const staleGuests = guests
-      .filter((guest) => earlier.has(guest.vmid) && ageOf(guest) >= minAgeMs)
+      .filter((guest) => isStale(guest) || (routine.has(guest.vmid) && moves(guest.vmid)))
       .sort(descending(ageOf))
       .slice(0, rereadsLeft);
     rereadsLeft -= staleGuests.length;
@@ -90,15 +95,17 @@ export async function makeCachedPlan(
     ({ node, status }) =>
       isDrained(node, placement) && !(status === 'stopped' && placement.leavesStoppedGuests),
   );
-  await reread(leaving, 0);
-  for (const { vmid } of leaving) if (earlier.delete(vmid)) examinations.delete(vmid);
+  await reread(leaving, 0, () => true);
+  for (const { vmid } of leaving) if (earlier.delete(vmid) || routine.has(vmid)) examinations.delete(vmid);
 
   for (let replans = 0; ; replans += 1) {
     const known = withExaminations(cluster, examinations);
     const plan = await makeExaminedPlan({ ...options, cluster: known, examine });
+    const targets = targetsOf(plan.migrations);
+    const minAgeMs = isRequested ? 0 : MAX_DECISIVE_AGE_MS;
     const hasChanged =
       replans < MAX_REPLANS &&
-      (await reread(decisiveGuests(plan, cluster, settings), isRequested ? 0 : MAX_DECISIVE_AGE_MS));
+      (await reread(decisiveGuests(plan, cluster, settings), minAgeMs, (vmid) => targets.has(vmid)));
     if (!hasChanged)
       return { plan: withTieWarnings(plan, withExaminations(cluster, examinations), settings), examinations };
   }

@@ -20,6 +20,8 @@ export interface CachedExamination {
   readonly examination: ExaminedGuest;
   /** When the guest was read, in Proxmox time. */
   readonly time: number;
+  /** Whether it was read in the background, where some network checks are left out (`GuestToCheck`). */
+  readonly isRoutine?: boolean;
 }
 
 /** How often each guest is read again in the background. */
@@ -73,14 +75,15 @@ export function createExaminationCache(
     now = time;
   }
 
-  /** Runs one examination and stores its result. A failure drops the old result unless `keepsOld` is set. */
-  async function read(entry: Entry, examine: () => Promise<GuestExamination>, keepsOld: boolean) {
+  /** Runs one examination and stores its result. The old result survives only a first, routine failure. */
+  async function read(entry: Entry, examine: () => Promise<GuestExamination>, isRoutine: boolean) {
+    const keepsOld = isRoutine && entry.failures === 0;
     const [time, checkedNodes] = [now, nodes];
     const examination = await examine();
     if (!isCurrent(entry)) return examination;
     if (examination.kind === 'Examined' || !keepsOld) clear(entry);
     if (examination.kind === 'Examined' && reserve(entry, examination, openAccount)) {
-      entry.cached = { examination: deduplicate(examination), time };
+      entry.cached = { examination: deduplicate(examination), time, isRoutine };
       entry.nodes = checkedNodes;
       const isComplete = !examination.ties?.some(({ harm }) => harm === 'Unread');
       entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : SHORT_TTL_MS);
@@ -98,7 +101,7 @@ export function createExaminationCache(
       if (entry === undefined) return;
       if (!isCurrent(entry) || !isDue(entry)) continue;
       tokens -= 1;
-      await read(entry, () => examineInBackground(entry.guest), entry.failures === 0);
+      await read(entry, () => examineInBackground(entry.guest), true);
     }
   }
 

@@ -12,9 +12,11 @@ import {
 import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../responses/reader.ts';
 import { examineVm } from './examine-vm.ts';
 import type { GuestToExamine } from './guest.ts';
+import { neededReleaseOf } from './needed-release.ts';
 import { parseNodeRejections } from './node-refusals.ts';
 import { createTargetChecks, type TargetChecks } from './target-checks.ts';
 import { containerDevices } from './ties/guest-options.ts';
+import type { GuestToCheck } from './ties/tie-context.ts';
 import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /**
@@ -26,7 +28,7 @@ import { parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
  */
 export async function examineGuest(
   reader: ProxmoxReader,
-  guest: GuestToExamine,
+  guest: GuestToCheck,
   signal: AbortSignal,
   targetChecks: TargetChecks = createTargetChecks(reader),
 ): Promise<GuestExamination> {
@@ -65,6 +67,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
   const sharedMount = Object.keys(config)
     .sort()
     .find((key) => /^mp\d+$/.test(key) && parseVolumeValue(String(config[key])) === undefined);
+  const neededRelease = neededReleaseOf(config);
   return {
     config,
     machine: undefined,
@@ -75,6 +78,7 @@ async function examineContainer(reader: BoundReader, guest: GuestToExamine) {
     // Proxmox migrates a container without checking its devices, but the container cannot start without them.
     devices: containerDevices(config),
     ...(sharedMount !== undefined && { sharedMount }),
+    ...(neededRelease && { neededRelease }),
     volumes: volumesOf(guest.vmid, config),
     cpu: undefined,
     needs: undefined,

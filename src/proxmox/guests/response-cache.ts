@@ -8,7 +8,7 @@ import { apiPath, type ProxmoxReader, type Query } from '../responses/reader.ts'
 import { matches, type Schema } from '../responses/schema.ts';
 
 export type CachedResponse =
-  | { readonly kind: 'Data'; readonly data: unknown }
+  | { readonly kind: 'Data'; readonly data: unknown; readonly changes?: readonly string[] }
   /** The node reports that the resource does not exist. */
   | { readonly kind: 'Missing' }
   /**
@@ -91,7 +91,8 @@ export function createResponseCache(reader: ProxmoxReader, openAccount?: OpenAcc
    */
   async function read(path: string, query: Query, account?: MemoryAccount): Promise<CachedResponse> {
     try {
-      return { kind: 'Data', data: (await reader.get(path, query, undefined, account)).data };
+      const { data, changes } = await reader.get(path, query, undefined, account);
+      return { kind: 'Data', data, ...(changes && { changes }) };
     } catch (error) {
       if (!isLocalOrForbidden(error)) throw error;
       if (error.code === 'Forbidden' || error.code === 'NotImplemented') return { kind: 'Unavailable' };

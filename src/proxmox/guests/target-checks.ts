@@ -4,7 +4,6 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import type { GuestConfig } from '../responses/guest-responses.ts';
 import type { OpenAccount } from '../responses/memory-budget.ts';
 import type { ProxmoxReader } from '../responses/reader.ts';
-import type { GuestToExamine } from './guest.ts';
 import { checkNetworks } from './networks/check-networks.ts';
 import { cardsOf } from './networks/network-card.ts';
 import { CLUSTER, createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
@@ -13,7 +12,7 @@ import { backupTies } from './ties/backup-jobs.ts';
 import { keysOf } from './ties/guest-options.ts';
 import { createKnownOutages } from './ties/known-outages.ts';
 import { snippetTies } from './ties/snippets.ts';
-import type { TieContext } from './ties/tie-context.ts';
+import type { GuestToCheck, TieContext } from './ties/tie-context.ts';
 
 /**
  * How long the list of backup jobs is cached, so that one request serves all guests in a policy evaluation.
@@ -34,10 +33,11 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   /** The Proxmox VE version of each online node. */
   let nodes: ReadonlyMap<string, string> = new Map();
   let storages: TieContext['storages'] = new Map();
+  let zoneStatuses: TieContext['zoneStatuses'] = new Map();
   let pools: ReadonlyMap<number, string> = new Map();
 
   async function check(
-    guest: GuestToExamine,
+    guest: GuestToCheck,
     { config, machine, proxmoxTime: now }: GuestFacts,
     signal: AbortSignal,
   ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks'>> {
@@ -49,7 +49,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     const isShared = (node: string) => node === CLUSTER || node === guest.node;
     /** `maxAgeMs` applies to the responses of the cluster, the guest's node, and these targets. */
     const context = (maxAgeMs: number, ofTargets: ReadonlySet<string> = new Set()): TieContext => ({
-      ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages },
+      ...{ guest: { ...guest, pool: pools.get(guest.vmid) }, config, targets, storages, zoneStatuses },
       cached: responses.reader({
         now,
         maxAgeMs(node) {
@@ -101,6 +101,12 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       nodes = new Map(onlineNodes(cluster).map(({ name, stats }) => [name, stats.pveVersion]));
       storages = new Map(
         cluster.storages.map(({ name, shared, nodes }) => [name, { name, shared, nodes: new Set(nodes) }]),
+      );
+      zoneStatuses = new Map(
+        cluster.zones?.map(({ name, statuses }) => [
+          name,
+          new Map(statuses.map(({ node, status }) => [node, status])),
+        ]),
       );
       pools = new Map(cluster.guests.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[vmid, pool]])));
       knownOutages.retain(cluster.guests);

@@ -1,5 +1,5 @@
-import type { ClusterStorage } from '../../balancing/model/cluster.ts';
-import { compareNames } from '../../balancing/model/order.ts';
+import type { ClusterStorage, SdnZone } from '../../balancing/model/cluster.ts';
+import { compareNames, groupPairs } from '../../balancing/model/order.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { datacenterOptions, readClusterStatus, replicationJobs, taskList } from '../responses/cluster.ts';
 import { clusterResources, type ResourceEntry, storageResource } from '../responses/cluster-resources.ts';
@@ -51,6 +51,19 @@ export function hasCaseSensitiveTags(options: unknown): boolean {
 }
 
 const CEPH_TYPES: readonly unknown[] = ['rbd', 'cephfs'];
+
+/** Collects the SDN zones from /cluster/resources. Their entries have the type `network` from Proxmox VE 9.1. */
+export function zonesOf(resources: readonly ResourceEntry[]): readonly SdnZone[] {
+  const entries = resources.flatMap((entry) => {
+    const { type, node, status } = entry;
+    const name = type === 'network' && entry['network-type'] === 'zone' ? entry.network : entry.sdn;
+    // The zone `localnetwork`, which stands for a node's own bridges, is the only one with the status `ok`.
+    if (typeof name !== 'string' || typeof node !== 'string' || typeof status !== 'string' || status === 'ok')
+      return [];
+    return [[name, { node, status }] as const];
+  });
+  return Array.from(groupPairs(entries), ([name, statuses]) => ({ name, statuses }));
+}
 
 /**
  * Collects storages from /cluster/resources, which has an entry for each node where a storage is enabled.

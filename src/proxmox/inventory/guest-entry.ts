@@ -1,6 +1,6 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
-import { indexBy } from '../../lib/collections.ts';
+import { ascending, indexBy } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
 import {
   type GuestResource,
@@ -9,8 +9,10 @@ import {
   isGuest,
   type ResourceEntry,
 } from '../responses/cluster-resources.ts';
+import { isSet } from '../responses/lenient.ts';
 import { describeMismatch, matches } from '../responses/schema.ts';
 import { isMigrateTask, parseVmid } from '../responses/upid.ts';
+import { isBackupOfMany } from '../tasks/backups.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import type { ClusterReads } from './cluster-reads.ts';
 import { activeTasks } from './running-migration.ts';
@@ -50,7 +52,11 @@ function contextOf(reads: ClusterReads, nodes: readonly ClusterNode[], running: 
     entries: Map.groupBy(reads.resources.filter(isGuest), ({ vmid }) => vmid),
     replications: Map.groupBy(reads.replication, ({ guest }) => guest),
     activeTasks: activeTasks(running),
+    nodesInBackup: new Set(
+      running.filter((task) => isBackupOfMany(task, reads.resourcesTime)).map(({ node }) => node),
+    ),
     justMigrated: justMigrated(reads.tasks, reads.resourcesTime),
+    justStarted: justStarted(reads.tasks, reads.resourcesTime),
     secondsSinceMigration: secondsSinceMigration(reads.tasks, reads.resourcesTime),
   };
 }
@@ -94,6 +100,14 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     entry.status === 'running' &&
     (context.secondsSinceMigration.get(vmid) ?? Infinity) <=
       (entry.uptime ?? 0) + STATISTICS_INTERVAL_SECONDS;
+  // Omit the target of a replication job that is being removed, because Proxmox rejects migrations to that
+  // node. The job still limits the guest to replication targets, so this list may be empty.
+  const jobs = context.replications
+    .get(vmid)
+    ?.flatMap(({ target, remove_job, disable }) =>
+      typeof target === 'string' && !remove_job ? [{ target, isDisabled: isSet(disable) }] : [],
+    );
+  const disabled = jobs?.filter(({ isDisabled }) => isDisabled).map(({ target }) => target) ?? [];
   return {
     vmid,
     type: entry.type,
@@ -106,12 +120,10 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     tags: splitTags(entry.tags ?? ''),
     pool: entry.pool || undefined,
     ha: context.ha.serviceOf(vmid, entry.hastate),
-    // Omit the target of a replication job that is being removed, because Proxmox rejects migrations to that
-    // node. The job still limits the guest to replication targets, so this list may be empty.
-    replicationTargets: context.replications
-      .get(vmid)
-      ?.flatMap(({ target, remove_job }) => (typeof target === 'string' && !remove_job ? [target] : [])),
+    replicationTargets: jobs?.map(({ target }) => target),
+    ...(disabled.length > 0 && { disabledReplicationTargets: disabled }),
     activeTask: context.activeTasks.get(vmid),
+    ...(context.nodesInBackup.has(entry.node) && { mayAwaitBackup: true as const }),
     cpuUsedShare: entry.cpu ?? 0,
     cpuCount: Number(entry.maxcpu ?? 0),
     memoryBytes: entry.mem ?? 0,
@@ -119,7 +131,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     memoryMaxBytes: entry.maxmem ?? 0,
     uptimeSeconds: entry.uptime ?? 0,
     ...(arrivedLive && { arrivedLive }),
-    settling: entry.status === 'running' && isFresh,
+    settling:
+      entry.status === 'running' ? isFresh : entry.status === 'stopped' && context.justStarted.has(vmid),
     examination: undefined,
   };
 }
@@ -134,6 +147,22 @@ function justMigrated(tasks: readonly TaskEntry[], proxmoxTime: number): Readonl
     return isRecent(endtime * 1_000, proxmoxTime, SETTLE_SECONDS * 1_000);
   });
   return new Set(recent.flatMap(({ id }) => parseVmid(id) ?? []));
+}
+
+/** The tasks after which a stopped guest may run. A backup in stop mode starts its guest again. */
+const STARTING_TASKS: readonly string[] = ['qmstart', 'vzstart', 'vzreboot', 'vzdump'];
+
+/** Returns the guests whose latest task may have started them so recently that their status does not show it. */
+function justStarted(tasks: readonly TaskEntry[], proxmoxTime: number): ReadonlySet<number> {
+  const recent = tasks
+    .filter(({ endtime = 0 }) => isRecent(endtime * 1_000, proxmoxTime, SETTLE_SECONDS * 1_000))
+    .sort(ascending(({ endtime = 0 }) => endtime));
+  const latest = [...indexBy(recent, ({ id }) => id).values()];
+  return new Set(
+    latest.flatMap(({ type, id, status }) =>
+      STARTING_TASKS.includes(type) && succeeded(status) ? (parseVmid(id) ?? []) : [],
+    ),
+  );
 }
 
 /** Returns the seconds since each VM's last successful migration, by VMID. This includes migrations by HA. */

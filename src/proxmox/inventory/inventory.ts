@@ -7,7 +7,7 @@ import { isGuest } from '../responses/cluster-resources.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
-import { type ClusterReads, readClusterWide, storagesOf } from './cluster-reads.ts';
+import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
@@ -108,6 +108,7 @@ export async function readInventory(
   const guests = hostMemory.apply(listed, hostMemory.estimate(reads.resources, unread));
   const ha = reads.ha.clusterHa(nodes);
   rejectOversizedRules({ nodes, ha });
+  const zones = zonesOf(reads.resources);
   return {
     cluster: {
       nodes,
@@ -116,6 +117,7 @@ export async function readInventory(
       incoming: incomingMemory(migrations, nodes, guests),
       ha,
       storages: storagesOf(reads.resources),
+      ...(zones.length > 0 && { zones }),
       caseSensitiveTags: reads.caseSensitiveTags,
     },
     // Pool names appear both in the pools' own entries and in guest entries.

@@ -171,13 +171,16 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
   // The schema guarantees exactly three numeric values.
   const [oneMinute = 0, fiveMinutes = 0, fifteenMinutes = 0] = status.loadavg.map(Number);
   const { total: swapTotal = 0, used: swapUsed = 0 } = status.swap ?? {};
+  const cpuFlags = (cpuinfo.flags ?? '').split(/\s+/).filter((flag) => flag !== '');
+  const cpuVendor = vendorOf(cpuinfo, cpuFlags);
   const stats: NodeStats = {
     cpuMhz: Number(cpuinfo.mhz ?? 0),
     cpuCores: cpuinfo.cores,
     cpuSockets: cpuinfo.sockets,
     cpuThreads: cpuinfo.cpus,
     cpuModel: cpuinfo.model ?? '',
-    cpuFlags: (cpuinfo.flags ?? '').split(/\s+/).filter((flag) => flag !== ''),
+    cpuFlags,
+    ...(cpuVendor !== undefined && { cpuVendor }),
     architecture: status['current-kernel']?.machine ?? '',
     pveVersion: versionOf(status.pveversion),
     loadAverage: [oneMinute, fiveMinutes, fifteenMinutes],
@@ -191,6 +194,15 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
   // Use `status.wait` as the I/O wait only until the node's history supplies a better value. `status.wait` is
   // not averaged over a fixed period, and is 0 when read through pvesh.
   return withIoWait(stats, Number(status.wait ?? 0));
+}
+
+/** Names a CPU's maker. Only newer nodes report it, so the model and the virtualisation flag stand in. */
+function vendorOf({ vendor = 'unknown', model = '' }: NodeStatus['cpuinfo'], flags: readonly string[]) {
+  const isReported = vendor !== 'unknown' && vendor !== '';
+  const named = /Intel|AMD|Hygon/.exec(isReported ? vendor : model)?.[0];
+  if (named !== undefined || isReported) return named ?? vendor;
+  if (flags.includes('vmx')) return 'Intel';
+  return flags.includes('svm') ? 'AMD' : undefined;
 }
 
 const FULL_SWAP_FRACTION = 0.8;

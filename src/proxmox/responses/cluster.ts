@@ -104,7 +104,9 @@ export const datacenterOptions = partial({ crs: ANYTHING, 'tag-style': ANYTHING,
 /**
  * GET /cluster/replication. A job without a guest invalidates the response. A non-string target is ignored.
  */
-export const replicationJobs = list(object({ guest: VMID }, { target: ANYTHING, remove_job: ANYTHING }));
+export const replicationJobs = list(
+  object({ guest: VMID }, { target: ANYTHING, remove_job: ANYTHING, disable: ANYTHING }),
+);
 
 /**
  * Checks whether a call failed with `error` because its node was removed from the cluster. If so, returns the

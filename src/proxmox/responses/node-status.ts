@@ -26,7 +26,7 @@ const nodeStatus = object(
     cpuinfo: object(
       { cpus: integer(1, 8192), cores: COUNT, sockets: COUNT },
       // `flags` is a space-separated list. `mhz` is 0 or missing if PVE does not know the clock speed.
-      { model: text(), flags: text(), mhz: anyOf(DECIMAL, NULL) },
+      { model: text(), vendor: text({ maxLength: 128 }), flags: text(), mhz: anyOf(DECIMAL, NULL) },
     ),
     memory: object({ total: schema<number>({ ...BYTES, exclusiveMinimum: 0 }), used: BYTES, free: BYTES }),
   },

@@ -1,6 +1,7 @@
 import { parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
 import { cardOptions } from '../guests/networks/network-card.ts';
 import { parseDiffLine, typePrefixOf } from '../guests/networks/network-changes.ts';
+import { ABSENT_VNET } from '../guests/networks/vnet-states.ts';
 import { hostAddress, keep, listOf, nameOf, type Rename, record, type Scrubber, text } from './scrubber.ts';
 
 /** Keeps numbers and lists of them, such as `9000` or `10 20-29`, and drops any other text. */
@@ -15,6 +16,7 @@ export const networkCard = text((value, rename) => {
     ...(model === 'virtio' ? ['model=virtio'] : []),
     `bridge=${rename('net', bridge)}`,
     ...kept.map((option) => option.join('=')),
+    ...(/(?:^|,)(host-managed=[01])/.exec(value)?.slice(1) ?? []),
   ].join(',');
 });
 
@@ -86,6 +88,16 @@ export const NETWORK_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/nodes\/[^/]+\/network$/,
     listOf(record({ ...keep('type'), iface: nameOf('net'), address: hostAddress, address6: hostAddress })),
+  ],
+  [
+    /^\/nodes\/[^/]+\/sdn\/zones\/[^/]+\/content$/,
+    listOf(
+      record({
+        ...keep('status'),
+        vnet: nameOf('net'),
+        statusmsg: text((message) => ABSENT_VNET.exec(message)?.[0]),
+      }),
+    ),
   ],
   [/^\/nodes\/[^/]+\/network\/[^/]+$/, bridge],
 ];

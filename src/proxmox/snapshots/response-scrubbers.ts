@@ -29,7 +29,9 @@ const tags = text((value, rename) =>
 );
 
 const resource = record({
-  ...keep('type', 'status', 'hastate', 'lock', 'content', 'plugintype', 'maxcpu'),
+  ...keep('type', 'status', 'hastate', 'lock', 'content', 'plugintype', 'maxcpu', 'network-type'),
+  sdn: nameOf('zone'),
+  network: nameOf('zone'),
   node,
   name: nameOf('guest'),
   tags,
@@ -112,7 +114,7 @@ const datacenterOptions = record({
 
 const nodeStatus = record({
   ...keep('pveversion'),
-  cpuinfo: record(keep('model', 'flags', 'mhz')),
+  cpuinfo: record(keep('model', 'flags', 'mhz', 'vendor')),
   'current-kernel': record(keep('machine')),
   ksm: record({}),
   loadavg: listOf(verbatim),
@@ -121,7 +123,7 @@ const nodeStatus = record({
 });
 
 /** The volume options that affect a migration. */
-const VOLUME_OPTION = /^(?:size|media|replicate|shared)=/;
+const VOLUME_OPTION = /^(?:size|media|replicate|shared|keepattrs|idmap)=/;
 
 /** Scrubs values such as `ceph:vm-100-disk-0,size=8G`, `file=local:iso/x.iso` and `/srv/data,mp=/data`. */
 const volumeValue = text((value, rename) => {
@@ -204,6 +206,9 @@ const guestConfig = record(
     cicustom: snippets,
     args: qemuArguments,
     cpu,
+    // Only their presence matters, which shows that the container needs a newer release.
+    entrypoint: () => 'command',
+    env: () => 'NAME=value',
     lxc: rawOptions,
     parent: nameOf('backup'),
   },
@@ -252,7 +257,10 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   ],
   [/^\/cluster\/tasks$/, listOf(task)],
   [/^\/cluster\/options$/, datacenterOptions],
-  [/^\/cluster\/replication$/, listOf(record({ ...keep('remove_job'), target: node, source: node }))],
+  [
+    /^\/cluster\/replication$/,
+    listOf(record({ ...keep('remove_job', 'disable'), target: node, source: node })),
+  ],
   [/^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/, record(keep('reported-model', 'flags'))],
   [/^\/cluster\/backup$/, listOf(backupJob)],
   [/^\/cluster\/ha\/status\/manager_status$/, haManager],

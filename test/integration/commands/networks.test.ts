@@ -14,6 +14,9 @@ interface NetworkCase {
   /** The bridge vmbr0 on pve1, where the guest runs, and on pve2. */
   readonly bridges: readonly [source: Network, target: Network];
   readonly vnet?: Network;
+  /** How the VNet differs on pve2. */
+  readonly vnetOnTarget?: Network;
+  readonly others?: ScenarioDocument['networks'];
   readonly version?: '8.4';
   /** What pve2 lacks. Unset if the guest may move there. */
   readonly lacks?: string;
@@ -134,6 +137,94 @@ const CASES: Readonly<Record<string, NetworkCase>> = {
     bridges: [JUMBO, {}],
     lacks: 'an MTU of 9000',
   },
+  'a tag that only an unapplied edit of the target adds': {
+    guest: virtio(',tag=30'),
+    bridges: [ALL, { ...FEW, edited: { vlans: '10 20 30' } }],
+    lacks: 'VLAN 30 on',
+  },
+  'a tag that an unapplied edit of the target keeps': {
+    guest: virtio(',tag=20'),
+    bridges: [ALL, { ...FEW, edited: { vlans: '10 20 30' } }],
+  },
+  'a tag that an unapplied edit of the target removes': {
+    guest: virtio(',tag=30'),
+    bridges: [ALL, { ...ALL, edited: FEW }],
+    lacks: 'VLAN 30 on',
+  },
+  'a tag that the source still carries, despite an unapplied edit': {
+    guest: virtio(',tag=30'),
+    bridges: [{ ...ALL, edited: FEW }, FEW],
+    lacks: 'VLAN 30 on',
+  },
+  'trunks and a target that only an unapplied edit makes VLAN-aware': {
+    guest: veth(',trunks=10;20'),
+    bridges: [ALL, { edited: ALL }],
+    lacks: 'VLAN awareness',
+    failsToStart,
+  },
+  'an MTU that only an unapplied edit gives the target': {
+    guest: veth(',mtu=9000'),
+    bridges: [JUMBO, { edited: JUMBO }],
+    lacks: 'an MTU of 9000',
+    failsToStart,
+  },
+  "a tag that the trunks of the target's OVS uplink omit": {
+    guest: virtio(',tag=30'),
+    bridges: [OVS, { ...OVS, ...FEW }],
+    lacks: 'VLAN 30 on',
+  },
+  "a tag among the trunks of the target's OVS uplink": {
+    guest: virtio(',tag=20'),
+    bridges: [OVS, { ...OVS, ...FEW }],
+  },
+  "a tag that only an unapplied edit adds to the target's OVS uplink": {
+    guest: virtio(',tag=30'),
+    bridges: [OVS, { ...OVS, ...FEW, edited: { vlans: '10 20 30' } }],
+    lacks: 'VLAN 30 on',
+  },
+  "a VNet whose VLAN the trunks of the target's OVS uplink omit": {
+    guest: IN_VNET,
+    vnet: VLAN_ZONE,
+    bridges: [OVS, { ...OVS, ...FEW }],
+    lacks: 'VLAN 30 on',
+  },
+  'a VNet whose VLAN only an unapplied edit of the target adds': {
+    guest: IN_VNET,
+    vnet: VLAN_ZONE,
+    bridges: [ALL, { ...FEW, edited: ALL }],
+    lacks: 'VLAN 30 on',
+  },
+  'a VNet that the target has never applied': {
+    guest: IN_VNET,
+    vnet: VLAN_ZONE,
+    vnetOnTarget: { pending: true },
+    bridges: [ALL, ALL],
+    lacks: 'a working VNet',
+    failsToStart,
+  },
+  'a VNet that the target has never applied, on Proxmox VE 8': {
+    guest: IN_VNET,
+    vnet: {},
+    vnetOnTarget: { pending: true },
+    bridges: [{}, {}],
+    version: '8.4',
+    lacks: 'a working VNet',
+    failsToStart,
+  },
+  'a VNet that the target has failed to create': {
+    guest: IN_VNET,
+    vnet: {},
+    vnetOnTarget: { failed: true },
+    bridges: [{}, {}],
+    lacks: 'a working VNet',
+    failsToStart,
+  },
+  'a VNet in a zone of which the target has failed to create only another VNet': {
+    guest: IN_VNET,
+    vnet: {},
+    others: [{ name: 'vnet2', type: 'vnet', failed: true, nodes: ['pve2'] }],
+    bridges: [{}, {}],
+  },
   'a VNet whose bridge the target has not applied': {
     guest: IN_VNET,
     vnet: VLAN_ZONE,
@@ -155,7 +246,10 @@ function scenarioOf(
     guests: [vm(100, 8, given.guest)],
     networks: [
       ...given.bridges.map((bridge, at) => ({ name: 'vmbr0', nodes: [`pve${at + 1}`], ...bridge })),
-      ...(given.vnet ? [{ name: 'vnet1', type: 'vnet', ...given.vnet } as const] : []),
+      ...(given.vnet ? [given.vnet, { ...given.vnet, ...given.vnetOnTarget }] : []).map(
+        (vnet, at) => ({ name: 'vnet1', type: 'vnet', nodes: [`pve${at + 1}`], ...vnet }) as const,
+      ),
+      ...(given.others ?? []),
     ],
   };
 }
@@ -224,6 +318,26 @@ describe("a guest's network card", () => {
     const { stays } = await plan([], { ...BALANCE, migration: { ignoreTies: ['LocalNetwork'] } });
     expect(stays).to.include('pve2 lacks VLAN 30 on vmbr0');
     expect((await cslb('check')).stdout).to.include('add VLAN 30 to vmbr0 on pve2');
+  });
+
+  it("with a VLAN that only an edit adds keeps the guest for balance, and names the target's unapplied changes", async () => {
+    const given = { guest: virtio(',tag=30'), bridges: [ALL, { ...FEW, edited: ALL }] } as const;
+    const { plan, cslb } = await start(crowded(given, PRIVILEGES));
+    for (const strategy of ['Optimize', 'Cslb']) {
+      const { moves } = await plan([], { ...BALANCE, strategy });
+      expect(moves).to.equal(undefined);
+    }
+    expect((await plan([], BALANCE)).stays).to.include(
+      'VLAN 30 on vmbr0 (its network changes are not applied)',
+    );
+    expect((await cslb('check')).stdout).to.include('apply the network changes of pve2');
+  });
+
+  it('on a bridge whose port only an unapplied edit adds keeps the guest on its node, even in a drain', async () => {
+    const { plan } = await start(
+      scenarioOf({ guest: virtio(), bridges: [{}, { isolated: true, edited: { isolated: false } }] }),
+    );
+    expect((await plan()).stays).to.include('bridge vmbr0 has no ports on the target');
   });
 
   it('with a VLAN that stays within its node keeps the guest there, although the target carries it', async () => {

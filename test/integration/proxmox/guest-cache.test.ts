@@ -130,9 +130,28 @@ describe('evaluations with cached guests', () => {
   it('make as many requests as docs/benchmarks.md states', async () => {
     const { evaluate } = await connect();
     expect((await evaluate(60)).paths.filter((path) => path === '/cluster/backup')).to.have.lengthOf(1);
+    // The first plan reads the guest that it moves again, with each node's unapplied network changes.
+    expect((await evaluate(30, STRICT)).paths).to.have.lengthOf(8 + 3 + 3 + 3);
     expect((await evaluate(30, STRICT)).paths).to.have.lengthOf(8 + 3);
     expect((await evaluate(300)).paths).to.have.lengthOf(8 + 3);
     expect((await evaluate(300, STRICT)).paths).to.have.lengthOf(8 + 3 + 1 + 3);
+  });
+
+  it("read a node's unapplied network changes only once a plan moves a guest, and then keep that guest", async () => {
+    const tagged = { ...VM, config: { net0: 'virtio,bridge=vmbr0,tag=30' } };
+    const { evaluate } = await connect({
+      guests: [tagged, ...GUESTS.slice(1)],
+      networks: [
+        { name: 'vmbr0', nodes: ['pve1'], vlans: '30' },
+        { name: 'vmbr0', nodes: ['pve2', 'pve3'], vlans: '10', edited: { vlans: '10 30' } },
+      ],
+    });
+    for (const afterSeconds of [60, 3_700]) {
+      const { paths } = await evaluate(afterSeconds);
+      expect(paths.filter((path) => path.endsWith('/network'))).to.deep.equal([]);
+    }
+    for (const afterSeconds of [10, 3_700])
+      expect((await evaluate(afterSeconds, STRICT)).moved).to.deep.equal([]);
   });
 
   it('read no bridge again at steady state, although a missing VLAN keeps all guests on their node', async () => {

@@ -57,6 +57,18 @@ describe('the client through pvesh', function () {
     expect(messageOf(outcome)).to.equal(JSON.stringify({ data: task?.upid }));
   });
 
+  it("reads a node's unapplied network changes on that node, although pvesh does not print them", async () => {
+    writeFileSync(join(on.folder, 'changes-pve2'), '@@ -1 +1 @@\n+\tmtu 9000\n');
+    const reader = client();
+    await reader.get('/cluster/status');
+    const changesOf = async (node: string) => (await reader.get(`/nodes/${node}/network`)).changes;
+
+    expect(await changesOf('pve2')).to.deep.equal(['@@ -1 +1 @@', '+ mtu 9000']);
+    expect(await changesOf('pve1')).to.equal(undefined);
+    program('diff', 'echo "diff: Input/output error" >&2; exit 2');
+    expect((await operatorError(changesOf('pve1'))).message).to.include('Input/output error');
+  });
+
   it('is refused with the words of Proxmox VE', async () => {
     on.lab.simulator.control.lockGuest(101, 'backup');
     const locked = await client().post(PATH, FORM);

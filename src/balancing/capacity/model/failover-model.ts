@@ -104,9 +104,18 @@ function withoutCeiling(guest: Guest): Guest {
  * blocker and are returned without being copied.
  */
 function withoutTemporaryBlocks(guest: Guest): Guest {
-  const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, settling } = guest;
-  if (!settling && (cooldownUntil ?? hardToMigrateUntil ?? leftNodes ?? lock ?? activeTask) === undefined)
+  const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, mayAwaitBackup, settling } = guest;
+  if (
+    !settling &&
+    (cooldownUntil ?? hardToMigrateUntil ?? leftNodes ?? lock ?? activeTask ?? mayAwaitBackup) === undefined
+  )
     return guest;
-  const { cooldownUntil: _, leftNodes: __, hardToMigrateUntil: ___, ...unblocked } = guest;
+  const {
+    cooldownUntil: _,
+    leftNodes: __,
+    hardToMigrateUntil: ___,
+    mayAwaitBackup: ____,
+    ...unblocked
+  } = guest;
   return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };
 }

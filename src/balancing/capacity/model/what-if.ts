@@ -27,8 +27,13 @@ export function withGuestsMoved(cluster: Cluster, targets: ReadonlyMap<number, s
     const target = targets.get(guest.vmid);
     if (target === undefined) return guest;
     // If a guest moves to its replication target, Proxmox reverses the direction of the replication job.
-    const replicationTargets = guest.replicationTargets?.map((name) => (name === target ? guest.node : name));
-    return { ...asMigrated(guest, target), replicationTargets };
+    const reversed = (nodes: readonly string[]) => nodes.map((name) => (name === target ? guest.node : name));
+    const { replicationTargets: all, disabledReplicationTargets: disabled } = guest;
+    return {
+      ...asMigrated(guest, target),
+      replicationTargets: all && reversed(all),
+      ...(disabled && { disabledReplicationTargets: reversed(disabled) }),
+    };
   });
   const services = cluster.ha.services.map(({ vmid, node }) => ({ vmid, node: targets.get(vmid) ?? node }));
   return withStats({ ...cluster, guests, ha: { ...cluster.ha, services } }, ({ name, stats }) => ({

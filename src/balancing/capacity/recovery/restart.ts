@@ -15,20 +15,24 @@ const ONLY_BLOCK_MIGRATION = ['clipboard=vnc', 'ivshmem', 'virtiofs'];
  * Returns the local resource that keeps the guest from starting on any other node, if there is one. If the
  * guest's configuration has not been read, the guest is assumed to need no local resource.
  */
-export function localDependency(
-  { examination, replicationTargets }: Guest,
-  index: ClusterIndex,
-): BoundBy | undefined {
+export function localDependency(guest: Guest, index: ClusterIndex): BoundBy | undefined {
+  const { examination } = guest;
   if (examination?.kind !== 'Examined') return undefined;
   const isMapped = (device: string) => examination.mappedDevices?.devices.some(({ key }) => key === device);
   if (examination.devices.some((key) => !isMapped(key) && !ONLY_BLOCK_MIGRATION.includes(key)))
     return 'Passthrough';
   const lost = neededVolumes(examination.volumes).filter(
     (volume) =>
-      isLocal(volume, index) && !(volume.replicated && volume.kind === 'Disk' && replicationTargets?.length),
+      isLocal(volume, index) &&
+      !(volume.replicated && volume.kind === 'Disk' && currentReplicas(guest)?.length),
   );
   if (lost.length === 0) return undefined;
   return lost.every(({ kind }) => kind === 'Disk') ? 'LocalDisk' : 'LocalImage';
+}
+
+/** Returns the nodes to which the guest's disks are being replicated. A disabled job leaves an outdated copy. */
+function currentReplicas({ replicationTargets, disabledReplicationTargets: disabled }: Guest) {
+  return disabled ? replicationTargets?.filter((node) => !disabled.includes(node)) : replicationTargets;
 }
 
 /**
@@ -47,16 +51,13 @@ export function asRestarted(guest: Guest, index: ClusterIndex): Guest {
   const examination = examined(guest);
   // A container's configured memory is only a limit, so the container can start on a node with less memory.
   const memoryMaxBytes = guest.type === 'lxc' ? 0 : guest.memoryMaxBytes;
-  if (examination === undefined) return { ...guest, memoryMaxBytes, homeNode: undefined, examination };
+  const recovered: Guest = { ...guest, memoryMaxBytes, homeNode: undefined, isRecovered: true, examination };
+  if (examination === undefined) return recovered;
   const { cpu, mappedDevices } = examination;
   const volumes = neededVolumes(examination.volumes);
   return {
-    ...guest,
-    memoryMaxBytes,
-    homeNode: undefined,
-    replicationTargets: volumes.some((volume) => isLocal(volume, index))
-      ? guest.replicationTargets
-      : undefined,
+    ...recovered,
+    replicationTargets: volumes.some((volume) => isLocal(volume, index)) ? currentReplicas(guest) : undefined,
     examination: {
       ...examination,
       allowedNodes: mappedDevices?.nodes,

@@ -32,7 +32,9 @@ export function startObstacle(
   const remedy = `change the configuration of ${guest.vmid} so that it can start on ${name}`;
   switch (block.kind) {
     case 'NotReplicated':
-      return { why, remedy: `replicate ${guest.vmid} to ${name} too` };
+      return guest.disabledReplicationTargets?.includes(name)
+        ? disabledReplication(guest, name)
+        : { why, remedy: `replicate ${guest.vmid} to ${name} too` };
     case 'StorageUnavailable':
       return { why, remedy: `make storage ${block.volume.storage} available on ${name}` };
     case 'NetworkMissing':
@@ -65,9 +67,18 @@ export function startObstacle(
       // The obstacle is uncertain, because an older QEMU can still start the VM unless the VM's machine
       // version is pinned.
       return { why, remedy: `upgrade ${name}`, isUncertain: true };
+    case 'ReleaseTooOld':
+      return { why, remedy: `upgrade ${name}` };
     default:
       return { why, remedy };
   }
+}
+
+function disabledReplication({ vmid }: Guest, node: string): RestartObstacle {
+  return {
+    why: `its replication job to ${node} is disabled`,
+    remedy: `enable the replication job of ${vmid} to ${node}`,
+  };
 }
 
 /** The reason why a guest cannot start on another node, for each kind of local resource. */
@@ -81,7 +92,11 @@ export const BOUND_REASONS: Readonly<Record<BoundBy, string>> = {
  * Returns the obstacle for a guest that HA moves to another node although the guest needs a local resource of
  * the failed node.
  */
-export function boundObstacle({ vmid, type }: Guest, bound: BoundBy): RestartObstacle {
+export function boundObstacle(guest: Guest, bound: BoundBy): RestartObstacle {
+  const { vmid, type, replicationTargets = [], disabledReplicationTargets: disabled = [] } = guest;
+  const [node] = disabled;
+  if (bound === 'LocalDisk' && node !== undefined && disabled.length === replicationTargets.length)
+    return disabledReplication(guest, node);
   const fixes: Readonly<Record<BoundBy, string>> = {
     LocalDisk: `replicate the disks of ${vmid}`,
     LocalImage: `move the local image or directory of ${vmid} to shared storage`,

@@ -1,7 +1,9 @@
 import { isIPv4 } from 'node:net';
+import { textOf } from '../../../lib/fields.ts';
 import { isSet } from '../../responses/lenient.ts';
 import { ANYTHING, type Infer, list, partial, text } from '../../responses/schema.ts';
 import { type CachedResponse, parsedOnce } from '../response-cache.ts';
+import { ovsPortVlans } from './ovs-port.ts';
 import { ALL_VLANS, parseVlans, type VlanSet } from './vlan-set.ts';
 
 /**
@@ -16,13 +18,15 @@ const bridgeConfig = partial({
   mtu: ANYTHING,
   bridge_ports: text(),
   ovs_ports: text(),
+  ovs_options: text(),
+  ovs_tag: ANYTHING,
   bridge_vlan_aware: ANYTHING,
   bridge_vids: text(),
   /** The lines that Proxmox does not parse. */
   options: list(text()),
 });
 
-/** A Linux or OVS bridge of one node. */
+/** A Linux or OVS bridge of one node, or one of its ports. */
 export interface Bridge {
   /** False for an interface of another kind, such as a bond. */
   readonly isBridge: boolean;
@@ -30,6 +34,9 @@ export interface Bridge {
   readonly hasNoPorts: boolean;
   /** The interfaces that a Linux bridge's frames leave through, such as `eno1` for the port `eno1.30`. */
   readonly devices: readonly string[];
+  readonly ovsPorts: readonly string[];
+  /** Whether it is an OVS port that leads to the node itself, and not to a switch. */
+  readonly isInternalPort: boolean;
   /** The result of `subnetOf`. Undefined if the bridge has no address. */
   readonly subnet: string | undefined;
   /** Undefined unless it is configured. The bridge then has the MTU of its ports, which is usually 1500. */
@@ -61,14 +68,21 @@ const bridgeIn = parsedOnce(bridgeConfig, (config): Bridge => {
     isActive: isSet(config.active),
     hasNoPorts: hasNoPorts(config),
     devices: ports.map(({ device }) => device),
+    ovsPorts: config.ovs_ports?.split(/\s+/).filter((name) => name !== '') ?? [],
+    isInternalPort: config.type === 'OVSIntPort',
     subnet: config.cidr === undefined ? undefined : subnetOf(config.cidr),
     mtu: Number(config.mtu) || undefined,
     isVlanAware: filtersVlans || config.type === 'OVSBridge',
-    vlans: filtersVlans ? listed : ALL_VLANS,
+    vlans: filtersVlans ? listed : unfilteredVlans(config),
     portVlans: parseVlans(ports.flatMap(({ tag }) => tag ?? []).join()),
     tagging: options.join(),
   };
 });
+
+/** Returns the VLANs of anything but a VLAN-aware Linux bridge. Only the options of an OVS port limit them. */
+function unfilteredVlans({ type, ovs_options = '', ovs_tag }: Infer<typeof bridgeConfig>): VlanSet {
+  return type === 'OVSBridge' ? ALL_VLANS : ovsPortVlans(ovs_options, textOf(ovs_tag));
+}
 
 export function bridgeOf(response: CachedResponse): BridgeReading {
   return response.kind === 'Data' ? (bridgeIn(response) ?? 'Failed') : response.kind;

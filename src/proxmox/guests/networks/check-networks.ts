@@ -1,14 +1,20 @@
 import type { NodeTie, UnmetRequirement } from '../../../balancing/model/guest-examination.ts';
-import { groupPairs } from '../../../balancing/model/order.ts';
 import { unique } from '../../../lib/collections.ts';
-import { apiPath } from '../../responses/reader.ts';
 import { DECIMAL, list, object, text } from '../../responses/schema.ts';
 import { type CachedReader, type CachedResponse, parsedOnce } from '../response-cache.ts';
 import { type TieContext, tiesByTarget } from '../ties/tie-context.ts';
-import { type Bridge, type BridgeReading, bridgeOf } from './bridge.ts';
-import { type CardFacts, DEFAULT_MTU, judgeCard, type Presence, type Zone } from './judge-card.ts';
+import type { BridgeReading } from './bridge.ts';
+import { type CardFacts, judgeCard, type Presence, stricterVerdict, type Zone } from './judge-card.ts';
 import type { NetworkCard } from './network-card.ts';
+import {
+  EDITED_VIEW,
+  type InterfaceView,
+  readAppliedNetworks,
+  readBridges,
+  readInterfaceLists,
+} from './read-bridges.ts';
 import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
+import { readVnetStates } from './vnet-states.ts';
 
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
 const interfacesIn = parsedOnce(
@@ -41,17 +47,7 @@ export async function checkNetworks(
   context: TieContext,
 ): Promise<NetworkFindings> {
   const { targets } = context;
-  const results = await Promise.all(
-    cards.map(async (card) => {
-      const { facts, isHidden } = await readFacts(card, context);
-      return {
-        card,
-        isHidden,
-        privateNetwork: facts[0] && privateNetworkOf(card, facts[0]),
-        verdicts: facts.map((each) => judgeCard(card, each)),
-      };
-    }),
-  );
+  const results = await Promise.all(cards.map((card) => checkCard(card, context)));
   const lacks = targets.flatMap((node, at) =>
     results.flatMap(({ verdicts }) => {
       const lack = verdicts[at]?.lack;
@@ -88,55 +84,47 @@ function privateNetworkOf(
   return isUncarried ? `${network}.${formatVlans(tag)}` : undefined;
 }
 
+/** Judges a card on each target, in the order of the targets. */
+async function checkCard(card: NetworkCard, context: TieContext) {
+  const [{ facts, isHidden }, applied] = await Promise.all([
+    readFacts(card, EDITED_VIEW, context),
+    readAppliedNetworks(context),
+  ]);
+  const appliedFacts = applied && (await readFacts(card, applied.view, context)).facts;
+  const verdicts = facts.map((each, at) => {
+    const inEffect = appliedFacts?.[at];
+    const verdict = judgeCard(card, each);
+    if (inEffect === undefined) return verdict;
+    const isEdited = applied?.editedNodes.has(context.targets[at] ?? '') === true;
+    return stricterVerdict(verdict, judgeCard(card, inEffect), isEdited);
+  });
+  const [privateNetwork] = [facts[0], appliedFacts?.[0]].flatMap(
+    (each) => (each && privateNetworkOf(card, each)) ?? [],
+  );
+  return { card, isHidden, privateNetwork, verdicts };
+}
+
 /** Reads what `judgeCard` needs for each target, in the order of the targets. */
-async function readFacts({ network, isPluggedIn, mtu }: NetworkCard, context: TieContext) {
-  const [source = 'Failed', ...bridges] = await readBridges(network, mtu, context);
+async function readFacts(card: NetworkCard, view: InterfaceView, context: TieContext) {
+  const { network, isPluggedIn, mtu } = card;
+  const usesVlans = isPluggedIn && (card.tag | card.trunks) !== NO_VLANS;
+  const [source = 'Failed', ...bridges] = await readBridges({ name: network, mtu, usesVlans }, view, context);
   const presences = await readPresences(network, source, bridges, context);
-  const seenZone = source === 'Missing' && isPluggedIn ? await readZone(network, context.cached) : OTHER_ZONE;
-  const zone = seenZone ?? OTHER_ZONE;
+  const seen = source === 'Missing' && card.isAttached ? await readZone(network, context.cached) : NO_ZONE;
+  const zone = (isPluggedIn && seen?.zone) || OTHER_ZONE;
   const [sourceUplink, ...uplinks] =
-    zone.kind === 'OnBridge' ? await readBridges(zone.bridge, zone.mtu ?? mtu, context) : [];
+    zone.kind === 'OnBridge'
+      ? await readBridges({ name: zone.bridge, mtu: zone.mtu ?? mtu, usesVlans: true }, view, context)
+      : [];
+  const [sourceState, ...states] = seen?.name ? await readVnetStates(network, seen.name, context) : [];
   const facts = bridges.map((target, at): CardFacts => {
     const uplink = sourceUplink && { source: sourceUplink, target: uplinks[at] ?? 'Failed' };
+    const vnet = sourceState && { source: sourceState, target: states[at] ?? 'Unread' };
     const presence = presences[at] ?? 'Unread';
-    const isUplinkUnread = presence === 'Present' && uplink?.target === 'Failed';
-    return { source, target, presence: isUplinkUnread ? 'Unread' : presence, zone, uplink };
+    const isUnread = presence === 'Present' && (uplink?.target === 'Failed' || vnet?.target === 'Unread');
+    return { source, target, presence: isUnread ? 'Unread' : presence, zone, uplink, vnet };
   });
-  return { facts, isHidden: seenZone === undefined };
-}
-
-/**
- * Reads a bridge on the guest's node, and then on each target. The ports are read too if the card has jumbo
- * frames although its present bridge has no MTU, which shows that these bridges take theirs from the ports.
- */
-async function readBridges(name: string, mtu: number | undefined, { guest, targets, cached }: TieContext) {
-  const nodes = [guest.node, ...targets];
-  const bridges = (await cached.ofNodes(nodes, apiPath('network', name))).map(bridgeOf);
-  const [source] = bridges;
-  if ((mtu ?? 0) <= DEFAULT_MTU || !hasNoMtu(source)) return bridges;
-  const nodesByDevice = groupPairs(
-    nodes.flatMap((node, at) => {
-      const bridge = bridges[at];
-      return hasNoMtu(bridge) ? bridge.devices.map((device) => [device, node] as const) : [];
-    }),
-  );
-  const reads = [...nodesByDevice].map(([device, users]) =>
-    cached.ofNodes(users, apiPath('network', device)),
-  );
-  const portsByNode = Map.groupBy((await Promise.all(reads)).flat(), ({ node }) => node);
-  return bridges.map((bridge, at) => withPortMtu(bridge, portsByNode.get(nodes[at] ?? '')?.map(bridgeOf)));
-}
-
-function hasNoMtu(bridge: BridgeReading | undefined): bridge is Bridge & { readonly mtu: undefined } {
-  return typeof bridge === 'object' && bridge.mtu === undefined;
-}
-
-/** Gives a bridge the smallest MTU of its ports, if they were read and each of them has one. */
-function withPortMtu(bridge: BridgeReading, ports: readonly BridgeReading[] | undefined): BridgeReading {
-  if (typeof bridge !== 'object' || ports === undefined) return bridge;
-  if (ports.includes('Failed')) return 'Failed';
-  const mtus = ports.flatMap((port) => (typeof port === 'object' ? (port.mtu ?? []) : []));
-  return mtus.length === ports.length ? { ...bridge, mtu: Math.min(...mtus) } : bridge;
+  return { facts, isHidden: isPluggedIn && seen === undefined };
 }
 
 /**
@@ -147,10 +135,11 @@ async function readPresences(
   network: string,
   source: BridgeReading,
   bridges: readonly BridgeReading[],
-  { guest, targets, cached }: TieContext,
+  context: TieContext,
 ): Promise<readonly Presence[]> {
+  const { guest, targets } = context;
   async function readLists(nodes: readonly string[]) {
-    const lists = await cached.ofNodes(nodes, '/network', { type: 'any_bridge' });
+    const lists = await readInterfaceLists(nodes, context);
     return new Map(lists.map((each) => [each.node, presenceIn(each, network)]));
   }
   const listed = await readLists(targets.filter((_, at) => bridges[at] === 'Missing'));
@@ -175,21 +164,30 @@ function presenceIn(interfaceList: CachedResponse, network: string): Presence {
 
 const OTHER_ZONE: Zone = { kind: 'Other' };
 
+/** A VNet's zone, with its name if that was read. */
+interface SeenZone {
+  readonly name?: string;
+  readonly zone: Zone;
+}
+
+const NO_ZONE: SeenZone = { zone: OTHER_ZONE };
+
 /** Returns undefined if the user can see no such VNet, or not its zone. */
-async function readZone(name: string, cached: CachedReader): Promise<Zone | undefined> {
+async function readZone(name: string, cached: CachedReader): Promise<SeenZone | undefined> {
   const [vnetList, zoneList] = await Promise.all([
     cached.ofCluster('/cluster/sdn/vnets', { running: 1 }),
     cached.ofCluster('/cluster/sdn/zones', { running: 1 }),
   ]);
-  if (vnetList.kind === 'Unavailable' || zoneList.kind === 'Unavailable') return OTHER_ZONE;
+  if (vnetList.kind === 'Unavailable' || zoneList.kind === 'Unavailable') return NO_ZONE;
   const [vnets, zones] = [vnetsIn(vnetList), zonesIn(zoneList)];
-  if (vnets === undefined || zones === undefined) return { kind: 'Unread' };
+  if (vnets === undefined || zones === undefined) return { zone: { kind: 'Unread' } };
   const vnet = vnets.get(name);
-  const zone = zones.find((each) => each.zone === vnet?.zone);
-  if (zone === undefined) return undefined;
-  if (zone.type === 'simple') return { kind: 'Simple' };
-  if (zone.bridge === undefined) return OTHER_ZONE;
+  const found = zones.find((each) => each.zone === vnet?.zone);
+  if (found === undefined) return undefined;
+  const named = (zone: Zone) => ({ name: found.zone, zone });
+  if (found.type === 'simple') return named({ kind: 'Simple' });
+  if (found.bridge === undefined) return named(OTHER_ZONE);
   // A QinQ zone wraps the VNet's tag in its own.
-  const tag = parseVlans(zone.type === 'qinq' ? zone.tag : vnet?.tag);
-  return { kind: 'OnBridge', bridge: zone.bridge, tag, mtu: Number(zone.mtu) || undefined };
+  const tag = parseVlans(found.type === 'qinq' ? found.tag : vnet?.tag);
+  return named({ kind: 'OnBridge', bridge: found.bridge, tag, mtu: Number(found.mtu) || undefined });
 }

@@ -1,8 +1,10 @@
 import type { NetworkDefect, NetworkLack } from '../../../balancing/model/network-defect.ts';
+import { minBy } from '../../../lib/collections.ts';
 import type { Finding } from '../ties/tie-context.ts';
 import type { Bridge, BridgeReading } from './bridge.ts';
 import type { NetworkCard } from './network-card.ts';
 import { ALL_VLANS, formatVlans, hasSeveralVlans, NO_VLANS, parseVlans, type VlanSet } from './vlan-set.ts';
+import type { VnetState } from './vnet-states.ts';
 
 /** Whether a card works on a target. It does if no field is set. */
 export interface CardVerdict {
@@ -43,6 +45,8 @@ export interface CardFacts extends NetworkPair {
   readonly zone: Zone;
   /** The bridge of an `OnBridge` zone. */
   readonly uplink: NetworkPair | undefined;
+  /** Undefined unless the network is a VNet whose zone the user can see. */
+  readonly vnet: { readonly source: VnetState; readonly target: VnetState } | undefined;
 }
 
 export const DEFAULT_MTU = 1500;
@@ -54,10 +58,68 @@ const UNTAGGED = parseVlans(1);
  */
 export function judgeCard(card: NetworkCard, facts: CardFacts): CardVerdict {
   if (facts.presence === 'Absent') return { lack: { network: card.network } };
-  const verdict = facts.source === 'Missing' ? judgeVnet(card, facts) : judgeBridge(card, facts);
+  const verdict =
+    facts.source === 'Missing'
+      ? worseOf(judgeVnet(card, facts), judgeVnetState(card, facts))
+      : judgeBridge(card, facts);
   if (facts.presence === 'Present') return verdict;
   const isUnread = facts.presence === 'Unread' && card.isPluggedIn;
-  return { ...(isUnread && { tie: unreadable(card.network) }), ...verdict, isUnverified: true };
+  return worseOf(verdict, { ...(isUnread && { tie: unreadable(card.network) }), isUnverified: true });
+}
+
+/**
+ * Combines the verdicts on the edited configuration and on the applied one. A card has to work with both,
+ * because an edit takes effect whenever someone applies it or the node boots.
+ */
+export function stricterVerdict(
+  edited: CardVerdict,
+  applied: CardVerdict,
+  isTargetEdited: boolean,
+): CardVerdict {
+  const { lack } = applied;
+  if (lack?.defect === undefined || !isTargetEdited) return worseOf(edited, applied);
+  return worseOf(edited, { ...applied, lack: { ...lack, defect: { ...lack.defect, isUnapplied: true } } });
+}
+
+/** The harms of ties, from the one that a drain accepts least. */
+const HARMS: readonly Finding['harm'][] = ['Outage', 'Unread', 'Later', 'Possible'];
+
+/** Returns the worse lack and the worse tie of two verdicts. Of two equal ones, it keeps the first. */
+function worseOf(first: CardVerdict, second: CardVerdict): CardVerdict {
+  const lacks = [first.lack ?? [], second.lack ?? []].flat();
+  const lack = minBy(lacks, ({ defect }) => Number(defect?.effect === 'FailsLiveMigration'));
+  const tie = minBy([first.tie ?? [], second.tie ?? []].flat(), ({ harm }) => HARMS.indexOf(harm));
+  return { ...first, ...second, ...(lack && { lack }), ...(tie && { tie }) };
+}
+
+/** Judges whether the target has created a VNet. A state that the guest's own node shares proves less. */
+function judgeVnetState({ network }: NetworkCard, { vnet }: CardFacts): CardVerdict {
+  const lacking = (state: 'pending' | 'error'): CardVerdict => ({
+    lack: { network, defect: { kind: 'Vnet', state, effect: 'FailsStart' } },
+  });
+  switch (vnet?.target) {
+    case undefined:
+    case 'Available':
+      return {};
+    case 'Unread':
+      return { tie: unreadable(network) };
+    case 'Absent':
+      return lacking('error');
+    case 'Pending': {
+      if (vnet.source !== 'Pending') return lacking('pending');
+      // All nodes are pending for some seconds while SDN is being applied.
+      const detail = `the SDN configuration of its VNet ${network} is applied neither on its node nor on the target`;
+      return { tie: { harm: 'Unread', detail } };
+    }
+    case 'Faulty':
+      return vnet.source === 'Faulty'
+        ? { tie: possibleLoss(`Proxmox reports an error for VNet ${network} on both nodes`) }
+        : lacking('error');
+    case 'Unreported':
+      return vnet.source === 'Unreported'
+        ? {}
+        : { tie: possibleLoss(`the target reports no state of VNet ${network}`) };
+  }
 }
 
 function judgeVnet(card: NetworkCard, { zone, uplink }: CardFacts): CardVerdict {

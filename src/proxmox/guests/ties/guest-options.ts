@@ -12,7 +12,7 @@ import type { GuestConfig } from '../../responses/guest-responses.ts';
  * - `DeviceAccess` and `DeviceHook`: a container may use a host device, and a hook creates device files in
  *   it. Only both together pass a device through;
  * - `Volume`: the target needs the storage, or a copy or replica of the volume;
- * - `Hardware`: the target needs a suitable CPU, NUMA layout, memory or QEMU version;
+ * - `Hardware`: the target needs a suitable CPU, NUMA layout, memory, QEMU version or release;
  * - `HaRule`: Proxmox HA limits the guest's nodes;
  * - any kind of `NodeTie`: a dependency that Proxmox does not check.
  */
@@ -85,14 +85,14 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
   lxc: [
     ['Device', 'dev[n]', except(new RegExp(`(?:^|,)(?:path=)?${COMMON_PATH}(?:,|$)`))],
     ['Volume', 'rootfs mp[n] unused[n] parent'],
-    ['Hardware', 'arch memory'],
+    ['Hardware', 'arch memory entrypoint env'],
     ['Snippet', 'hookscript'],
     ['LocalNetwork', 'net[n]'],
     // The `lxc` option is a list of raw LXC options, which `rawLxc` below classifies individually.
     ['None', 'lxc'],
     // These options are only upper limits, so a container also starts on a node with fewer resources.
     ['None', 'cores cpulimit cpuunits swap'],
-    ['None', 'cmode console debug entrypoint env features hostname nameserver ostype searchdomain'],
+    ['None', 'cmode console debug features hostname nameserver ostype searchdomain'],
     ['None', 'description digest lock onboot protection snaptime startup tags template timezone tty'],
     ['None', 'unprivileged'],
   ],

@@ -133,6 +133,10 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
     'Lasting',
     found({ lacks: [{ kind: 'Machine', node: 'pve2', machine: '10.1', newest: '9.2' }] }),
   ],
+  ReleaseTooOld: [
+    'Lasting',
+    { target: { pveVersion: '8.4.14' }, ...found({ neededRelease: { release: '9.1', option: 'env' } }) },
+  ],
   TooFewCpus: ['Lasting', { target: { cpuThreads: 2 } }],
   TooLittleMemory: ['Lasting', { target: { memoryTotalBytes: gib(2) } }],
   HardwareMissing: ['Lasting', found({ needs: { ...NO_HARDWARE_NEEDS, cpus: 64 } })],

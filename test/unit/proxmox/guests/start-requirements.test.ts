@@ -194,8 +194,8 @@ describe('what a node lacks', () => {
       const fault = new OperatorError('Unreachable', 'nobody answers');
       requests[0]?.reject(fault);
       expect(await first).to.equal(fault);
-      // The newer request, the source's bridge and the backup jobs.
-      expect(open()).to.equal(3);
+      // The newer request, the source's bridge, both nodes' lists of interfaces and the backup jobs.
+      expect(open()).to.equal(5);
       requests[1]?.resolve(answer);
       expect(await second).to.deep.equal([]);
       await find(NOW + 300_001);

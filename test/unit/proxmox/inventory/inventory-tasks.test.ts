@@ -40,6 +40,57 @@ describe('inventory', () => {
       expect(busy).to.deep.equal([undefined, 'qmigrate', 'vzdump']);
     });
 
+    for (const [hours, awaitsBackup] of [
+      [23, true],
+      [25, undefined],
+    ] as const) {
+      it(`of a backup job without a guest ${awaitsBackup ? 'hold' : 'no longer hold'} its node's guests after ${hours} hours`, async () => {
+        const responses = clusterResponses();
+        const starttime = PROXMOX_TIME / 1_000 - hours * 3_600;
+        const upid = 'UPID:pve1:000956CC:0AD0BE16:6921A596:vzdump::root@pam:';
+        responses['/cluster/tasks'].unshift({
+          upid,
+          node: 'pve1',
+          type: 'vzdump',
+          id: '',
+          user: 'root@pam',
+          starttime,
+        });
+
+        const { guests } = (await inventoryOf(responses)).cluster;
+
+        for (const { node, mayAwaitBackup } of guests)
+          expect(mayAwaitBackup).to.equal(node === 'pve1' ? awaitsBackup : undefined);
+      });
+    }
+
+    it('that have just started a guest mark it as settling while its status still says stopped', async () => {
+      async function isSettlingAfter(...tasks: readonly (readonly [type: string, secondsAgo: number])[]) {
+        const responses = clusterResponses();
+        guestEntry(responses, 101).status = 'stopped';
+        responses['/cluster/tasks'] = tasks.map(([type, secondsAgo]) => ({
+          ...{
+            upid: `UPID:pve1:000956CC:0AD0BE16:6921A596:${type}:101:root@pam:`,
+            node: 'pve1',
+            type,
+            id: '101',
+          },
+          ...{
+            user: 'root@pam',
+            starttime: 0x6921a596,
+            endtime: PROXMOX_TIME / 1_000 - secondsAgo,
+            status: 'OK',
+          },
+        }));
+        return guest(await inventoryOf(responses), 101)?.settling;
+      }
+
+      expect(await isSettlingAfter(['qmstart', 5])).to.equal(true);
+      expect(await isSettlingAfter(['vzdump', 5])).to.equal(true);
+      expect(await isSettlingAfter(['qmstart', 60])).to.equal(false);
+      expect(await isSettlingAfter(['qmstop', 2], ['qmstart', 10])).to.equal(false);
+    });
+
     it('show that a node shuts down, so that it gets no guests', async () => {
       const responses = clusterResponses();
       const nodeOf = async () =>

@@ -35,6 +35,7 @@ describe('inventory', () => {
           cpuCores: 8,
           cpuSockets: 1,
           cpuThreads: 16,
+          cpuVendor: 'Intel',
           cpuModel: 'Example CPU E-8C',
           cpuFlags: ['fpu', 'vme', 'de', 'pse', 'tsc', 'msr', 'pae', 'vmx', 'ept', 'aes', 'avx2'],
           architecture: 'x86_64',
