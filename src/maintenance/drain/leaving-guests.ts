@@ -1,6 +1,7 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { type Plan, targetsOf } from '../../balancing/model/plan.ts';
@@ -71,7 +72,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
   // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const drained = afterMoves(cluster, targetsOf(plan.migrations));
+  const drained = afterMoves(accountMemory(cluster, question.settings), targetsOf(plan.migrations));
   const { spec, settings, survey } = question;
   const scope: FateScope = {
     spec,

@@ -166,6 +166,13 @@ describe('a node whose guests HA moves under shutdown_policy=migrate', function 
     expect(blockersOf(world)).to.include('HA may move it to pve2, which has no room');
   });
 
+  it('reboots if only the ZFS cache fills the next node by priority', async () => {
+    const scenario = preferringPve1(RANKED, [vm(100, 'pve1', 40, HA)]);
+    const nodes = scenario.nodes.map((node) => (node.name === 'pve2' ? { ...node, zfsCache: '60Gi' } : node));
+    const world = await open({ ...scenario, nodes }, PVE1);
+    expect(await untilReboot(world, 10), blockersOf(world)).to.equal(true);
+  });
+
   it('does not reboot if that node has room for each guest, but not for both', async () => {
     const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
     const world = await open(preferringPve1(RANKED, guests), PVE1);
