@@ -101,6 +101,9 @@ spec:
                 - rule: self.action != 'Drain' || !has(self.guestsThatCannotMove)
                   message: >-
                     must have `guestsThatCannotMove` only with the action Reboot, such as {action: Reboot, guestsThatCannotMove: Shutdown}
+                - rule: self.action != 'Drain' || !has(self.guestsThatMayShutDown)
+                  message: >-
+                    must have `guestsThatMayShutDown` only with the action Reboot, such as {action: Reboot, guestsThatMayShutDown: [104]}
                 - rule: self.action != 'Drain' || !has(self.haGuestsThatCannotMove)
                   message: >-
                     must have `haGuestsThatCannotMove` only with the action Reboot, such as {action: Reboot, haGuestsThatCannotMove: Shutdown}
@@ -187,6 +190,19 @@ spec:
                   type: string
                   enum: [Wait, Shutdown]
                   maxLength: 16
+                guestsThatMayShutDown:
+                  description: >-
+                    The VMIDs of guests that may go down with their node if they cannot leave it, even if only
+                    because the other nodes lack room. A VM that could migrate goes down only if it is named
+                    here. An HA guest also needs the HA shutdown policy `conditional` or `freeze`.
+                  type: array
+                  maxItems: 256
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A VMID.
+                    type: integer
+                    minimum: 100
+                    maximum: 999999999
                 migration:
                   description: >-
                     Overrides fields of the policy's `migration`, for this maintenance's migrations only.
@@ -688,6 +704,32 @@ spec:
                             type: string
                             enum: [Copy, Replica, HA]
                             maxLength: 7
+                          reason:
+                            description: Why the guest is shut down instead of moved.
+                            type: string
+                            maxLength: 160
+                    targets:
+                      description: The nodes that receive guests at each node's turn, the fullest first.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A target.
+                        type: object
+                        required: [node, name, memory]
+                        properties:
+                          node:
+                            description: The node that the guests leave.
+                            type: string
+                            maxLength: 63
+                          name:
+                            description: The target's name.
+                            type: string
+                            maxLength: 63
+                          memory:
+                            description: How full the target's memory gets, such as `85.0%`.
+                            type: string
+                            maxLength: 16
                     blockers:
                       description: What keeps the maintenance from finishing.
                       type: array
@@ -706,6 +748,16 @@ spec:
                             description: The guests or nodes, and the cause.
                             type: string
                             maxLength: 400
+                          vmids:
+                            description: The guests to add to `spec.guestsThatMayShutDown`, if that removes it.
+                            type: array
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                            items:
+                              description: A VMID.
+                              type: integer
+                              minimum: 1
+                              maximum: 999999999
                     notes:
                       description: Ties that break, and other effects that block nothing.
                       type: array

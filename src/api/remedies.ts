@@ -21,12 +21,6 @@ export const REMEDIES = {
 
 export type Remedy = keyof typeof REMEDIES;
 
-/** The remedies that are a setting of the maintenance itself. */
-export type SettingRemedy = Extract<
-  Remedy,
-  'RestartContainers' | 'UseReplicas' | 'CopyLocalDisks' | 'ShutDownGuests' | 'ShutDownHaGuests'
->;
-
 /** Returns the advice for a remedy. One that a newer operator has written is returned unchanged. */
 export function adviceFor(remedy: string): string {
   return new Map<string, string>(Object.entries(REMEDIES)).get(remedy) ?? `${remedy}.`;

@@ -1,5 +1,6 @@
 import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
 import { adviceFor, needsPerson } from '../api/remedies.ts';
+import { asSentence } from '../lib/text/sentence.ts';
 
 /** A maintenance's preview in words, for the terminal and the web UI. */
 export interface PreviewView {
@@ -11,6 +12,10 @@ export interface TurnView {
   readonly node: string;
   /** What happens to which guests, the mildest first. */
   readonly outcomes: readonly OutcomeView[];
+  /** Why guests are shut down, one sentence for each cause. */
+  readonly causes: readonly string[];
+  /** How full the memory of each target gets, such as `pve2 to 85.0%`. */
+  readonly targets: readonly string[];
   readonly notes: readonly string[];
   /** Whether it is known that no guest has to leave the node. */
   readonly isEmpty: boolean;
@@ -49,6 +54,7 @@ export function viewPreview({
   guests,
   blockers,
   notes,
+  targets = [],
 }: Omit<PreviewStatus, 'observedGeneration' | 'time'>): PreviewView {
   const isRead = !blockers.some(({ remedy }) => remedy === 'ReadAgain');
   const turns = nodes.map(({ name, omitted }) => ({
@@ -59,9 +65,13 @@ export function viewPreview({
         ...words,
         guests: guests
           .filter((guest) => guest.node === name && guest.outcome === outcome)
-          .map((guest) => `${guest.vmid} ${guest.name}`.trimEnd() + (guest.via ? VIA[guest.via] : '')),
+          .map((guest) => nameOf(guest) + (guest.via ? VIA[guest.via] : '')),
       }))
       .filter((outcome) => outcome.guests.length > 0),
+    causes: causesOf(guests.filter(({ node }) => node === name)),
+    targets: targets
+      .filter(({ node }) => node === name)
+      .map((target) => `${target.name} to ${target.memory}`),
     notes: [
       ...(omitted ? [`Guests that are not listed here: ${omitted}.`] : []),
       ...notes.filter(({ node }) => node === name).map(({ message }) => message),
@@ -73,4 +83,14 @@ export function viewPreview({
     blockers: some.map(({ message }) => message),
   }));
   return { turns, remedies };
+}
+
+function causesOf(guests: readonly PreviewedGuest[]): readonly string[] {
+  return [...Map.groupBy(guests, ({ reason }) => reason)].flatMap(([reason, some]) =>
+    reason === undefined ? [] : asSentence(`${some.map(nameOf).join(', ')}: ${reason}`),
+  );
+}
+
+function nameOf({ vmid, name }: PreviewedGuest): string {
+  return `${vmid} ${name}`.trimEnd();
 }

@@ -67,6 +67,12 @@ export interface NodeMaintenanceSpec {
    */
   readonly haGuestsThatCannotMove?: 'Wait' | 'Shutdown';
   /**
+   * The VMIDs of guests that may go down with their node if they cannot leave it, even if only because the other nodes lack room. A VM that could migrate goes down only if it is named here. An HA guest also needs the HA shutdown policy `conditional` or `freeze`.
+   *
+   * Items: A VMID.
+   */
+  readonly guestsThatMayShutDown?: readonly number[];
+  /**
    * Overrides fields of the policy's `migration`, for this maintenance's migrations only.
    */
   readonly migration?: {
@@ -453,6 +459,25 @@ export interface PreviewStatus {
    */
   readonly guests: readonly PreviewedGuest[];
   /**
+   * The nodes that receive guests at each node's turn, the fullest first.
+   *
+   * Items: A target.
+   */
+  readonly targets?: {
+    /**
+     * The node that the guests leave.
+     */
+    readonly node: string;
+    /**
+     * The target's name.
+     */
+    readonly name: string;
+    /**
+     * How full the target's memory gets, such as `85.0%`.
+     */
+    readonly memory: string;
+  }[];
+  /**
    * What keeps the maintenance from finishing.
    *
    * Items: A blocker.
@@ -466,6 +491,12 @@ export interface PreviewStatus {
      * The guests or nodes, and the cause.
      */
     readonly message: string;
+    /**
+     * The guests to add to `spec.guestsThatMayShutDown`, if that removes it.
+     *
+     * Items: A VMID.
+     */
+    readonly vmids?: readonly number[];
   }[];
   /**
    * Ties that break, and other effects that block nothing.
@@ -507,6 +538,10 @@ export interface PreviewedGuest {
    * Whether it takes a copy of disks, their replicas, or Proxmox HA.
    */
   readonly via?: 'Copy' | 'Replica' | 'HA';
+  /**
+   * Why the guest is shut down instead of moved.
+   */
+  readonly reason?: string;
 }
 /**
  * The current reboot, until the node is usable again.

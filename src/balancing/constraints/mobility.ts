@@ -96,6 +96,27 @@ export function permissionsToMove(
   return { needed: ALL_PERMISSIONS, mobility: withAll };
 }
 
+/**
+ * Returns why a node that may take the guest later does not do so now, if there is such a node.
+ *
+ * @param nodesThatMayBeOff The patterns of the nodes that are not worth waiting for while they are unavailable.
+ */
+export function awaitedTarget(
+  guest: Guest,
+  index: ClusterIndex,
+  nodesThatMayBeOff: readonly string[],
+): string | undefined {
+  const moved = { guest, companions: companionsOf(guest, index) };
+  for (const node of index.nodes) {
+    const { name, availability } = node;
+    if (name === guest.node || isExcludedNode(name, index.settings.exclusions)) continue;
+    if (availability !== 'Online' && matchesAnyGlob(nodesThatMayBeOff, name)) continue;
+    const block = blockOn(node, moved, index, { kind: 'Now', nodesThatMayBeOff });
+    if (block && traitsOfTargetBlock(block).nature === 'Passing') return describeTargetBlock(block, name);
+  }
+  return undefined;
+}
+
 function isKnownToBeBound({ nature, group }: Mobility): boolean {
   return nature === 'Lasting' && group !== 'Unexamined';
 }

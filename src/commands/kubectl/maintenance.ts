@@ -1,11 +1,10 @@
 import type { MaintenanceAction } from '../../api/maintenance-actions.ts';
-import type { SettingRemedy } from '../../api/remedies.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { isLiteralGlob } from '../../lib/text/glob.ts';
 import { PVE_CLUSTERS } from '../../resources/kinds.ts';
 import type { Command, CommandIo, ExitCode } from '../command.ts';
 import { describeOptions, type OptionValues, parseOptions } from '../option-table.ts';
-import { ALL_SETTINGS, SETTINGS } from './maintain/proposal.ts';
+import { ALL_SETTINGS, SETTINGS, type SettingRemedy } from './maintain/proposal.ts';
 import { type MaintenanceOrder, runMaintenance } from './maintain/run-maintenance.ts';
 import { type CommandClient, KUBERNETES_OPTIONS, withKubernetes } from './shared/kubernetes-options.ts';
 import { findNamespace, listObjects } from './shared/objects.ts';
@@ -32,6 +31,7 @@ const REBOOT_OPTIONS = {
   ...MIGRATION_OPTIONS,
   'shut-down-guests': { help: 'accept that guests that cannot move go down with their node' },
   'shut-down-ha-guests': { help: 'accept the same for guests that Proxmox HA manages' },
+  'shut-down-to-fit': { help: 'accept that VMs that could migrate go down if the other nodes lack room' },
   'storage-may-be-off': {
     value: 'NAME',
     many: true,
@@ -131,7 +131,7 @@ function goalOf(values: Values): MaintenanceOrder['goal'] {
 
 function acceptedBy(values: Values): readonly SettingRemedy[] {
   return ALL_SETTINGS.filter((setting) => {
-    const flag = setting === 'CopyLocalDisks' ? 'copy-local-disks' : SETTINGS[setting].consent;
+    const { flag } = SETTINGS[setting];
     return flag !== undefined && values[flag];
   });
 }

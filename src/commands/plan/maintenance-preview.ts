@@ -7,6 +7,7 @@ import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { inheritedSpec, withOwnSettings } from '../../maintenance/drain/inherited-settings.ts';
 import { NO_SHUTDOWN } from '../../maintenance/drain/kubernetes-shutdown.ts';
+import { mayStartGuests } from '../../maintenance/drain/shutdown-consent.ts';
 import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
 import { type PreviewSummary, summarizePreview } from '../../maintenance/preview/summarize-preview.ts';
 import { isAllowedOffline, whyNoNode } from '../../maintenance/state/candidates.ts';
@@ -100,9 +101,7 @@ async function previewManifest(
   const shown = { name, hasWindows: spec.windows.length > 0, summary: summarizePreview(turns) };
   if (rebootsNodes(spec.action)) {
     const { permissions } = await cluster.rebootFacts();
-    const missingPrivileges = permissions
-      ? missingPowerPrivileges(permissions, spec.guestsThatCannotMove === 'Shutdown')
-      : [];
+    const missingPrivileges = permissions ? missingPowerPrivileges(permissions, mayStartGuests(spec)) : [];
     return { ...shown, kind: 'Reboot', missingPrivileges };
   }
   const staying = turns

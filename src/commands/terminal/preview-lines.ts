@@ -23,19 +23,21 @@ export function previewLines({ turns, remedies }: PreviewView, style: Style): re
   ];
 }
 
-function turnLines({ outcomes, isEmpty, notes }: TurnView, style: Style): readonly string[] {
+function turnLines({ outcomes, causes, targets, isEmpty, notes }: TurnView, style: Style): readonly string[] {
   const prefixOf = (label: string, format: Format) =>
     `   ${style(format, label)}${' '.repeat(LABEL_WIDTH - label.length)}`;
   return [
-    ...outcomes.flatMap(({ label, harm, guests }) => guestLines(prefixOf(label, COLOURS[harm]), guests)),
+    ...outcomes.flatMap(({ label, harm, guests }) => listLines(prefixOf(label, COLOURS[harm]), guests)),
+    ...causes.flatMap((cause) => wrapWithPrefix(prefixOf('why down', 'dim'), printable(cause), WIDTH)),
+    ...(targets.length > 0 ? listLines(prefixOf('fills memory', 'dim'), targets) : []),
     ...(isEmpty ? [style('dim', '   no guest has to leave')] : []),
     ...notes.flatMap((note) => wrapWithPrefix(prefixOf('note', 'yellow'), printable(note), WIDTH)),
   ];
 }
 
 /** Wraps a list between its items, so that a VMID stays beside its name. */
-function guestLines(prefix: string, guests: readonly string[]): readonly string[] {
-  const glued = guests.map((guest) => printable(guest, 60).replaceAll(' ', '\u00a0')).join(', ');
+function listLines(prefix: string, items: readonly string[]): readonly string[] {
+  const glued = items.map((item) => printable(item, 80).replaceAll(' ', '\u00a0')).join(', ');
   return wrapWithPrefix(prefix, glued, WIDTH).map((line) => line.replaceAll('\u00a0', ' '));
 }
 

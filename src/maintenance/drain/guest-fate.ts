@@ -1,23 +1,20 @@
-import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Remedy } from '../../api/remedies.ts';
 import {
-  type Horizon,
   type Mobility,
   mobilityOf,
   mobilityWith,
   permissionsToMove,
 } from '../../balancing/constraints/mobility.ts';
-import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
 import { isAboutCapacity } from '../../balancing/model/block.ts';
 import { type Guest, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
-import { ALL_PERMISSIONS, withoutPermissions } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
-import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
 import { lostTarget } from './failed-targets.ts';
+import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
+
+export { mayShutDown };
 
 /** What becomes of a guest that the drain's plan does not move. */
 export type Fate =
@@ -34,26 +31,9 @@ export interface Stay {
   readonly remedies: readonly Remedy[];
 }
 
-export interface FateScope {
-  readonly spec: NodeMaintenanceSpec;
-  readonly haOnReboot: HaOnReboot;
-  readonly index: ClusterIndex;
+export interface FateScope extends ConsentScope {
   /** The nodes that the maintenance's own reboots have made worse. */
   readonly degradedNodes: readonly string[];
-}
-
-/** Whether the spec lets any guest that cannot move go down with its node. */
-export function allowsShutdown({
-  guestsThatCannotMove,
-  haGuestsThatCannotMove,
-}: NodeMaintenanceSpec): boolean {
-  return guestsThatCannotMove === 'Shutdown' || haGuestsThatCannotMove === 'Shutdown';
-}
-
-/** Whether the maintenance may let a guest that cannot move go down with its node. */
-export function mayShutDown({ ha }: Guest, spec: NodeMaintenanceSpec, haOnReboot: HaOnReboot): boolean {
-  if (ha === undefined) return spec.guestsThatCannotMove === 'Shutdown';
-  return spec.haGuestsThatCannotMove === 'Shutdown' && haOnReboot === 'Freeze';
 }
 
 /** @param skipped Why the plan does not move the guest. */
@@ -62,7 +42,7 @@ export function fateOf(
   skipped: Pick<SkippedGuest, 'block' | 'reason'>,
   scope: FateScope,
 ): Fate {
-  const mobility = mobilityOf(guest, scope.index, horizonOf(scope));
+  const mobility = mobilityOf(guest, scope.index, horizonOf(scope.spec));
   const lacksRoom = isAboutCapacity(skipped.block);
   const lacksTarget = lacksRoom || mobility.nature === 'Lasting' || mobility.nature === 'Capacity';
   const lost = lacksTarget ? lostTarget(guest, scope.index, scope.degradedNodes) : undefined;
@@ -77,17 +57,17 @@ export function fateOf(
   });
   const waits: Fate = { kind: 'Stays', stay: stayFor(['Wait'], skipped.reason) };
   const withoutRoom = (): Fate => {
-    const stay = lackOfRoom(guest, lacksRoom ? skipped : mobility);
-    // A guest that only a permission has made movable would be shut down without that permission.
-    if (!movesOnlyByPermission(guest, scope)) return { kind: 'Stays', stay };
-    return bound({ ...stay, remedies: cheapShutdown(guest, scope) ?? stay.remedies });
+    const stay = lackOfRoom(guest, mobility, skipped);
+    const consent = consentToMakeRoom(guest, scope);
+    const remedies = consent === 'NeedsSetting' ? shutdownRemedies(guest, scope) : stay.remedies;
+    return { kind: consent === 'Given' ? 'ShutDown' : 'Stays', stay: { ...stay, remedies } };
   };
   switch (mobility.nature) {
     case 'Free':
       return lacksRoom ? withoutRoom() : waits;
     case 'Passing':
       return lacksRoom
-        ? { kind: 'Stays', stay: { ...lackOfRoom(guest, skipped), remedies: ['Wait'] } }
+        ? { kind: 'Stays', stay: { ...lackOfRoom(guest, mobility, skipped), remedies: ['Wait'] } }
         : waits;
     case 'Capacity':
       return withoutRoom();
@@ -103,27 +83,22 @@ export function fateOf(
   }
 }
 
-function horizonOf({ spec: { nodesThatMayBeOff = [] } }: FateScope): Horizon {
-  return { kind: 'Now', nodesThatMayBeOff };
-}
-
-/** Whether the guest would be bound to its node without the maintenance's permissions and ignored ties. */
-function movesOnlyByPermission(guest: Guest, scope: FateScope): boolean {
-  const settings = { ...withoutPermissions(scope.index.settings, ALL_PERMISSIONS), ignoredTies: [] };
-  return mobilityOf(guest, { ...scope.index, settings }, horizonOf(scope)).nature === 'Lasting';
-}
-
 function stayFor(remedies: readonly Remedy[], phrase: string): Stay {
   return { reason: 'GuestsLeft', phrase, remedies };
 }
 
-function lackOfRoom(guest: Guest, { block, reason }: Pick<Mobility, 'block' | 'reason'>): Stay {
-  // The guests of a private network need room together, so one guest's size would mislead.
-  const size =
-    block === 'NoRoom' && privateNetworksOf(guest, []).length === 0
-      ? ` of ${formatBytes(requiredMemoryBytes(guest))}`
-      : '';
-  return { reason: 'NoRoom', phrase: reason + size, remedies: ['FreeCapacity'] };
+/** Says what the best target lacks for the guest. Undefined unless every target that suits the guest lacks room. */
+export function describeLackOfRoom(guest: Guest, { nature, block, reason }: Mobility): string | undefined {
+  if (nature !== 'Capacity') return undefined;
+  return block === 'NoRoom' ? `${reason} of ${formatBytes(requiredMemoryBytes(guest))}` : reason;
+}
+
+function lackOfRoom(guest: Guest, mobility: Mobility, skipped: Pick<SkippedGuest, 'reason'>): Stay {
+  return {
+    reason: 'NoRoom',
+    phrase: describeLackOfRoom(guest, mobility) ?? skipped.reason,
+    remedies: ['FreeCapacity'],
+  };
 }
 
 function haStay({ reason }: Mobility, remedy: Remedy): Stay {
@@ -136,14 +111,14 @@ function haStay({ reason }: Mobility, remedy: Remedy): Stay {
  */
 function lastingStay(guest: Guest, { reason }: Mobility, scope: FateScope): Stay {
   const { index, spec } = scope;
-  const { needed, mobility } = permissionsToMove(guest, index, horizonOf(scope));
+  const { needed, mobility } = permissionsToMove(guest, index, horizonOf(scope.spec));
   if (needed === undefined || needed.length === 0)
     return stayFor(
       rebootsNodes(spec.action) ? shutdownRemedies(guest, scope) : ['ActOnGuests'],
       mobility.reason,
     );
   const shutdown = needed.includes('CopyLocalDisks') ? cheapShutdown(guest, scope) : undefined;
-  const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope)).reason;
+  const diskReason = () => mobilityWith(['RestartContainers'], guest, index, horizonOf(scope.spec)).reason;
   if (shutdown) return stayFor(shutdown, diskReason());
   // A guest is listed under each of its remedies, so its phrase has to explain both.
   return stayFor(needed, needed.length > 1 ? `${reason}, and ${diskReason()}` : reason);

@@ -33,8 +33,8 @@ import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { ownLockId } from '../state/reboot-lock.ts';
 import { retryCommand } from '../state/retry-command.ts';
-import { allowsShutdown } from './guest-fate.ts';
 import { stalledFirst, toWaitReason } from './kubernetes-shutdown.ts';
+import { allowsShutdown } from './shutdown-consent.ts';
 
 /**
  * Releases what a maintenance holds while it works on a node: the Proxmox cluster's reboot lock, and the

@@ -1,11 +1,16 @@
-import type { NodeMaintenanceSpec, PreviewedGuest } from '../../api/generated/node-maintenance.ts';
+import type {
+  NodeMaintenanceSpec,
+  PreviewedGuest,
+  PreviewStatus,
+} from '../../api/generated/node-maintenance.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { ascending, indexBy, unique } from '../../lib/collections.ts';
+import { ascending, descending, indexBy, unique } from '../../lib/collections.ts';
+import { formatPercent } from '../../lib/percent.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
@@ -44,6 +49,10 @@ export interface NodeTurn {
   /** Every guest that the turn concerns, sorted by VMID. */
   readonly guests: readonly PreviewedGuest[];
   readonly stuck: readonly LeavingGuest[];
+  /** The stuck guests that `guestsThatMayShutDown` would have to add, so that the others fit. */
+  readonly proposed: readonly number[];
+  /** How full the targets get, the fullest first. */
+  readonly targets: NonNullable<PreviewStatus['targets']>;
   readonly obstacles: readonly WaitReason[];
   /** The ties that its migrations break, each with a phrase for the harm. */
   readonly brokenTies: readonly { readonly vmid: number; readonly name: string; readonly harm: string }[];
@@ -135,7 +144,9 @@ async function previewNode(
     ...(back ? movedGuests(node, back) : []),
     ...movedGuests(node, drain),
     ...leftToHa.map((guest) => ({ ...moved(node, guest), via: 'HA' as const })),
-    ...cluster.guests.filter(({ vmid }) => shutDown.includes(vmid)).map((guest) => shutDownWith(node, guest)),
+    ...cluster.guests
+      .filter(({ vmid }) => shutDown.includes(vmid))
+      .map((guest) => shutDownWith(node, guest, decision.shutDownReasons.get(guest.vmid))),
     ...stuck.map(({ vmid, name }) => ({ vmid, name, node, outcome: 'Blocked' as const })),
   ];
   const broken = brokenTies(drain);
@@ -145,6 +156,8 @@ async function previewNode(
     // A guest that returns is listed once.
     guests: [...indexBy(guests, ({ vmid }) => vmid).values()].sort(ascending(({ vmid }) => vmid)),
     stuck,
+    proposed: decision.proposed,
+    targets: filledTargets(node, drain),
     obstacles,
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
@@ -168,6 +181,8 @@ function unreadTurn(node: string, detail: string): NodeTurn {
     migrations: [],
     guests: [],
     stuck: [],
+    proposed: [],
+    targets: [],
     obstacles: [why],
     brokenTies: [],
     returnsHome: true,
@@ -185,8 +200,23 @@ function moved(node: string, { vmid, name, type, status }: Guest): PreviewedGues
   return { vmid, name, node, outcome: type === 'lxc' ? 'Restart' : 'Live' };
 }
 
-function shutDownWith(node: string, { vmid, name, ha }: Guest): PreviewedGuest {
-  return { vmid, name, node, outcome: 'Shutdown', ...(ha && { via: 'HA' }) };
+function shutDownWith(node: string, { vmid, name, ha }: Guest, reason: string | undefined): PreviewedGuest {
+  return {
+    vmid,
+    name,
+    node,
+    outcome: 'Shutdown',
+    ...(ha && { via: 'HA' }),
+    ...(reason !== undefined && { reason }),
+  };
+}
+
+function filledTargets(node: string, { plan }: LivePlan): NodeTurn['targets'] {
+  const names = new Set(plan.migrations.map(({ target }) => target));
+  return plan.nodes
+    .filter(({ name }) => names.has(name))
+    .sort(descending(({ planned }) => planned?.memoryUsedShare ?? 0))
+    .map(({ name, planned }) => ({ node, name, memory: formatPercent(planned?.memoryUsedShare) }));
 }
 
 function disksOf(guest: Guest, index: ClusterIndex): Pick<PreviewedGuest, 'via'> {

@@ -16,7 +16,7 @@ import { whyDefective } from '../state/node-defects.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
 
-/** Keeps `status.preview` current. No decision depends on it, so a failure only leaves the preview unknown. */
+/** Keeps `status.preview` current. A drain only prefers the shutdowns that it announces, so a failure stops nothing. */
 
 /** How long a preview with blockers is kept while the maintenance may work, because a user may be removing them. */
 const BLOCKED_MAX_AGE_MS = 600_000;

@@ -37,11 +37,13 @@ export function summarizePreview(
     const earlier = turns.slice(0, at).flatMap((turn) => turn.notes);
     return [...ties, ...own.filter((note) => !earlier.includes(note))].map((message) => ({ node, message }));
   });
+  const targets = turns.flatMap((turn) => turn.targets);
   return {
     nodes: turns.map(({ node }) => ({ name: node })),
     guests: turns.flatMap(({ guests }) => guests),
     blockers: blockers.toSorted(ascending(({ remedy }) => order.indexOf(remedy))),
     notes,
+    ...(targets.length > 0 && { targets }),
   };
 }
 
@@ -51,9 +53,16 @@ function remedyOf({ reason, stalled, remedies = [] }: WaitReason): Remedy {
 }
 
 function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {
-  const entries = turns.flatMap(({ node, stuck }) =>
+  const entries = turns.flatMap(({ node, stuck, proposed }) =>
     stuck.flatMap(({ vmid, name, why }) =>
-      (why?.remedies ?? ['Wait']).map((remedy) => ({ vmid, name, node, remedy, cause: why?.message ?? '' })),
+      (why?.remedies ?? ['Wait']).map((remedy) => ({
+        vmid,
+        name,
+        node,
+        remedy,
+        cause: why?.message ?? '',
+        isProposed: proposed.includes(vmid),
+      })),
     ),
   );
   return [...Map.groupBy(entries, ({ remedy }) => remedy)].flatMap(([remedy, all]) =>
@@ -61,7 +70,9 @@ function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {
       const byNode = [...Map.groupBy(guests, ({ node }) => node)].map(
         ([node, some]) => `${namesOf(some)} on ${node}`,
       );
-      return { remedy, message: asSentence(`${abbreviateList(byNode, 3, '; ')}: ${cause}`) };
+      const message = asSentence(`${abbreviateList(byNode, 3, '; ')}: ${cause}`);
+      const vmids = guests.filter(({ isProposed }) => isProposed).map(({ vmid }) => vmid);
+      return { remedy, message, ...(vmids.length > 0 && { vmids }) };
     }),
   );
 }
@@ -77,7 +88,7 @@ function namesOf(guests: readonly { readonly vmid: number; readonly name: string
  * Cuts a preview to the size of a status. It keeps a guest of every kind of outcome and a blocker of every
  * remedy, because users give their consent by those.
  */
-export function fitPreview({ nodes, guests, blockers, notes }: PreviewSummary): PreviewSummary {
+export function fitPreview({ nodes, guests, blockers, notes, targets }: PreviewSummary): PreviewSummary {
   const hasDowntime = ({ outcome }: PreviewedGuest) => outcome !== 'Live' && outcome !== 'Offline';
   const kept = firstOf(
     guests,
@@ -92,10 +103,15 @@ export function fitPreview({ nodes, guests, blockers, notes }: PreviewSummary): 
       );
       return { name, ...(all > shown && { omitted: all - shown }) };
     }),
-    guests: kept.map((guest) => ({ ...guest, name: shorten(guest.name, LIMITS['preview.guests[].name']) })),
+    guests: kept.map(({ reason, ...guest }) => ({
+      ...guest,
+      name: shorten(guest.name, LIMITS['preview.guests[].name']),
+      ...(reason !== undefined && { reason: shorten(reason, LIMITS['preview.guests[].reason']) }),
+    })),
     blockers: firstOf(blockers, LIMITS['preview.blockers'], ({ remedy }) => remedy).map(
-      ({ remedy, message }) => ({
+      ({ remedy, message, vmids }) => ({
         remedy,
+        ...(vmids && { vmids: vmids.slice(0, LIMITS['preview.blockers[].vmids']) }),
         message: shortenMessage(message, LIMITS['preview.blockers[].message']),
       }),
     ),
@@ -103,6 +119,7 @@ export function fitPreview({ nodes, guests, blockers, notes }: PreviewSummary): 
       node,
       message: shortenMessage(message, LIMITS['preview.notes[].message']),
     })),
+    ...(targets && { targets: firstOf(targets, LIMITS['preview.targets'], ({ node }) => node) }),
   };
 }
 
@@ -112,7 +129,7 @@ function firstOf<T>(
   count: number,
   kindOf: (item: T) => string,
   isImportant = (_: T) => false,
-): readonly T[] {
+): T[] {
   const firsts = [...Map.groupBy(items, kindOf).values()].flatMap((some) => some.slice(0, 1));
   const kept = new Set(unique([...firsts, ...items.filter(isImportant), ...items]).slice(0, count));
   return items.filter((item) => kept.has(item));

@@ -41,7 +41,7 @@ export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance 
       ...(rebootTime && { rebootTime }),
       ...(state === 'Failed' && reason && message && { reason, message }),
     }));
-  const { clusterRef, action, guestsThatCannotMove, timeouts } = spec;
+  const { clusterRef, action, guestsThatCannotMove, guestsThatMayShutDown, timeouts } = spec;
   return {
     apiVersion,
     kind,
@@ -49,6 +49,7 @@ export function checkpointOf(maintenance: StoredMaintenance): StoredMaintenance 
     spec: {
       ...{ clusterRef, action, timeouts, nodes: names, windows: [], suspend: false },
       ...(guestsThatCannotMove && { guestsThatCannotMove }),
+      ...(guestsThatMayShutDown && { guestsThatMayShutDown }),
     },
     status: { nodes, ...(hold && { hold }), ...(reboot && { reboot }) },
   };

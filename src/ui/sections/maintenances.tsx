@@ -75,7 +75,7 @@ function Preview({ turns, remedies }: PreviewView) {
     <details class="preview" open={isBlocked}>
       <summary>{isBlocked ? 'Preview: it cannot finish yet' : 'Preview of the remaining nodes'}</summary>
       <dl>
-        {turns.map(({ node, outcomes, isEmpty, notes }) => (
+        {turns.map(({ node, outcomes, causes, targets, isEmpty, notes }) => (
           <div key={node}>
             <dt>{node}</dt>
             {outcomes.map(({ label, harm, guests }) => (
@@ -83,6 +83,14 @@ function Preview({ turns, remedies }: PreviewView) {
                 <b class={harm === 'Blocked' ? 'failed' : ''}>{label}:</b> {guests.join(', ')}
               </dd>
             ))}
+            {causes.map((cause) => (
+              <Message as="dd" key={cause} class="quiet" text={cause} />
+            ))}
+            {targets.length > 0 && (
+              <dd>
+                <b>fills memory:</b> {targets.join(', ')}
+              </dd>
+            )}
             {isEmpty && <dd class="quiet">no guest has to leave</dd>}
             {notes.map((note) => (
               <Message as="dd" key={note} class="quiet" text={note} />

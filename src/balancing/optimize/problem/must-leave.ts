@@ -16,8 +16,9 @@ export function countMisplaced(unit: Unit, index: ClusterIndex, settings: Balanc
   return guests.filter((guest) => ruleAgainstGuest(guest, index) !== undefined).length;
 }
 
-/** Names the rule that forbids the unit's current node, if there is one. */
+/** Names the rule that forbids the unit's current node, unless the unit has to leave for a drain anyway. */
 export function ruleAgainst(unit: Unit, index: ClusterIndex): string | undefined {
+  if (leavesForDrain(unit.guest, index)) return undefined;
   return unitGuests(unit)
     .map((guest) => ruleAgainstGuest(guest, index))
     .find((rule) => rule !== undefined);

@@ -4,71 +4,107 @@ import type {
   PreviewStatus,
 } from '../../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
+import { needsPerson } from '../../../api/remedies.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../../balancing/model/permissions.ts';
+import { minBy, unique } from '../../../lib/collections.ts';
 import { countOf } from '../../../lib/text/listing.ts';
 import type { NewSpec } from './session.ts';
 
 /** The fields with which a NodeMaintenance gets past guests that cannot leave. */
 type RemedySettings = Pick<
   NodeMaintenanceSpec,
-  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove'
+  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove' | 'guestsThatMayShutDown'
 >;
+
+/** The remedies that are a setting of the maintenance itself. */
+export type SettingRemedy = MovePermission | 'ShutDownGuests' | 'ShutDownHaGuests' | 'ShutDownToFit';
 
 /** Finds the settings that a cluster needs for a maintenance, and says what they cost. */
 
 interface SettingTraits {
-  /** The setting as it is written in a manifest. */
-  readonly field: string;
-  readonly sets: RemedySettings;
-  /** The flag that accepts its downtime. A setting without one causes none. */
-  readonly consent?: 'restart-containers' | 'shut-down-guests' | 'shut-down-ha-guests';
+  /** The setting as it is written in a manifest. `named` are the VMIDs for `guestsThatMayShutDown`. */
+  field(named: readonly number[]): string;
+  sets(named: readonly number[]): RemedySettings;
+  /** The flag that accepts the setting. Without one, the setting is used whenever it helps. */
+  readonly flag?:
+    | 'restart-containers'
+    | 'copy-local-disks'
+    | 'shut-down-guests'
+    | 'shut-down-ha-guests'
+    | 'shut-down-to-fit';
+  /** Whether the setting causes downtime, which `--yes` does not accept. */
+  readonly needsConsent: boolean;
   readonly noun: string;
   readonly cost: string;
-  affects(guest: PreviewedGuest): boolean;
+  /** What follows for the guests if the setting is not used, as a phrase. */
+  readonly ifUnused: string;
+  affects(guest: PreviewedGuest, named: readonly number[]): boolean;
 }
 
 export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
   RestartContainers: {
     ...settingOf('RestartContainers'),
-    consent: 'restart-containers',
+    flag: 'restart-containers',
+    needsConsent: true,
     noun: 'container',
     cost: 'down for a stop and a start at every move, often under a minute',
+    ifUnused: 'no running container moves',
     affects: ({ outcome }) => outcome === 'Restart',
   },
   UseReplicas: {
     ...settingOf('UseReplicas'),
+    needsConsent: false,
     noun: 'guest',
     cost: 'no downtime for VMs; only the changes since the last replication are sent',
+    ifUnused: 'no guest moves to a replica',
     affects: ({ via }) => via === 'Replica',
   },
   CopyLocalDisks: {
     ...settingOf('CopyLocalDisks'),
+    flag: 'copy-local-disks',
+    needsConsent: false,
     noun: 'guest',
     cost: 'the copy can take hours; VMs keep running, but containers are down meanwhile',
+    ifUnused: 'no disk is copied',
     affects: ({ via }) => via === 'Copy',
   },
   ShutDownGuests: {
-    field: 'guestsThatCannotMove: Shutdown',
-    sets: { guestsThatCannotMove: 'Shutdown' },
-    consent: 'shut-down-guests',
+    field: () => 'guestsThatCannotMove: Shutdown',
+    sets: () => ({ guestsThatCannotMove: 'Shutdown' }),
+    flag: 'shut-down-guests',
+    needsConsent: true,
     noun: 'guest',
     cost: 'down while the node reboots, and 5 minutes longer without onboot',
-    affects: ({ outcome, via }) => outcome === 'Shutdown' && via !== 'HA',
+    ifUnused: 'no guest without HA is bound to its node',
+    affects: ({ vmid, outcome, via }, named) =>
+      outcome === 'Shutdown' && via !== 'HA' && !named.includes(vmid),
   },
   ShutDownHaGuests: {
-    field: 'haGuestsThatCannotMove: Shutdown',
-    sets: { haGuestsThatCannotMove: 'Shutdown' },
-    consent: 'shut-down-ha-guests',
+    field: () => 'haGuestsThatCannotMove: Shutdown',
+    sets: () => ({ haGuestsThatCannotMove: 'Shutdown' }),
+    flag: 'shut-down-ha-guests',
+    needsConsent: true,
     noun: 'HA guest',
     cost: 'down while the node reboots, until HA starts them again; HA kills any that takes over 60 seconds to shut down',
-    affects: ({ outcome, via }) => outcome === 'Shutdown' && via === 'HA',
+    ifUnused: 'no HA guest is bound to its node',
+    affects: ({ vmid, outcome, via }, named) =>
+      outcome === 'Shutdown' && via === 'HA' && !named.includes(vmid),
+  },
+  ShutDownToFit: {
+    field: (named) => `guestsThatMayShutDown: [${named.join(', ')}]`,
+    sets: (named) => (named.length > 0 ? { guestsThatMayShutDown: named } : {}),
+    flag: 'shut-down-to-fit',
+    needsConsent: true,
+    noun: 'guest',
+    cost: 'could migrate if the other nodes had room; down while the node reboots, and 5 minutes longer without onboot or HA',
+    ifUnused: 'no VM has to go down for lack of room',
+    affects: ({ vmid, outcome }, named) => outcome === 'Shutdown' && named.includes(vmid),
   },
 };
 
 function settingOf(permission: MovePermission): Pick<SettingTraits, 'field' | 'sets'> {
   const { field, granted } = PERMISSIONS[permission];
-  return { field, sets: { migration: granted } };
+  return { field: () => field, sets: () => ({ migration: granted }) };
 }
 
 function isSettingRemedy(remedy: string): remedy is SettingRemedy {
@@ -83,6 +119,8 @@ export interface MaintenanceProposal {
   readonly settings: RemedySettings;
   /** The settings that the preview relies on, including inherited ones. */
   readonly used: readonly SettingRemedy[];
+  /** The guests that may go down for lack of room, by VMID. */
+  readonly named: readonly number[];
 }
 
 interface Wish {
@@ -95,67 +133,90 @@ interface Wish {
 
 type Previewer = (spec: NewSpec) => Promise<PreviewStatus>;
 
-/** Settings, and the preview that they give. */
-interface Trial {
+interface Selection {
   readonly chosen: readonly SettingRemedy[];
+  /** The VMIDs for `guestsThatMayShutDown`, in ascending order. */
+  readonly named: readonly number[];
+}
+
+/** Settings, and the preview that they give. */
+interface Trial extends Selection {
   readonly preview: PreviewStatus;
 }
 
 /**
- * Finds the fewest settings with which a preview has no blocker that a setting removes. A setting that affects
- * no guest may still be needed, so it is dropped only if another preview does without it.
+ * Finds the fewest settings with which a preview has no blocker that a setting removes. It begins with the moves that
+ * flags permit, so that no guest goes down which could move. A setting that affects no guest may still be needed, so
+ * it is dropped only if another preview does without it.
  */
 export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
-  const copies = wish.accepted.filter((setting) => setting === 'CopyLocalDisks');
-  const first = await addMissing(copies, wish, previewOf);
-  const needed = first.chosen.filter((setting) => usedBy(first.preview).includes(setting));
-  if (needed.length === first.chosen.length || first.preview.blockers.some(needsPerson))
-    return proposalOf({ ...first, chosen: needed }, wish);
+  const first = await addMissing({ chosen: wish.accepted.filter(isPermission), named: [] }, wish, previewOf);
+  const { chosen, named, preview } = first;
+  const needed: Selection = {
+    chosen: chosen.filter((setting) => usedBy(first).includes(setting)),
+    named: named.filter((vmid) =>
+      preview.guests.some((guest) => SETTINGS.ShutDownToFit.affects(guest, [vmid])),
+    ),
+  };
+  const isAllNeeded = needed.chosen.length === chosen.length && needed.named.length === named.length;
+  if (isAllNeeded || preview.blockers.some(needsPerson)) return proposalOf({ ...needed, preview }, wish);
   const second = await addMissing(needed, wish, previewOf);
   return proposalOf(second.preview.blockers.some(needsPerson) ? first : second, wish);
 }
 
 /** Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing. */
-async function addMissing(
-  chosen: readonly SettingRemedy[],
-  wish: Wish,
-  previewOf: Previewer,
-): Promise<Trial> {
-  const preview = await previewOf({ ...wish.spec, ...settingsOf(chosen) });
+async function addMissing({ chosen, named }: Selection, wish: Wish, previewOf: Previewer): Promise<Trial> {
+  const preview = await previewOf({ ...wish.spec, ...settingsOf({ chosen, named }) });
+  const trial = { chosen, named, preview };
   const missing = preview.blockers.flatMap(
-    ({ remedy }) => optionsFor(remedy, wish, preview).find((each) => !chosen.includes(each)) ?? [],
+    (blocker) => optionsFor(blocker, wish, trial).find((each) => !chosen.includes(each)) ?? [],
   );
-  if (missing.length === 0) return { chosen, preview };
-  return await addMissing([...new Set([...chosen, ...missing])], wish, previewOf);
+  if (missing.length > 0)
+    return await addMissing({ chosen: unique([...chosen, ...missing]), named }, wish, previewOf);
+  // A node that has rebooted has room for the guests of the next. So guests are named last, and for one node at a time.
+  const fewest = minBy(
+    preview.blockers
+      .map(({ vmids = [] }) => vmids.filter((vmid) => !named.includes(vmid)))
+      .filter(({ length }) => length > 0),
+    ({ length }) => length,
+  );
+  if (fewest === undefined) return trial;
+  const more = [...named, ...fewest].sort((one, other) => one - other);
+  return await addMissing({ chosen: unique([...chosen, 'ShutDownToFit']), named: more }, wish, previewOf);
 }
 
 /** Returns the settings that may remove a blocker, the preferred one first. */
 function optionsFor(
-  remedy: string,
+  { remedy, vmids }: PreviewStatus['blockers'][number],
   { spec, accepted }: Wish,
-  preview: PreviewStatus,
+  trial: Trial,
 ): readonly SettingRemedy[] {
   if (remedy === 'RestartContainers' && !accepted.includes(remedy) && accepted.includes('ShutDownGuests'))
     return ['ShutDownGuests', remedy];
   if (isSettingRemedy(remedy)) return [remedy];
   if (remedy === 'LetHaMigrate') return accepted.filter((setting) => setting === 'ShutDownHaGuests');
   // Guests that need a permission to move can be shut down instead, which leaves their room to the others.
-  const movers = usedBy(preview).filter(isPermission);
-  return remedy === 'FreeCapacity' && rebootsNodes(spec.action) && movers.length > 0
+  const movers = usedBy(trial).filter(isPermission);
+  return remedy === 'FreeCapacity' && vmids === undefined && rebootsNodes(spec.action) && movers.length > 0
     ? ['ShutDownGuests']
     : [];
 }
 
-function proposalOf({ preview, chosen }: Trial, { accepted, mayInheritRestarts }: Wish): MaintenanceProposal {
-  const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(preview).includes(each));
+function proposalOf(trial: Trial, { accepted, mayInheritRestarts }: Wish): MaintenanceProposal {
+  const { preview, chosen, named } = trial;
+  const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(trial).includes(each));
   // It is not known yet what a busy guest will need, so it gets what the flags accept.
-  const settings = settingsOf(hasBlockedGuests(preview) ? [...chosen, ...accepted] : chosen);
+  const settings = settingsOf({
+    chosen: hasBlockedGuests(preview) ? [...chosen, ...accepted] : chosen,
+    named,
+  });
   if (!mayInheritRestarts || [...used, ...accepted].includes('RestartContainers'))
-    return { preview, used, settings };
+    return { preview, used, named, settings };
   // Nobody has accepted the restart of a container that is busy now, or arrives later.
   return {
     preview,
     used,
+    named,
     settings: { ...settings, migration: { ...settings.migration, containers: 'Never' } },
   };
 }
@@ -164,13 +225,15 @@ export function hasBlockedGuests({ guests }: PreviewStatus): boolean {
   return guests.some(({ outcome }) => outcome === 'Blocked');
 }
 
-function usedBy({ guests }: PreviewStatus): readonly SettingRemedy[] {
-  return ALL_SETTINGS.filter((setting) => guests.some(SETTINGS[setting].affects));
+function usedBy({ preview, named }: Trial): readonly SettingRemedy[] {
+  return ALL_SETTINGS.filter((setting) =>
+    preview.guests.some((guest) => SETTINGS[setting].affects(guest, named)),
+  );
 }
 
-function settingsOf(remedies: readonly SettingRemedy[]): RemedySettings {
-  const parts: readonly RemedySettings[] = ALL_SETTINGS.filter((each) => remedies.includes(each)).map(
-    (each) => SETTINGS[each].sets,
+function settingsOf({ chosen, named }: Selection): RemedySettings {
+  const parts = ALL_SETTINGS.filter((each) => chosen.includes(each)).map((each) =>
+    SETTINGS[each].sets(named),
   );
   const migrations = parts.flatMap(({ migration }) => migration ?? []);
   return Object.assign(
@@ -181,9 +244,24 @@ function settingsOf(remedies: readonly SettingRemedy[]): RemedySettings {
 }
 
 /** Says how many guests a setting affects, and how. */
-export function describeCost(setting: SettingRemedy, { guests, nodes }: PreviewStatus): string {
+export function describeCost(
+  setting: SettingRemedy,
+  { preview: { guests, nodes }, named }: MaintenanceProposal,
+): string {
   const { affects, noun, cost } = SETTINGS[setting];
-  const { size } = new Set(guests.filter(affects).map(({ vmid }) => vmid));
+  const { size } = new Set(guests.filter((guest) => affects(guest, named)).map(({ vmid }) => vmid));
   if (size === 0) return cost;
   return `${nodes.some(({ omitted }) => omitted) ? 'at least ' : ''}${countOf(size, noun)}: ${cost}`;
+}
+
+/** Says which flags the maintenance does without, and why. */
+export function describeUnusedFlags(
+  { preview, used }: MaintenanceProposal,
+  accepted: readonly SettingRemedy[],
+): readonly string[] {
+  // While guests are blocked, the maintenance keeps every setting that a flag can turn on by itself.
+  const dropped = accepted.filter(
+    (each) => !used.includes(each) && (each === 'ShutDownToFit' || !hasBlockedGuests(preview)),
+  );
+  return dropped.map((each) => `--${SETTINGS[each].flag} is not used, because ${SETTINGS[each].ifUnused}.`);
 }

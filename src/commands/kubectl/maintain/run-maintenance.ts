@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { findCondition } from '../../../api/condition-updates.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import { needsPerson, type SettingRemedy } from '../../../api/remedies.ts';
+import { needsPerson } from '../../../api/remedies.ts';
 import { isDraft } from '../../../api/suspension.ts';
 import { orAborted } from '../../../lib/abort.ts';
 import { usageError } from '../../../lib/errors.ts';
@@ -26,7 +26,15 @@ import { listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
 import { awaitFreshStatus } from './fresh-status.ts';
-import { describeCost, hasBlockedGuests, type MaintenanceProposal, propose, SETTINGS } from './proposal.ts';
+import {
+  describeCost,
+  describeUnusedFlags,
+  hasBlockedGuests,
+  type MaintenanceProposal,
+  propose,
+  SETTINGS,
+  type SettingRemedy,
+} from './proposal.ts';
 import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
 
 export interface MaintenanceOrder {
@@ -80,7 +88,7 @@ export async function runMaintenance(
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
-    noteLines(alternatives(proposal, order)),
+    noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, order)]),
     isBlocked ? noteLines([BLOCKED]) : [],
   ]);
   const name = nameOf(spec, preview.time);
@@ -148,14 +156,15 @@ function nameOf({ action, nodes, clusterRef }: NewSpec, time: string): string {
   return `${action}-${clusterRef.name.slice(0, 100)}-${suffix}`.toLowerCase();
 }
 
-function settingLines({ used, preview }: MaintenanceProposal, style: Style): readonly string[] {
+function settingLines(proposal: MaintenanceProposal, style: Style): readonly string[] {
+  const { used, named, preview } = proposal;
   if (used.length === 0)
     return preview.blockers.length > 0 ? [] : ['No guest goes down, and no setting is needed.'];
   return [
     style('bold', 'It uses these settings, for this maintenance only:'),
     ...used.flatMap((setting) => [
-      `  ${SETTINGS[setting].field}`,
-      ...wrapText(describeCost(setting, preview), 79, '      '),
+      `  ${SETTINGS[setting].field(named)}`,
+      ...wrapText(describeCost(setting, proposal), 79, '      '),
     ]),
   ];
 }
@@ -194,11 +203,10 @@ async function obtainConsent(
   { accepted, asks }: MaintenanceOrder,
 ): Promise<void> {
   const flags = used
-    .filter((setting) => !accepted.includes(setting))
-    .flatMap((setting) => SETTINGS[setting].consent ?? [])
-    .map((flag) => `--${flag}`);
+    .filter((setting) => SETTINGS[setting].needsConsent && !accepted.includes(setting))
+    .map((setting) => `--${SETTINGS[setting].flag}`);
   if (asks) {
-    const hasDowntime = used.some((setting) => SETTINGS[setting].consent !== undefined);
+    const hasDowntime = used.some((setting) => SETTINGS[setting].needsConsent);
     const unattended = `nothing was started: without a terminal, add ${['--yes', ...flags].join(' ')}.`;
     await orAborted(
       confirm(io, hasDowntime ? 'Accept this downtime, and start?' : 'Start?', unattended),

@@ -1,0 +1,234 @@
+import { ascending, descending, sumBy, unique } from '../lib/collections.ts';
+import { privateNetworksOf } from './constraints/node-ties.ts';
+import { withUrgentMemory } from './load/average-load.ts';
+import type { Cluster, Guest } from './model/cluster.ts';
+import type { BalanceSettings } from './model/plan.ts';
+import { buildProblem, type Problem, resourceIndex, slotOf } from './optimize/problem/problem.ts';
+import { at } from './optimize/problem/typed-arrays.ts';
+import { formUnits, unitGuests } from './optimize/problem/unit.ts';
+import { countRules, keepsApart, moveGuests } from './optimize/state/counted-rules.ts';
+import { indexCluster } from './rules/cluster-index.ts';
+
+/**
+ * The room that the other nodes have for the guests of a drained node. It uses the planner's numbers and
+ * constraints, but moves no other guest and ignores balance, so that many sets of guests can be tried cheaply.
+ * Units and nodes are identified by their indexes in `Room.problem`.
+ */
+export interface Room {
+  readonly problem: Problem;
+  /** All units, the largest first. */
+  readonly units: readonly number[];
+  /** The nodes to which each unit may go if they have room. */
+  readonly targets: readonly (readonly number[])[];
+  /** For each unit, the units that share a private network with it. They have to go to the same node. */
+  readonly neighbours: readonly (readonly number[])[];
+  /** The first limit is about memory. */
+  readonly limits: readonly RoomLimit[];
+}
+
+/** What can run out on a target. */
+export type Scarcity =
+  | { readonly kind: 'MemoryBelowThreshold' | 'FreeMemory' }
+  | { readonly kind: 'Storage'; readonly name: string };
+
+/** All amounts are in bytes. */
+interface RoomLimit {
+  readonly scarcity: Scarcity;
+  /** What each node has left. It is 0 for a node to which no unit may go. */
+  readonly left: Float64Array;
+  /** What a target must have left before each unit arrives. */
+  readonly needed: Float64Array;
+  /** What each unit then uses. */
+  readonly taken: Float64Array;
+}
+
+export interface Shortfall {
+  readonly scarcity: Scarcity;
+  readonly bytes: number;
+  /** Whether more may be needed, because the room is divided among several nodes. */
+  readonly isLowerBound: boolean;
+}
+
+/** The target of each unit that moves. */
+export type Packing = ReadonlyMap<number, number>;
+
+/** Counts how often a target is checked, so that a search ends after the same work on every machine. */
+export interface Effort {
+  checks: number;
+}
+
+/** How many targets one packing may check beyond its first try. With two targets, that settles about ten guests. */
+const BACKTRACKING_CHECKS = 4_000;
+
+/**
+ * @param accounted The cluster as `accountMemory` returns it.
+ * @param guests The guests that could leave the drained node if there were room.
+ */
+export function measureRoom(accounted: Cluster, settings: BalanceSettings, guests: readonly Guest[]): Room {
+  const cluster = withUrgentMemory(accounted, settings);
+  const index = indexCluster(cluster, settings);
+  const movable = guests.flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  const problem = buildProblem(cluster, formUnits(movable, index), index, settings);
+  const targets = problem.units.map((_, unit) =>
+    [...problem.nodes.keys()].filter((node) => problem.allowedTargets.allows(unit, node)),
+  );
+  const networks = problem.units.map((unit) =>
+    unitGuests(unit).flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)),
+  );
+  const neighbours = networks.map((own) =>
+    own.length === 0
+      ? []
+      : networks.flatMap((theirs, other) => (theirs.some((name) => own.includes(name)) ? other : [])),
+  );
+  const limits = limitsOf(problem, settings, new Set(targets.flat()));
+  const units = [...problem.units.keys()].sort(descending((unit) => at(problem.memoryBudget.demand, unit)));
+  return { problem, units, targets, neighbours, limits };
+}
+
+function limitsOf(
+  problem: Problem,
+  { placement }: BalanceSettings,
+  open: ReadonlySet<number>,
+): readonly RoomLimit[] {
+  const { nodes, units, memoryBudget, copiedDisks, threshold, used, demand } = problem;
+  const byNode = (leftOn: (node: number) => number) =>
+    Float64Array.from(nodes, (_, node) => (open.has(node) ? Math.max(0, leftOn(node)) : 0));
+  const limit = (scarcity: Scarcity, leftOn: (node: number) => number, sizeOf: (unit: number) => number) => {
+    const sizes = Float64Array.from(units, (_, unit) => sizeOf(unit));
+    return { scarcity, left: byNode(leftOn), needed: sizes, taken: sizes };
+  };
+  const memory = resourceIndex(problem, 'memory');
+  const belowThreshold = limit(
+    { kind: 'MemoryBelowThreshold' },
+    (node) => at(threshold, slotOf(problem, node, memory)) - at(used, slotOf(problem, node, memory)),
+    (unit) => at(demand, slotOf(problem, unit, memory)),
+  );
+  const free: RoomLimit = {
+    scarcity: { kind: 'FreeMemory' },
+    left: byNode((node) => at(memoryBudget.free, node)),
+    needed: memoryBudget.demand,
+    taken: memoryBudget.taken,
+  };
+  const storages = unique([...copiedDisks.bytes.values()].flatMap((copied) => [...copied.keys()])).map(
+    (name) =>
+      limit(
+        { kind: 'Storage', name },
+        (node) => copiedDisks.availableBytes(name, node),
+        (unit) => copiedDisks.bytes.get(unit)?.get(name) ?? 0,
+      ),
+  );
+  const hasThreshold =
+    placement.waitsForCapacity && [...open].every((node) => Number.isFinite(at(belowThreshold.left, node)));
+  return [...(hasThreshold ? [belowThreshold] : []), free, ...storages];
+}
+
+export function guestsIn({ problem }: Room, units: readonly number[]): readonly Guest[] {
+  return units.flatMap((unit) => problem.units[unit] ?? []).flatMap(unitGuests);
+}
+
+/** Returns for each limit how much more the units take than all targets together have left. It may be negative. */
+export function excessBytes({ limits }: Room, units: readonly number[]): readonly number[] {
+  return limits.map(
+    ({ left, taken }) => sumBy(units, (unit) => at(taken, unit)) - sumBy(left, (bytes) => bytes),
+  );
+}
+
+/** Whether rules keep this unit apart from others that leave, and no amount of room would let all units move. */
+export function findRuleConflicts(room: Room): (unit: number) => boolean {
+  const isRuled = (unit: number) => (room.problem.rules.separations.ofUnit[unit]?.length ?? 0) > 0;
+  const ruled = room.units.filter((unit) => isRuled(unit) && (room.targets[unit]?.length ?? 0) > 0);
+  const hasConflict = pack({ ...room, limits: [] }, ruled, { checks: 0 }) === undefined;
+  return (unit) => hasConflict && isRuled(unit);
+}
+
+/**
+ * Finds targets for all the units, or returns undefined. It takes them in the given order to the fullest node with
+ * room, and backtracks for a limited time.
+ */
+export function pack(room: Room, units: readonly number[], effort: Effort): Packing | undefined {
+  effort.checks += units.length;
+  if (excessBytes(room, units).some((bytes) => bytes > 0)) return undefined;
+  const { problem, targets, neighbours } = room;
+  const limits = room.limits.map((limit) => ({ ...limit, left: limit.left.slice() }));
+  const separations = countRules(problem.rules.separations, problem.origin);
+  const packing = new Map<number, number>();
+  const lastCheck = effort.checks + units.length * problem.nodes.length + BACKTRACKING_CHECKS;
+  const memoryLeft = (node: number) => limits[0]?.left[node] ?? 0;
+  const mayGo = (unit: number, node: number) =>
+    limits.every(({ left, needed }) => at(needed, unit) <= at(left, node)) &&
+    (neighbours[unit] ?? []).every((other) => (packing.get(other) ?? node) === node) &&
+    keepsApart(separations, unit, at(problem.origin, unit), node);
+  const use = (unit: number, node: number, sign: 1 | -1) => {
+    for (const { left, taken } of limits) left[node] = at(left, node) - sign * at(taken, unit);
+  };
+
+  function packFrom(position: number): boolean {
+    const unit = units[position];
+    if (unit === undefined) return true;
+    const source = at(problem.origin, unit);
+    effort.checks += problem.nodes.length;
+    const possible = (targets[unit] ?? []).filter((node) => mayGo(unit, node)).sort(ascending(memoryLeft));
+    for (const node of possible) {
+      if (effort.checks > lastCheck) return false;
+      use(unit, node, 1);
+      moveGuests(separations, unit, source, node);
+      packing.set(unit, node);
+      if (packFrom(position + 1)) return true;
+      packing.delete(unit);
+      moveGuests(separations, unit, node, source);
+      use(unit, node, -1);
+    }
+    return false;
+  }
+
+  return packFrom(0) ? packing : undefined;
+}
+
+/**
+ * Says what the targets lack for all units. If the units are too large in sum, or some fit nowhere even alone, that
+ * is a lower bound. Otherwise the room is in too small pieces, and it is what the units outside the packing lack on
+ * their best targets.
+ */
+export function shortfallsOf(room: Room, packing: Packing): readonly Shortfall[] {
+  const inSum = excessBytes(room, room.units);
+  const bounds = room.limits.map(({ left, needed }, position) => {
+    const alone = room.units.map((unit) => {
+      const lefts = (room.targets[unit] ?? []).map((node) => at(left, node));
+      return lefts.length === 0 ? 0 : at(needed, unit) - Math.max(...lefts);
+    });
+    return Math.max(
+      inSum[position] ?? 0,
+      sumBy(alone, (bytes) => Math.max(0, bytes)),
+    );
+  });
+  const isLowerBound = bounds.some((bytes) => bytes > 0);
+  const lacking = isLowerBound ? bounds : excessBeside(room, packing);
+  const all = room.limits
+    .map(({ scarcity }, position) => ({ scarcity, bytes: lacking[position] ?? 0, isLowerBound }))
+    .filter(({ bytes }) => bytes > 0)
+    .sort(descending(({ bytes }) => bytes));
+  const memory = all.filter(({ scarcity }) => scarcity.kind !== 'Storage').slice(0, 1);
+  return [...memory, ...all.filter(({ scarcity }) => scarcity.kind === 'Storage')];
+}
+
+function excessBeside({ units, targets, neighbours, ...room }: Room, packing: Packing): readonly number[] {
+  const limits = room.limits.map((limit) => ({ ...limit, left: limit.left.slice(), excess: 0 }));
+  const placed = new Map(packing);
+  const use = (unit: number, node: number) => {
+    for (const limit of limits) {
+      limit.excess += Math.max(0, at(limit.needed, unit) - at(limit.left, node));
+      limit.left[node] = Math.max(0, at(limit.left, node) - at(limit.taken, unit));
+    }
+    placed.set(unit, node);
+  };
+  for (const [unit, node] of packing) use(unit, node);
+  for (const unit of units.filter((each) => !packing.has(each))) {
+    const lackOn = (node: number) =>
+      sumBy(limits, ({ left, needed }) => Math.max(0, at(needed, unit) - at(left, node)));
+    const [best] = (targets[unit] ?? [])
+      .filter((node) => (neighbours[unit] ?? []).every((other) => (placed.get(other) ?? node) === node))
+      .sort(ascending(lackOn));
+    if (best !== undefined) use(unit, best);
+  }
+  return limits.map(({ excess }) => excess);
+}

@@ -1,0 +1,207 @@
+import { guestBlock } from '../../balancing/constraints/guest-block.ts';
+import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
+import { describeGuestBlock, traitsOfGuestBlock } from '../../balancing/model/block.ts';
+import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
+import type { PlacementRule } from '../../balancing/model/placement.ts';
+import { targetsOf } from '../../balancing/model/plan.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { partition } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
+import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
+import { allowsShutdown } from './shutdown-consent.ts';
+
+/** Plans a drain that leaves as few guests behind as it can (docs/development/decisions/least-downtime.md). */
+
+export interface PlanSource {
+  plan(settings: PlanSettings): Promise<LivePlan>;
+  examine(guest: Guest): Promise<GuestExamination>;
+}
+
+export interface PlannedGuests extends NodeGuests {
+  readonly drain: LivePlan;
+  /** The guests that `guestsThatMayShutDown` would have to add, so that the others fit. */
+  readonly proposed: readonly number[];
+}
+
+/** A plan, and the guests that it was told to leave behind. */
+interface Attempt extends NodeGuests {
+  readonly drain: LivePlan;
+  /** The plan's cluster, with every guest examined whose fate depends on that. */
+  readonly cluster: Cluster;
+  readonly staying: readonly Guest[];
+}
+
+type Attempter = (staying: readonly Guest[]) => Promise<Attempt>;
+
+/**
+ * Takes one plan if all guests fit, and usually two if not.
+ *
+ * @param spared The guests that Kubernetes does not let go down.
+ */
+export async function planGuests(
+  question: RoomQuestion,
+  source: PlanSource,
+  spared: readonly number[],
+): Promise<PlannedGuests> {
+  const attempt: Attempter = (staying) =>
+    planWith(question, source, leavingInPlace(question.settings, staying), staying);
+  const whole = await attempt([]);
+  const fits = hasRoomForRest(whole);
+  // A busy guest is in no plan, and must still find room after the others have left.
+  const mayNeedRoomLater =
+    allowsShutdown(question.spec) && whole.leaving.some(({ why }) => why !== undefined);
+  if (fits && !mayNeedRoomLater) return { ...whole, proposed: [] };
+  const shortage = assessRoom(question, whole.cluster, spared);
+  if (fits && (shortage.staying.length === 0 || !shortage.isAllowed)) return { ...whole, proposed: [] };
+  const loose = shortage.staying.length === 0 ? whole : await attempt(shortage.staying);
+  // The planner also weighs CPU and ties, so it may miss the only way in which the guests fit.
+  const packed = hasRoomForRest(loose)
+    ? loose
+    : await planWith(
+        question,
+        source,
+        packedSettings(question.settings, shortage, whole.cluster),
+        shortage.staying,
+      );
+  const chosen = hasRoomForRest(packed) ? packed : loose;
+  const fewer = await smallestAlternative(alternativesTo(chosen, shortage, question), attempt);
+  return explained(fewer ?? chosen, shortage, question);
+}
+
+/** Whether no guest lacks room, apart from those that the plan was told to leave behind. */
+function hasRoomForRest({ leaving, bound, staying }: Attempt): boolean {
+  const all = [...leaving, ...bound.map(({ guest, why }) => ({ vmid: guest.vmid, why }))];
+  return all.every(({ vmid, why }) => !lacksRoom(why) || staying.some((guest) => guest.vmid === vmid));
+}
+
+function lacksRoom(why: WaitReason | undefined): boolean {
+  return why?.reason === 'NoRoom';
+}
+
+/** Returns the sets of guests that would be better to shut down, if the planner finds room for the rest. */
+function alternativesTo(
+  chosen: Attempt,
+  { alternatives, staying, isAllowed }: RoomShortage,
+  { announced = [] }: RoomQuestion,
+): RoomShortage['alternatives'] {
+  if (!isAllowed || !hasRoomForRest(chosen)) return alternatives;
+  if (staying.every(({ vmid }) => announced.includes(vmid))) return [];
+  return alternatives.filter(({ length }) => length < staying.length);
+}
+
+/** Bisects ever larger sets for the first that works. It takes one plan to find that none does. */
+async function smallestAlternative(
+  sets: RoomShortage['alternatives'],
+  attempt: Attempter,
+): Promise<Attempt | undefined> {
+  let best: Attempt | undefined;
+  let [failing, working] = [-1, sets.length];
+  while (working - failing > 1) {
+    const position = best ? Math.floor((failing + working) / 2) : sets.length - 1;
+    const tried = await attempt(sets[position] ?? []);
+    if (hasRoomForRest(tried)) [best, working] = [tried, position];
+    else failing = position;
+  }
+  return best;
+}
+
+/** Gives the guests that stay for lack of room their common reason. None goes down while more room may come. */
+function explained(attempt: Attempt, shortage: RoomShortage, question: DrainQuestion): PlannedGuests {
+  const { staying, leaving } = attempt;
+  const isChosen = (vmid: number, why: WaitReason | undefined) =>
+    lacksRoom(why) && staying.some((guest) => guest.vmid === vmid);
+  const waits = shortage.awaited !== undefined;
+  const [forRoom, others] = partition(attempt.bound, ({ guest, why }) => isChosen(guest.vmid, why));
+  const [short, rest] = partition(
+    leaving,
+    ({ vmid, why }) => isChosen(vmid, why) && (waits || why?.stalled === true),
+  );
+  const stuck = staying.filter(
+    ({ vmid }) =>
+      short.some((each) => each.vmid === vmid) || (waits && forRoom.some(({ guest }) => guest.vmid === vmid)),
+  );
+  const { why, proposed } = shortageReason(shortage, stuck, question);
+  const down = forRoom.map((each) => ({ ...each, why: { ...each.why, message: shortage.lack } }));
+  return {
+    ...attempt,
+    leaving: [...rest, ...stuck.map(({ vmid, name }) => ({ vmid, name, why }))],
+    bound: waits ? others : [...others, ...down],
+    proposed,
+  };
+}
+
+/** Plans with `planned`, which are the question's settings narrowed so that `staying` do not move. */
+async function planWith(
+  question: DrainQuestion,
+  source: PlanSource,
+  planned: PlanSettings,
+  staying: readonly Guest[],
+): Promise<Attempt> {
+  const drain = await source.plan(planned);
+  const cluster = await withExamined(question, drain, source);
+  const index = indexCluster(cluster, question.settings);
+  // The planner only knows that these guests are to stay. A busy one has a reason of its own to wait.
+  const reasons = staying.map((guest) => {
+    const block = guestBlock(guest, index);
+    return block && block.kind !== 'KubernetesNode'
+      ? skippedGuest(guest, block.kind, describeGuestBlock(block))
+      : skippedGuest(guest, 'NoRoom', 'it does not fit beside the other guests');
+  });
+  const skipped = drain.plan.skipped.map((each) => reasons.find(({ vmid }) => vmid === each.vmid) ?? each);
+  return { drain, cluster, staying, ...sortGuests(question, cluster, { ...drain.plan, skipped }) };
+}
+
+function leavingInPlace(settings: PlanSettings, guests: readonly Guest[]): PlanSettings {
+  const vmids = [...settings.exclusions.vmids, ...guests.map(({ vmid }) => vmid)];
+  return { ...settings, exclusions: { ...settings.exclusions, vmids } };
+}
+
+/** Returns settings under which the only plan is the packing: its guests are pinned, and no other guest moves. */
+function packedSettings(
+  settings: PlanSettings,
+  { targets }: RoomShortage,
+  { guests }: Cluster,
+): PlanSettings {
+  const pins = [...Map.groupBy(targets.keys(), (vmid) => targets.get(vmid) ?? '')].map(
+    ([node, vmids]): PlacementRule => ({
+      name: `fits-on-${node}`,
+      type: 'Pin',
+      guests: { vmids, tags: [], pools: [] },
+      nodes: [node],
+      enforcement: 'Required',
+    }),
+  );
+  const placement = { ...settings.placement, rules: [...settings.placement.rules, ...pins] };
+  return leavingInPlace(
+    { ...settings, placement },
+    guests.filter(({ vmid }) => !targets.has(vmid)),
+  );
+}
+
+/** Examines the guests that stay, because the planner may have given up on them without doing so. */
+async function withExamined(
+  question: DrainQuestion,
+  { cluster, plan }: LivePlan,
+  { examine }: PlanSource,
+): Promise<Cluster> {
+  const { settings } = question;
+  const targets = targetsOf(plan.migrations);
+  const unexamined = guestsOn(question, cluster).filter(
+    ({ vmid, examination }) => !targets.has(vmid) && examination === undefined,
+  );
+  if (unexamined.length === 0) return cluster;
+  const index = indexCluster(cluster, settings);
+  const needed = unexamined.filter(({ kubernetesNode: _, ...guest }) => {
+    const block = guestBlock(guest, index);
+    return block === undefined || !['Passing', 'Excluded'].includes(traitsOfGuestBlock(block).nature);
+  });
+  // Examine the guests concurrently. Doing it sequentially would exceed the reconcile timeout.
+  const examinations = await Promise.all(
+    needed.map(async (guest) => [guest.vmid, await examine(guest)] as const),
+  );
+  return withExaminations(cluster, new Map(examinations));
+}

@@ -1,0 +1,72 @@
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { FULL_HOME_LAB, FULL_OF_VMS } from '../support/maintenance/full-clusters.ts';
+
+describe('kubectl cslb reboot on nodes that are too full to empty', function () {
+  this.timeout(900_000);
+  let world: CommandWorld;
+
+  describe('with VMs that could all migrate', () => {
+    before(async () => {
+      world = await openCommandWorld(FULL_OF_VMS);
+    });
+    after(() => world.close());
+
+    it('proposes the one VM that does not fit, and names only that VM in the manifest', async () => {
+      const { code, stdout, stderr } = await world.run('reboot pve1 --export');
+      expect(code).to.equal(0);
+      expect(stderr.replaceAll(/\s+/g, ' ')).to.include(
+        'migrate live 111 small1 shut down 101 large1 why down',
+      );
+      expect(parse(stdout).spec)
+        .to.deep.include({ guestsThatMayShutDown: [101] })
+        .and.not.have.property('guestsThatCannotMove');
+    });
+
+    for (const flags of ['--yes', '--yes --shut-down-guests --shut-down-ha-guests']) {
+      it(`starts nothing with ${flags}, and asks for --shut-down-to-fit`, async () => {
+        const { code, stderr } = await world.run(`reboot pve1 ${flags}`);
+        expect(await world.maintenances()).to.deep.equal([]);
+        expect(stderr).to.include('--yes accepts no downtime: add --shut-down-to-fit.');
+        expect(code).to.equal(2);
+      });
+    }
+
+    it('says which flags it does not use', async () => {
+      const { text } = await world.run('reboot pve1 --dry-run --restart-containers --copy-local-disks');
+      expect(text)
+        .to.include('--restart-containers is not used, because no running container moves.')
+        .and.include('--copy-local-disks is not used, because no disk is copied.');
+    });
+
+    it('shuts down that VM alone with --shut-down-to-fit, and starts it again', async () => {
+      const { code, stdout } = await world.run('reboot pve1 --yes --shut-down-to-fit');
+      expect(code, stdout).to.equal(0);
+      const { cluster } = world.simulator();
+      const stopped = cluster.tasks().filter(({ type }) => type === 'qmshutdown');
+      expect(stopped.map(({ vmid }) => vmid)).to.deep.equal([101]);
+      expect(cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
+      expect(cluster.violations()).to.deep.equal([]);
+    });
+  });
+
+  describe('with containers on local disks', () => {
+    before(async () => {
+      world = await openCommandWorld(FULL_HOME_LAB);
+    });
+    after(() => world.close());
+
+    it('keeps --restart-containers, and moves the small containers', async () => {
+      const { code, stdout, stderr } = await world.run(
+        'reboot --export --restart-containers --copy-local-disks',
+      );
+      expect(code).to.equal(0);
+      expect(parse(stdout).spec.migration).to.deep.equal({ containers: 'Restart', localDisks: true });
+      const causes = stderr.split('\n').filter((line) => /shut down|why down/.test(line));
+      expect(causes.join())
+        .to.include('100 opnsense')
+        .and.not.match(/pihole|caddy|vaultwarden|docker|win11/);
+    });
+  });
+});

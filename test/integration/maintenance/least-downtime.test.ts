@@ -1,0 +1,91 @@
+import { expect } from 'chai';
+import { stringify } from 'yaml';
+import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
+import { FULL_HOME_LAB, FULL_WITH_DATABASE } from '../../support/maintenance/full-clusters.ts';
+import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
+
+const HOUR_MS = 3_600_000;
+const MOVES = { migration: { containers: 'Restart', localDisks: true } };
+const REBOOT = { ...MOVES, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+
+describe('a maintenance on three nodes that are too full to empty', function () {
+  this.timeout(600_000);
+  const labs = liveLabs();
+  let world: RebootWorld;
+  afterEach(() => world.close());
+
+  /** Returns what `cslb plan` prints for a maintenance of pve3, with every run of white space as one space. */
+  async function planOf(spec: object, placement: object = {}): Promise<string> {
+    world = await openRebootWorld(FULL_WITH_DATABASE, { spec: { suspend: true } });
+    await world.pass(60_000);
+    const manifest = (kind: string, own: object) =>
+      stringify({
+        apiVersion: 'pve-cslb.io/v1alpha1',
+        kind,
+        metadata: { name: 'lab' },
+        spec: { clusterRef: { name: 'lab' }, ...own },
+      });
+    const objects = [
+      manifest('BalancePolicy', { strategy: 'Optimize', placement }),
+      manifest('NodeMaintenance', { nodes: ['pve3'], ...spec }),
+    ];
+    const { env, clock } = openLiveLab(world.simulator, labs.folder, world.clock, OPERATOR_TOKEN);
+    const file = labs.save('objects.yaml', objects.join('---\n'));
+    const { stdout, stderr } = await runCslb(['plan', '--policy', file], { env, clock: clock() });
+    return (stdout + stderr).replaceAll(/\s+/g, ' ');
+  }
+
+  const tasksOf = (...types: readonly string[]) =>
+    world.simulator.cluster.tasks().filter(({ type }) => types.includes(type));
+
+  it('previews one shutdown with its cause, and how full the targets get', async () => {
+    expect(await planOf(REBOOT)).to.match(
+      /migrate live 106 metrics \(copies disks\) restart 208 dns \(copies disks\) shut down 206 db why down 206 db: the other nodes lack at least 1\.\dGi of memory below relieveAbove to take all guests\. fills memory pve\d to 8\d\.\d%/,
+    );
+  });
+
+  it('previews a drain with one blocker, which has the shortfall and blames no guest that fits', async () => {
+    expect(await planOf({ ...MOVES, action: 'Drain' })).to.match(
+      /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack at least 1\.\dGi [^:]*; shutting down 206 db would end that\. → /,
+    );
+  });
+
+  it('previews how full the targets get with overfill: Allow', async () => {
+    const text = await planOf({ ...MOVES, action: 'Drain' }, { overfill: 'Allow' });
+    expect(text)
+      .to.match(/fills memory pve\d to 9\d\.\d%/)
+      .and.not.include('Blocked');
+  });
+
+  for (const [title, scenario, nodes] of [
+    ['one node', FULL_WITH_DATABASE, ['pve3']],
+    ['a whole home lab', FULL_HOME_LAB, ['*']],
+  ] as const) {
+    it(`shuts down exactly the guests of its preview in ${title}, although the operator restarts after each migration`, async () => {
+      const spec = { ...REBOOT, nodes };
+      world = await openRebootWorld(scenario, { spec: { ...spec, suspend: true } });
+      await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);
+      const { guests = [], blockers } = world.maintenance().status?.preview ?? {};
+      expect(blockers).to.deep.equal([]);
+
+      world.maintain({ clusterRef: { name: 'soak' }, ...spec });
+      let migrations = 0;
+      const isComplete = await world.pass(12 * HOUR_MS, () => {
+        const { length } = tasksOf('qmigrate', 'vzmigrate');
+        if (length > migrations) world.operators.leader()?.kill();
+        migrations = length;
+        return world.isComplete();
+      });
+      expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
+
+      const announced = guests.filter(({ outcome }) => outcome === 'Shutdown');
+      const shutDown = tasksOf('qmshutdown', 'vzshutdown');
+      expect(shutDown.map(({ vmid, node }) => `${vmid} ${node}`)).to.have.members(
+        announced.map(({ vmid, node }) => `${vmid} ${node}`),
+      );
+      expect(world.simulator.cluster.violations()).to.deep.equal([]);
+    });
+  }
+});

@@ -1,0 +1,299 @@
+import { expect } from 'chai';
+import { type Cluster, type Guest, withStats } from '../../../../src/balancing/model/cluster.ts';
+import type { ExaminedGuest } from '../../../../src/balancing/model/guest-examination.ts';
+import { targetsOf } from '../../../../src/balancing/model/plan.ts';
+import {
+  absentNode,
+  examined,
+  gib,
+  haService,
+  NO_HA,
+  node,
+  volume,
+} from '../../../support/balancing/cluster-model.ts';
+import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+
+const MOVES = { migration: { containers: 'Restart', localDisks: true } } as const;
+const SHUTDOWN = { ...MOVES, guestsThatCannotMove: 'Shutdown' } as const;
+const DRAIN = { ...MOVES, action: 'Drain' } as const;
+const ha = haService();
+
+function liveVm(
+  vmid: number,
+  size: number,
+  traits: Partial<Guest> = {},
+  found: Partial<ExaminedGuest> = {},
+): Guest {
+  return vm(vmid, 'pve1', size, 0, { memoryMaxBytes: gib(size), examination: examined(found), ...traits });
+}
+
+const container = (vmid: number, size: number, traits: Partial<Guest> = {}) =>
+  liveVm(vmid, size, { type: 'lxc', name: `ct-${vmid}`, ...traits });
+const localVm = (vmid: number, size: number, disk = 1, traits: Partial<Guest> = {}) =>
+  liveVm(vmid, size, traits, { volumes: [volume({ storage: 'local', local: true, bytes: gib(disk) })] });
+
+/** Returns a cluster whose targets have these GiB left below `relieveAbove`, and 50 GiB for disks. */
+function withRoom(room: readonly number[], guests: readonly Guest[], traits: Partial<Cluster> = {}): Cluster {
+  const names = ['pve1', ...room.map((_, at) => `pve${at + 2}`)];
+  const residents = room.map((left, at) => {
+    const inUse = guests
+      .filter((guest) => guest.node === names[at + 1])
+      .reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+    return vm(9_000 + at, `pve${at + 2}`, 90 - left - inUse / gib(1), 0, {
+      examination: examined({ devices: ['usb0'] }),
+    });
+  });
+  const fills = names.map((name) => ({ node: name, totalBytes: gib(100), usedBytes: gib(40) }));
+  return loaded(names, [...guests, ...residents], {
+    storages: [{ name: 'local', shared: false, nodes: names, fills }],
+    ...traits,
+  });
+}
+
+async function outcomeOf(cluster: Cluster, traits: DrainTraits) {
+  const { shutDown, guests, drain } = await decidedDrain(cluster, traits);
+  return {
+    down: shutDown,
+    moved: [...targetsOf(drain.plan.migrations).keys()].sort((one, other) => one - other),
+    stuck: guests.flatMap(({ vmid, why }) => (why ? `${vmid} ${why.remedies}: ${why.message}` : [])),
+  };
+}
+
+describe('a reboot whose guests do not all fit on the other nodes', () => {
+  const mixed = withRoom([2, 9], [localVm(106, 7), container(206, 5), container(208, 0.2)]);
+
+  it('shuts down one container, moves the others, and takes two plans', async () => {
+    const { shutDown, shutDownReasons, plans } = await decidedDrain(mixed, { spec: SHUTDOWN });
+    expect({ shutDown, plans }).to.deep.equal({ shutDown: [206], plans: 2 });
+    expect(shutDownReasons.get(206)).to.equal(
+      'the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests',
+    );
+  });
+
+  it('shuts down the guest that the preview has announced, although another would now do as well', async () => {
+    expect((await decidedDrain(mixed, { spec: SHUTDOWN, announced: [106] })).shutDown).to.deep.equal([106]);
+  });
+
+  it("counts a target's ZFS cache as room", async () => {
+    const guests = mixed.guests.filter(({ node }) => node === 'pve1');
+    const cluster = withStats(withRoom([8, 15], guests), ({ stats }) => ({
+      memoryUsedBytes: stats.memoryUsedBytes + gib(12),
+      zfsCacheBytes: gib(6) + stats.memoryTotalBytes / 32,
+    }));
+    expect((await decidedDrain(cluster, { spec: SHUTDOWN })).shutDown).to.deep.equal([206]);
+  });
+
+  it('moves an announced guest if it fits by now', async () => {
+    const roomy = withRoom([20, 20], [container(206, 5)]);
+    expect(await outcomeOf(roomy, { spec: SHUTDOWN, announced: [206] })).to.deep.include({
+      down: [],
+      moved: [206],
+    });
+  });
+
+  it('chooses another guest if Kubernetes does not let the first one go down', async () => {
+    expect(await outcomeOf(mixed, { spec: SHUTDOWN, kept: [206] })).to.deep.equal({
+      down: [106],
+      moved: [206, 208],
+      stuck: [],
+    });
+  });
+
+  it('asks for guestsThatCannotMove if a container would have to go down', async () => {
+    expect((await outcomeOf(mixed, { spec: MOVES })).stuck).to.deep.equal([
+      '206 ShutDownGuests: the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests; shutting down 206 ct-206 would end that',
+    ]);
+  });
+
+  it('shuts down two containers rather than a VM that nobody has named', async () => {
+    const cluster = withRoom(
+      [9],
+      [liveVm(100, 8), container(200, 4), container(201, 3), container(202, 0.5)],
+    );
+    expect(await outcomeOf(cluster, { spec: SHUTDOWN })).to.deep.equal({
+      down: [200, 201],
+      moved: [100, 202],
+      stuck: [],
+    });
+    const named = { ...SHUTDOWN, guestsThatMayShutDown: [100] };
+    expect((await outcomeOf(cluster, { spec: named })).down).to.deep.equal([100]);
+  });
+
+  it('proposes a VM that could migrate, and shuts it down only once the spec names it', async () => {
+    const cluster = withRoom([3, 9], [liveVm(100, 8), liveVm(101, 6), liveVm(102, 2)]);
+    const { shutDown, proposed, guests } = await decidedDrain(cluster, { spec: SHUTDOWN });
+    expect({ shutDown, proposed }).to.deep.equal({ shutDown: [], proposed: [100] });
+    expect(guests[0]?.why?.message).to.include('`guestsThatMayShutDown: [100]` allows it');
+    const spec = { guestsThatMayShutDown: [100] };
+    expect(await outcomeOf(cluster, { spec })).to.deep.equal({ down: [100], moved: [101, 102], stuck: [] });
+  });
+
+  for (const haOnReboot of ['Failover', 'Migrate'] as const) {
+    it(`neither proposes nor shuts down a named HA guest if HA's policy is ${haOnReboot}`, async () => {
+      const cluster = withRoom([3], [liveVm(100, 8, { ha })]);
+      const { shutDown, proposed } = await decidedDrain(cluster, {
+        spec: { guestsThatMayShutDown: [100] },
+        haOnReboot,
+      });
+      expect({ shutDown, proposed }).to.deep.equal({ shutDown: [], proposed: [] });
+    });
+  }
+
+  it('never shuts down an excluded guest, even if the spec names it', async () => {
+    const cluster = withRoom([3], [liveVm(100, 8, { tags: ['pve-cslb-ignore'] })]);
+    expect((await outcomeOf(cluster, { spec: { guestsThatMayShutDown: [100] } })).down).to.deep.equal([]);
+  });
+
+  it('shuts down the guests that HA keeps together only as a whole', async () => {
+    const rules = [
+      { kind: 'ResourceAffinity', name: 'pair', vmids: [100, 101], affinity: 'Positive' },
+    ] as const;
+    const pair = [
+      liveVm(100, 4, { ha }, { dependents: ['vm:101'] }),
+      liveVm(101, 4, { ha }, { dependents: ['vm:100'] }),
+    ];
+    const cluster = withRoom([5, 5], [...pair, liveVm(102, 1)], { ha: { ...NO_HA, rules } });
+    expect((await decidedDrain(cluster)).proposed).to.deep.equal([100, 101]);
+    const spec = { guestsThatMayShutDown: [100, 101] };
+    expect(await outcomeOf(cluster, { spec })).to.deep.equal({ down: [100, 101], moved: [102], stuck: [] });
+  });
+
+  it('waits for a node that has just booted, instead of shutting a guest down', async () => {
+    const cluster = { ...mixed, nodes: [...mixed.nodes, node('pve4', { uptimeSeconds: 60 })] };
+    const { down, stuck } = await outcomeOf(cluster, { spec: SHUTDOWN });
+    expect(down).to.deep.equal([]);
+    expect(stuck).to.have.length(1);
+    expect(stuck[0]).to.match(/^206 Wait: .* while pve4 has been up for less than 5 minutes$/);
+  });
+
+  it('waits for an offline node only if it is not in nodesThatMayBeOff', async () => {
+    const cluster = { ...mixed, nodes: [...mixed.nodes, absentNode('pve4', 'Offline')] };
+    expect((await outcomeOf(cluster, { spec: SHUTDOWN })).down).to.deep.equal([]);
+    expect(
+      (await outcomeOf(cluster, { spec: { ...SHUTDOWN, nodesThatMayBeOff: ['pve4'] } })).down,
+    ).to.deep.equal([206]);
+  });
+
+  it('keeps the room for a VM that a backup has locked', async () => {
+    const cluster = withRoom([9], [liveVm(100, 8, { lock: 'backup' }), container(200, 4)]);
+    expect(await outcomeOf(cluster, { spec: SHUTDOWN })).to.deep.include({ down: [200], moved: [] });
+  });
+
+  it('does not shut down a locked container that would not fit, but waits for it', async () => {
+    const cluster = withRoom([3], [container(200, 4, { lock: 'backup' })]);
+    const { down, stuck } = await outcomeOf(cluster, { spec: SHUTDOWN });
+    expect({ down, stuck: stuck.length }).to.deep.equal({ down: [], stuck: 1 });
+    expect(stuck[0]).to.include('locked (backup)');
+  });
+
+  it('shuts down one of two VMs that a rule keeps apart on the only target, and no container for it', async () => {
+    const cluster = withRoom([9], [liveVm(100, 6), liveVm(101, 5), container(200, 3), container(201, 2)]);
+    const placement: NonNullable<DrainTraits['placement']> = {
+      rules: [
+        { name: 'apart', type: 'AntiAffinity', guests: { vmids: [100, 101] }, enforcement: 'Required' },
+      ],
+    };
+    expect(await outcomeOf(cluster, { spec: SHUTDOWN, placement })).to.deep.equal({
+      down: [100, 200],
+      moved: [101, 201],
+      stuck: [],
+    });
+  });
+
+  it("shuts down fewer guests if moving a target's own VM makes room", async () => {
+    const resident = { ...liveVm(300, 4), node: 'pve2' };
+    const cluster = withRoom([4.5, 4.5], [liveVm(100, 8), container(200, 30), resident]);
+    expect(await outcomeOf(cluster, { spec: SHUTDOWN })).to.deep.equal({
+      down: [200],
+      moved: [100, 300],
+      stuck: [],
+    });
+  });
+
+  it('shuts down one container to leave room for a guest that HA moves by itself', async () => {
+    const home = {
+      kind: 'NodeAffinity',
+      name: 'home',
+      vmids: [100],
+      nodes: [{ name: 'pve1', priority: 1 }],
+      strict: false,
+      affinity: 'Positive',
+    } as const;
+    const guests = [liveVm(100, 15, { ha }), container(200, 8), container(201, 1)];
+    const cluster = withRoom([10], guests, { ha: { ...NO_HA, rules: [home] } });
+    expect(await outcomeOf(cluster, { spec: SHUTDOWN, haOnReboot: 'Migrate' })).to.deep.equal({
+      down: [200],
+      moved: [201],
+      stuck: [],
+    });
+  });
+
+  it('shuts down no guest if all fit only where the CPUs are busy, and gives the drain as the purpose', async () => {
+    const busy = { cpuUsedShare: 1 };
+    const full = withRoom([8, 7.9], [container(200, 4, busy), container(201, 4, busy), container(202, 7.5)]);
+    const cluster = withStats(full, ({ name }) => ({ cpuUsedShare: name === 'pve2' ? 0.95 : 0 }));
+    const { shutDown, drain } = await decidedDrain(cluster, { spec: SHUTDOWN });
+    expect(shutDown).to.deep.equal([]);
+    expect(drain.plan.migrations.map(({ purpose }) => purpose)).to.deep.equal(
+      Array(3).fill('pve1 is being drained.'),
+    );
+  });
+
+  it('takes at most four plans for 50 guests and 63 targets', async () => {
+    const guests = Array.from({ length: 50 }, (_, at) => container(100 + at, 1 + (at % 5) / 4));
+    const room = Array.from({ length: 63 }, (_, at) => (at < 20 ? 3.1 : 0.5));
+    const {
+      shutDown,
+      guests: leaving,
+      plans,
+    } = await decidedDrain(withRoom(room, guests), { spec: SHUTDOWN });
+    expect(leaving.filter(({ why }) => why !== undefined)).to.deep.equal([]);
+    expect(shutDown).to.have.length(8);
+    expect(plans).to.be.at.most(4);
+  }).timeout(120_000);
+});
+
+describe('a drain whose guests do not all fit on the other nodes', () => {
+  it('blames one guest with the shortfall, and neither a small nor a stopped guest', async () => {
+    const guests = [
+      localVm(106, 7),
+      localVm(107, 4, 1, { status: 'stopped' }),
+      container(206, 5),
+      container(208, 0.2),
+    ];
+    expect(await outcomeOf(withRoom([2, 9], guests), { spec: DRAIN })).to.deep.equal({
+      down: [],
+      moved: [106, 107, 208],
+      stuck: [
+        '206 FreeCapacity: the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests; shutting down 206 ct-206 would end that',
+      ],
+    });
+  });
+
+  it('says what the best target lacks for a guest that fits nowhere even alone', async () => {
+    expect((await outcomeOf(withRoom([5, 6], [liveVm(100, 8)]), { spec: DRAIN })).stuck[0]).to.include(
+      'lack at least 2Gi of memory',
+    );
+  });
+
+  it('says what the last guest lacks if each guest fits alone and the room suffices in sum', async () => {
+    const cluster = withRoom([8, 8], [liveVm(100, 5), liveVm(101, 5), liveVm(102, 5)]);
+    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include('lack 2Gi of memory');
+  });
+
+  it('speaks of free memory if nodes may be filled above relieveAbove', async () => {
+    const { stuck } = await outcomeOf(withRoom([5], [liveVm(100, 18)]), {
+      spec: DRAIN,
+      placement: { overfill: 'Allow' },
+    });
+    expect(stuck[0]).to.include('lack at least 3Gi of free memory');
+  });
+
+  it('names the storage that lacks space, and suggests no shutdown, because stopped guests move too', async () => {
+    const cluster = withRoom([50], [localVm(100, 2, 40), localVm(101, 1, 30)]);
+    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck).to.deep.equal([
+      '100 FreeCapacity: the other nodes lack at least 20Gi on storage local to take all guests',
+    ]);
+  });
+});
