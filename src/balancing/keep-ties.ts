@@ -2,7 +2,7 @@ import { ascending, sumBy } from '../lib/collections.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { guestBlock } from './constraints/guest-block.ts';
 import { leavesForDrain, skippedGuest } from './constraints/movable-guests.ts';
-import { countBrokenTies, privateNetworksOf } from './constraints/node-ties.ts';
+import { countBrokenTies, mayBeTied, privateNetworksOf } from './constraints/node-ties.ts';
 import { availableMemoryBytes, ownTargetBlock, targetBlock } from './constraints/target-block.ts';
 import { type Cluster, type Guest, onlineNodes, requiredMemoryBytes } from './model/cluster.ts';
 import { isOpen } from './model/exclusions.ts';
@@ -46,9 +46,7 @@ export function planKeepingTies(
   planFor: PlanFor,
   shouldStop: TimeCheck,
 ): Plan {
-  const tied = cluster.guests.filter(
-    ({ examination, homeNode }) => homeNode !== undefined || (examination && 'ties' in examination),
-  );
+  const tied = cluster.guests.filter((guest) => mayBeTied(guest, cluster));
   if (tied.length === 0) return planFor(cluster, shouldStop);
   const index = indexCluster(cluster, settings);
   const leaving = tied.filter((guest) => !guest.template && leavesForDrain(guest, index));
@@ -217,14 +215,13 @@ function nodeOfFirstLeavers(
 
 /** Returns the nodes that could take the whole group. Those that keep more ties, or are emptier, come first. */
 function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly string[] {
-  const { settings } = index;
   const [first, ...others] = group;
   const begun = nodeOfFirstLeavers(group, index);
   return onlineNodes(index)
     .filter((node) => (begun ?? node.name) === node.name && first && !targetBlock(first, node, index, others))
     .map((node) => ({
       name: node.name,
-      broken: sumBy(group, (guest) => countBrokenTies(guest, node.name, settings.ignoredTies)),
+      broken: sumBy(group, (guest) => countBrokenTies(guest, node.name, index)),
       freeBytes: availableMemoryBytes(node, index),
     }))
     .sort(
@@ -239,7 +236,7 @@ function groupTargets(group: readonly Guest[], index: ClusterIndex): readonly st
 function targetTiers(guest: Guest, index: ClusterIndex): readonly (readonly string[])[] {
   const targets = onlineNodes(index)
     .filter((node) => targetBlock(guest, node, index) === undefined)
-    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, index.settings.ignoredTies) }));
+    .map(({ name }) => ({ name, broken: countBrokenTies(guest, name, index) }));
   const counts = [...new Set(targets.map(({ broken }) => broken))].sort((one, other) => one - other);
   return counts
     .slice(0, -1)

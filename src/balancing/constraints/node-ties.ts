@@ -1,9 +1,9 @@
 import { unique } from '../../lib/collections.ts';
 import type { GuestBlock } from '../model/block.ts';
-import { type Cluster, examined, type Guest, onlineNodes } from '../model/cluster.ts';
+import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
-import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
+import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
 import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
@@ -15,32 +15,58 @@ type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
  * of a guest on its node, such as a local network or a backup job.
  *
  * Load balancing respects all ties except those in `migration.ignoreTies`. A drain or a Pin rule may break a
- * tie, unless that would cause an outage (docs/development/decisions/node-ties.md).
+ * tie, unless that would cause an outage or the network is unread (docs/development/decisions/node-ties.md).
  */
 export function tieBlock(guest: Guest, target: string, index: ClusterIndex): TieBlock | undefined {
   const { settings } = index;
-  const ties = tiesAgainst(guest, target, settings.ignoredTies);
+  const ties = tiesAgainst(guest, target, index);
   const isLimited = guest.onlyTargets?.includes(target) === false;
   const isAstray = guest.homeNode !== undefined && guest.homeNode !== target;
   if (ties.length === 0 && !isLimited && !isAstray) return undefined;
-  const mayBreak = !isLimited && isMandated(guest, target, index);
-  if (!mayBreak && guest.homeNode !== undefined) {
+  const mandate = isLimited ? undefined : mandateFor(guest, target, index);
+  if (mandate === undefined && guest.homeNode !== undefined) {
     const detail = `it may only return to ${guest.homeNode}, to which it is tied${isAstray ? '' : ', with the other guests of its private network'}`;
     return { kind: 'TiedToNode', detail, setting: ignoreTiesTerm(settings, ...(guest.homeTies ?? [])) };
   }
-  const tie = mayBreak ? ties.find(({ harm }) => harm === 'Outage' && guest.status !== 'stopped') : ties[0];
+  const tie = mandate === undefined ? ties[0] : unbreakableTie(guest, ties, mandate);
   if (tie === undefined) return undefined;
-  const setting = ignoreTiesTerm(settings, tie.kind);
-  return { kind: 'TiedToNode', detail: tie.detail, setting, ...(tie.isUncertain && { isUncertain: true }) };
+  return {
+    kind: 'TiedToNode',
+    detail: tie.detail,
+    setting: ignoreTiesTerm(settings, tie.kind),
+    ...(tie.isUncertain && { isUncertain: true }),
+    ...(isUnreadNetwork(tie) && { isUnread: true }),
+  };
 }
 
-/** If the guest's node ties rule out every other online node, returns the reason for the first such node. */
+/** Returns a tie that holds although a drain or a Pin rule asks for the move. */
+function unbreakableTie({ status }: Guest, ties: readonly NodeTie[], _mandate: Mandate): NodeTie | undefined {
+  return ties.find(({ harm }) => harm === 'Outage' && status !== 'stopped') ?? ties.find(isUnreadNetwork);
+}
+
+function isUnreadNetwork({ kind, harm }: NodeTie): boolean {
+  return kind === 'LocalNetwork' && harm === 'Unread';
+}
+
+/**
+ * If the guest's node ties rule out every other online node, returns the reason for one such node. An unread
+ * network comes first, because that reason may pass.
+ */
 export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
-  if (examined(guest)?.ties === undefined && guest.homeNode === undefined) return undefined;
-  const blocks = onlineNodes(index)
-    .filter(({ name }) => name !== guest.node)
-    .map(({ name }) => tieBlock(guest, name, index));
-  return blocks.includes(undefined) ? undefined : blocks[0];
+  if (!mayBeTied(guest, index.cluster)) return undefined;
+  const blocks: TieBlock[] = [];
+  for (const { name, availability } of index.nodes) {
+    if (name === guest.node || availability !== 'Online') continue;
+    const block = tieBlock(guest, name, index);
+    if (block === undefined) return undefined;
+    blocks.push(block);
+  }
+  return blocks.find(({ isUnread }) => isUnread) ?? blocks[0];
+}
+
+/** Whether some migration of the guest may break a tie, or the guest is away from the node that it is tied to. */
+export function mayBeTied(guest: Guest, _cluster: Pick<Cluster, 'nodes'>): boolean {
+  return guest.homeNode !== undefined || examined(guest)?.ties !== undefined;
 }
 
 /**
@@ -57,24 +83,28 @@ export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[]
     }));
 }
 
+/** What decides about a guest's ties, apart from the guest. */
+interface TieScope {
+  readonly cluster: Pick<Cluster, 'nodes'>;
+  readonly settings: Pick<BalanceSettings, 'ignoredTies'>;
+}
+
 /** Returns the ties that a guest's move to the target breaks. */
 export function tiesAgainst(
   guest: Guest,
   target: string,
-  ignored: BalanceSettings['ignoredTies'],
+  { cluster, settings }: TieScope,
 ): readonly NodeTie[] {
   // A displaced guest's ties are to the node that it is on by mistake.
-  const ties = target === guest.homeNode ? [] : (examined(guest)?.ties ?? []);
-  return ties.filter(({ kind, nodes }) => nodes.includes(target) && !ignored?.includes(kind));
+  if (target === guest.homeNode || !mayBeTied(guest, cluster)) return [];
+  return (examined(guest)?.ties ?? []).filter(
+    ({ kind, nodes }) => nodes.includes(target) && !settings.ignoredTies?.includes(kind),
+  );
 }
 
 /** Counts the ties that are broken once the guest is on the target, including one that is broken already. */
-export function countBrokenTies(
-  guest: Guest,
-  target: string,
-  ignored: BalanceSettings['ignoredTies'],
-): number {
-  return tiesAgainst(guest, target, ignored).length + Number((guest.homeNode ?? target) !== target);
+export function countBrokenTies(guest: Guest, target: string, scope: TieScope): number {
+  return tiesAgainst(guest, target, scope).length + Number((guest.homeNode ?? target) !== target);
 }
 
 /** Returns the guest's networks that reach only the guests on the same node. */
@@ -83,17 +113,20 @@ export function privateNetworksOf(guest: Guest, ignored: BalanceSettings['ignore
   return ties.flatMap(({ privateNetwork }) => privateNetwork ?? []);
 }
 
+/** How firmly a move is asked for. A drain requires it. */
+type Mandate = 'Required' | 'Preferred';
+
 /**
- * Whether a drain or a Pin rule requires this move. This includes moving guests back after a reboot, because
- * a NodeMaintenance uses a Pin rule for that.
+ * Returns whether a drain or a Pin rule asks for this move. This includes moving guests back after a reboot,
+ * because a NodeMaintenance uses a preferred Pin rule for that.
  */
-function isMandated({ vmid, node }: Guest, target: string, index: ClusterIndex): boolean {
-  return (
-    isDrained(node, index.settings.placement) ||
-    index.placementRules.some(
-      (rule) => vouchesForNode(rule, target) && forbidsNode(rule, node) && rule.vmids.includes(vmid),
-    )
+function mandateFor({ vmid, node }: Guest, target: string, index: ClusterIndex): Mandate | undefined {
+  if (isDrained(node, index.settings.placement)) return 'Required';
+  const pins = index.placementRules.filter(
+    (rule) => vouchesForNode(rule, target) && forbidsNode(rule, node) && rule.vmids.includes(vmid),
   );
+  if (pins.length === 0) return undefined;
+  return pins.some(({ enforcement }) => enforcement === 'Required') ? 'Required' : 'Preferred';
 }
 
 /** Returns a phrase for each of the guest's networks that the credentials cannot see. */
@@ -111,15 +144,15 @@ export function hiddenNetworkDetails(
 /** Returns a warning for each guest whose node ties the migration breaks, or whose network is unknown. */
 export function tieWarnings(
   { vmid, companions, target }: PlannedMigration,
-  { guests }: Pick<Cluster, 'guests'>,
-  { ignoredTies }: BalanceSettings,
+  cluster: Pick<Cluster, 'guests' | 'nodes'>,
+  settings: BalanceSettings,
 ): readonly string[] {
-  return guests
+  return cluster.guests
     .filter((guest) => guest.vmid === vmid || companions.some((each) => each.vmid === guest.vmid))
     .flatMap((guest) => {
       const details = [
-        ...tiesAgainst(guest, target, ignoredTies).map(({ detail }) => detail),
-        ...hiddenNetworkDetails(guest, ignoredTies),
+        ...tiesAgainst(guest, target, { cluster, settings }).map(({ detail }) => detail),
+        ...hiddenNetworkDetails(guest, settings.ignoredTies),
       ];
       if (details.length === 0) return [];
       return `Check ${guest.name} (${guest.vmid}) after it moves to ${target}: ${unique(details).join('; ')}.`;
@@ -131,10 +164,13 @@ export function tieWarnings(
  * approve the plan.
  */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
-  const guests = cluster.guests.filter((guest) => examined(guest)?.ties ?? examined(guest)?.hiddenNetworks);
+  const targets = targetsOf(plan.migrations);
+  const guests = cluster.guests.filter(
+    (guest) => targets.has(guest.vmid) && (mayBeTied(guest, cluster) || examined(guest)?.hiddenNetworks),
+  );
   if (guests.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
-    const warnings = tieWarnings(migration, { guests }, settings);
+    const warnings = tieWarnings(migration, { guests, nodes: cluster.nodes }, settings);
     const { purpose, reason } = migration;
     return {
       ...migration,

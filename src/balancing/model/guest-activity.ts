@@ -1,4 +1,4 @@
-import type { Guest } from './cluster.ts';
+import type { Cluster, Guest } from './cluster.ts';
 
 /** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
 const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
@@ -14,4 +14,10 @@ export function hasTaskLock({ lock = '' }: Pick<Guest, 'lock'>): boolean {
 export function isStoppedAtRest(guest: Guest): boolean {
   const { status, activeTask, settling } = guest;
   return status === 'stopped' && activeTask === undefined && !settling && !hasTaskLock(guest);
+}
+
+/** Predicts the cluster once the backup jobs of several guests have ended. */
+export function afterBackupJobs(cluster: Cluster): Cluster {
+  if (!cluster.guests.some(({ mayAwaitBackup }) => mayAwaitBackup)) return cluster;
+  return { ...cluster, guests: cluster.guests.map(({ mayAwaitBackup: _, ...guest }) => guest) };
 }

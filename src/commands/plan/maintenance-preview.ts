@@ -148,7 +148,10 @@ async function turnsOf(
   }));
 }
 
-/** A manifest is applied later and by other credentials, so today's tasks, locks and privileges do not count. */
+/**
+ * A manifest is applied later and by other credentials, so today's tasks, locks and privileges do not count.
+ * Only a backup job does, because it holds the lock of one of the node's guests.
+ */
 async function surveyOf(
   node: string,
   { action }: NodeMaintenanceSpec,
@@ -158,8 +161,11 @@ async function surveyOf(
     failoverFactsOf(cluster),
     cluster.rebootFacts(),
   ]);
+  const isInBackup = cluster.inventory.cluster.guests.some(
+    (guest) => guest.node === node && guest.mayAwaitBackup,
+  );
   return {
-    impact: { quorum, ceph, haOnReboot, tasks: [], oldTasks: [] },
+    impact: { quorum, ceph, haOnReboot, tasks: isInBackup ? ['vzdump'] : [], oldTasks: [] },
     fitness: await fitness(node, rebootsNodes(action) ? 'All' : 'Storages'),
     degradedNodes: [],
     seesAllGuests,

@@ -6,6 +6,7 @@ import type {
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -79,7 +80,11 @@ export async function previewMaintenance(
   source: PreviewSource,
 ): Promise<readonly NodeTurn[]> {
   const turns: NodeTurn[] = [];
-  let state: Projection = { cluster: question.inventory.cluster, displaced: question.displaced };
+  // A running backup is an obstacle of its node, so that node's turn begins after the backup.
+  let state: Projection = {
+    cluster: afterBackupJobs(question.inventory.cluster),
+    displaced: question.displaced,
+  };
   let waiting = [...question.surveys.keys()].map((name) => ({ name }));
   while (waiting.length > 0) {
     const blocked: NodeTurn[] = [];
@@ -239,7 +244,7 @@ function unknownNetworks(drain: LivePlan): readonly string[] {
 function tiesAtRiskByHa(guest: Guest, { cluster, settings }: LivePlan): readonly string[] {
   const ties = cluster.nodes
     .filter(({ name }) => name !== guest.node)
-    .flatMap(({ name }) => tiesAgainst(guest, name, settings.ignoredTies));
+    .flatMap(({ name }) => tiesAgainst(guest, name, { cluster, settings }));
   return unique(ties.map(({ detail }) => detail)).map(
     (harm) => `HA may break a tie of ${guest.vmid} ${guest.name} until it brings it back: ${harm}.`,
   );

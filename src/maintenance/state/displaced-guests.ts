@@ -19,7 +19,7 @@ export function movesOf({ plan, cluster, settings }: LivePlan) {
   const targets = targetsOf(plan.migrations);
   return cluster.guests.flatMap((guest) => {
     const target = targets.get(guest.vmid);
-    return target === undefined ? [] : [{ guest, ties: tiesAgainst(guest, target, settings.ignoredTies) }];
+    return target === undefined ? [] : [{ guest, ties: tiesAgainst(guest, target, { cluster, settings }) }];
   });
 }
 
