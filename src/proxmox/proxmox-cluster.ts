@@ -4,7 +4,7 @@ import { type ClusterProbe, probe } from './access/probe.ts';
 import { cacheTokenExpiry } from './access/token-expiry.ts';
 import type { ProxmoxClient } from './client/client.ts';
 import { createConcurrencyLimit } from './client/concurrency-limit.ts';
-import { readDownCause } from './guests/down-cause.ts';
+import { readDownCause, readRestartCause } from './guests/down-cause.ts';
 import { createExaminationCache } from './guests/examination-cache.ts';
 import { examineGuest } from './guests/examine-guest.ts';
 import { type GuestToExamine, readGuest, readVirtualMachines } from './guests/guest.ts';
@@ -120,6 +120,11 @@ export function createProxmoxCluster(
     readGuest: (guest: GuestOnNode, signal: AbortSignal) => readGuest(readerOf(signal), guest),
     readDownCause: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
       readDownCause(readerOf(signal), guest, since),
+    readRestartCause: (
+      guest: GuestOnNode,
+      period: Parameters<typeof readRestartCause>[2],
+      signal: AbortSignal,
+    ) => readRestartCause(readerOf(signal), guest, period),
     examineGuest: (guest: GuestToExamine, signal: AbortSignal) =>
       cache.readThrough(guest, () => examineGuest(client, guest, signal, targetChecks)),
     /**

@@ -100,6 +100,12 @@ export function seesAllGuests(permissions: Permissions): boolean {
   return isGrantedForAllGuests(permissions, 'VM.Audit');
 }
 
+/** Whether the credentials may start this guest. A grant on a pool shows under the paths of its guests. */
+export function mayStartGuest(permissions: Permissions, vmid: number): boolean {
+  const own = permissions[`/vms/${vmid}`];
+  return own ? own['VM.PowerMgmt'] !== undefined : permissions['/vms']?.['VM.PowerMgmt'] === 1;
+}
+
 function isGrantedForAllGuests(permissions: Permissions, privilege: string): boolean {
   const held = (path: string) => permissions[path]?.[privilege];
   return (

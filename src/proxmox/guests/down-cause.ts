@@ -1,4 +1,4 @@
-import { maxBy } from '../../lib/collections.ts';
+import { ascending, maxBy } from '../../lib/collections.ts';
 import { isRunning } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -28,7 +28,17 @@ const STOP_TASK_TYPES = [
   'vzshutdown',
   'vzsuspend',
   'hastop',
+  'qmrollback',
+  'vzrollback',
+  'qmrestore',
+  'vzrestore',
+  'qmdestroy',
+  'vzdestroy',
 ];
+/** The tasks with which a user takes a guest down for a moment. */
+const REBOOT_TASK_TYPES = ['qmreboot', 'vzreboot', 'qmreset'];
+/** The tasks that start a guest's process. */
+const BOOT_TASK_TYPES = ['qmstart', 'vzstart'];
 
 /**
  * Determines why a guest is down from its most recent start or stop task on its node.
@@ -41,9 +51,7 @@ export async function readDownCause(
   guest: GuestOnNode,
   since: number,
 ): Promise<DownCause> {
-  const { entries } = await readTaskList(reader, guest);
-  const tasks = entries
-    .filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since)
+  const tasks = (await readTasksSince(reader, guest, since))
     // Skip failed stop tasks, because they did not stop the guest.
     .filter(
       ({ type, status }) =>
@@ -57,6 +65,43 @@ export async function readDownCause(
   if (!hasFailed(newest.status)) return { kind: 'Unexplained' };
   const log = await readLogTail(reader, newest.upid);
   return { kind: 'StartFailed', errorText: failureCause(log) ?? newest.status };
+}
+
+/** Why a running guest was last down: not at all, because of a user, or because it crashed. */
+export type RestartCause = 'None' | 'User' | 'Crash';
+
+/**
+ * Determines from its tasks whether a running guest has been restarted. A start without an earlier stop follows a
+ * crash.
+ *
+ * @param period Tasks before `since` are ignored. A first start until `upSince` is the guest's arrival, or the boot.
+ */
+export async function readRestartCause(
+  reader: BoundReader,
+  guest: GuestOnNode,
+  { since, upSince }: { readonly since: number; readonly upSince: number },
+): Promise<RestartCause> {
+  // Proxmox lists the newest task first, which decides between tasks of the same second.
+  const tasks = (await readTasksSince(reader, guest, since)).toReversed();
+  let cause: RestartCause = 'None';
+  let last: 'Start' | 'Stop' | undefined;
+  for (const { type, status, starttime } of tasks.sort(ascending((task) => task.starttime))) {
+    const wasUp = last === undefined ? starttime * 1_000 > upSince : last === 'Start';
+    // A start may fail because the guest already runs. A stop that has timed out may still have worked.
+    if (BOOT_TASK_TYPES.includes(type) && !hasFailed(status)) {
+      if (wasUp) cause = 'Crash';
+      last = 'Start';
+    } else if (STOP_TASK_TYPES.includes(type) || REBOOT_TASK_TYPES.includes(type)) {
+      if (wasUp) cause = 'User';
+      last = 'Stop';
+    }
+  }
+  return cause;
+}
+
+async function readTasksSince(reader: BoundReader, guest: GuestOnNode, since: number) {
+  const { entries } = await readTaskList(reader, guest);
+  return entries.filter((entry) => entry.id === String(guest.vmid) && entry.starttime * 1_000 >= since);
 }
 
 function hasFailed(exitStatus: string | undefined): boolean {

@@ -1,9 +1,20 @@
+import { fieldsOf } from '../../lib/fields.ts';
 import { ProxmoxError } from '../client/proxmox-error.ts';
 import { timeIfNodeRemoved } from '../responses/cluster.ts';
 import { clusterResources, guestResource } from '../responses/cluster-resources.ts';
 import { type GuestOnNode, guestPath } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
-import { BYTES, FLAG, matches, object, oneOf, text, textOrNull, VMID } from '../responses/schema.ts';
+import {
+  ANYTHING,
+  BYTES,
+  FLAG,
+  matches,
+  object,
+  oneOf,
+  text,
+  textOrNull,
+  VMID,
+} from '../responses/schema.ts';
 
 export interface GuestToExamine extends GuestOnNode {
   /** The node that the guest is about to migrate to. */
@@ -22,6 +33,7 @@ const guestStatus = object(
     lock: textOrNull(),
     template: oneOf(0, 1, true, false, ''),
     mem: BYTES,
+    ballooninfo: ANYTHING,
   },
 );
 
@@ -32,7 +44,8 @@ const guestStatus = object(
 export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
   try {
     const { data, proxmoxTime } = await reader.read(guestStatus, guestPath(guest, 'status', 'current'));
-    const { name, status, qmpstatus, lock, template, mem, ha } = data;
+    const { name, status, qmpstatus, lock, template, mem, ha, ballooninfo } = data;
+    const { last_update: heartbeat } = fieldsOf(ballooninfo);
     return {
       kind: 'Present',
       name: name || String(guest.vmid),
@@ -43,6 +56,8 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
       haManaged: Boolean(ha.managed) && ha.state !== 'ignored',
       haState: ha.managed ? (ha.state ?? undefined) : undefined,
       memoryBytes: mem ?? 0,
+      /** When the VM's balloon driver last reported, on its node's clock. Only a running kernel reports. */
+      ...(typeof heartbeat === 'number' && heartbeat > 0 && { heartbeatTime: heartbeat * 1_000 }),
       proxmoxTime,
     } as const;
   } catch (error) {

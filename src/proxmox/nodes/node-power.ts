@@ -1,4 +1,4 @@
-import { missingPowerPrivileges, readPermissions } from '../access/missing-privileges.ts';
+import { mayStartGuest, missingPowerPrivileges, readPermissions } from '../access/missing-privileges.ts';
 import type { ProxmoxClient } from '../client/client.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import { bind } from '../responses/reader.ts';
@@ -25,7 +25,7 @@ import {
 import { type ImpactOptions, readShutdownImpact } from './shutdown-impact.ts';
 
 /**
- * The part of `ProxmoxCluster` that only a node maintenance needs. A read about a node throws `NodeUnreachable`
+ * The part of `ProxmoxCluster` that reboots nodes and starts guests. A read about a node throws `NodeUnreachable`
  * while the node is down.
  */
 export type NodePower = ReturnType<typeof createNodePower>;
@@ -59,6 +59,8 @@ export function createNodePower(client: ProxmoxClient, qdeviceLookup: QDeviceLoo
     readRestarts: (stopped: StoppedGuests, signal: AbortSignal) => readRestarts(readerOf(signal), stopped),
     startGuests: (guests: GuestsToStart, signal: AbortSignal, maySend: () => boolean) =>
       startGuests(client, guests, signal, maySend),
+    mayStartGuest: async (vmid: number, signal: AbortSignal) =>
+      mayStartGuest(await readPermissions(readerOf(signal)), vmid),
     startingWithNode: (guests: readonly GuestOnNode[], signal: AbortSignal) =>
       readOnbootGuests(readerOf(signal), guests),
     readSystemUuid: (vm: GuestOnNode, signal: AbortSignal) => readSystemUuid(readerOf(signal), vm),

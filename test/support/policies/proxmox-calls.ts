@@ -5,6 +5,8 @@ export const PROXMOX_CALLS = [
   'readFailoverFacts',
   'readGuest',
   'readDownCause',
+  'readRestartCause',
+  'mayStartGuest',
   'examineGuest',
   'startMigration',
   'readTask',

@@ -274,6 +274,7 @@ export function createFakePower(
       }
       return fault === 'LostAfter' ? { kind: 'Unknown', message: 'timed out' } : { kind: 'Accepted' };
     },
+    mayStartGuest: async () => !power.missingPrivileges.includes('VM.PowerMgmt on /vms'),
     async startingWithNode(asked) {
       return asked.flatMap(({ vmid }) => (power.withOnboot.has(vmid) ? [vmid] : []));
     },

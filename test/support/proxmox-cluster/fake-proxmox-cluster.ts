@@ -237,6 +237,14 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       await called('readDownCause', signal, guest.node);
       return fake.downCauses.get(guest.vmid) ?? { kind: 'Unexplained' };
     },
+    async readRestartCause(guest, _period, signal) {
+      await called('readRestartCause', signal, guest.node);
+      return 'None';
+    },
+    async mayStartGuest(vmid, signal) {
+      await called('mayStartGuest', signal);
+      return await power.mayStartGuest(vmid, signal);
+    },
     async examineGuest(guest, signal): Promise<GuestExamination> {
       await called('examineGuest', signal, guest.node);
       return examinationOf(guest);

@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { type DownCause, readDownCause } from '../../../../src/proxmox/guests/down-cause.ts';
+import {
+  type DownCause,
+  readDownCause,
+  readRestartCause,
+} from '../../../../src/proxmox/guests/down-cause.ts';
 import { bind } from '../../../../src/proxmox/responses/reader.ts';
 import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
 import { fakeReader, fixtureError } from '../../../support/proxmox-api/fake-reader.ts';
@@ -61,4 +65,39 @@ describe('why a guest is down', () => {
     const cause = await readDownCause(bind(fakeReader(answers), signal), GUEST, SINCE);
     expect(cause).to.deep.equal({ kind: 'StartFailed', errorText: FAILED });
   });
+});
+
+describe('why a running guest has been restarted', () => {
+  const [start, stop] = [
+    (at: number) => task(at, 'qmstart', 'OK'),
+    (at: number) => task(at, 'qmshutdown', 'OK'),
+  ];
+  // The guest has been up since the 30th second.
+  for (const [what, tasks, cause] of [
+    ['only its arrival has started it', [start(5)], 'None'],
+    ['a reboot of its node has stopped and started it', [stop(1), start(25)], 'None'],
+    ['HA has repeated a failed start', [task(5, 'qmstart', FAILED), start(15)], 'None'],
+    [
+      'a start failed because it was running',
+      [start(5), task(60, 'qmstart', 'VM 200 already running')],
+      'None',
+    ],
+    ['it was started twice before its migration was recorded', [start(5), start(25)], 'Crash'],
+    ['it was started although it had been up', [start(60)], 'Crash'],
+    ['it crashed after a user had restarted it', [stop(60), start(70), start(200)], 'Crash'],
+    ['it was stopped and started within one second', [start(5), stop(60), start(60)], 'User'],
+    [
+      'a user has rebooted it after a crash',
+      [start(5), start(60), task(90, 'qmreboot', 'OK'), start(95)],
+      'User',
+    ],
+    ['a snapshot was rolled back', [start(5), task(60, 'qmrollback', 'OK'), start(70)], 'User'],
+  ] as const) {
+    it(`is ${cause} if ${what}`, async () => {
+      const reader = bind(fakeReader({ '/nodes/pve2/tasks': tasks.toReversed() }), signal);
+      expect(await readRestartCause(reader, GUEST, { since: SINCE, upSince: SINCE + 30_000 })).to.equal(
+        cause,
+      );
+    });
+  }
 });
