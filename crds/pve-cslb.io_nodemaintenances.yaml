@@ -619,9 +619,10 @@ spec:
                             description: >-
                               Reset means that the node booted without shutting down. StartsFail means that a
                               migrating guest did not start there, and MigrationsFail that several migrations
-                              to it failed. These two also end once a guest starts on the node.
+                              to it failed. GuestHarmed means that a user has accepted a guest's harm there.
+                              These three also end once a guest starts on the node.
                             type: string
-                            enum: [Reset, StartsFail, MigrationsFail]
+                            enum: [Reset, StartsFail, MigrationsFail, GuestHarmed]
                           time:
                             description: When the defect showed, by Proxmox's clock.
                             type: string
@@ -1045,6 +1046,9 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
+                      heartbeat:
+                        description: Whether the VM's balloon driver reported before the migration.
+                        type: boolean
                       afterUpid:
                         description: The guest's previous migration task, if any.
                         type: string
@@ -1234,8 +1238,7 @@ spec:
                         maximum: 1000
                 failingTargets:
                   description: >-
-                    Nodes to which migrations failed. A node receives no guests during a backoff, or after a
-                    migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes`
+                    Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes`
                     annotation clears the list.
                   type: array
                   maxItems: 16
@@ -1261,7 +1264,9 @@ spec:
                         minimum: 1
                         maximum: 1000
                       downGuest:
-                        description: The VMID of a guest that its migration left down.
+                        description: >-
+                          Written only by earlier releases. The guest is handed over to the PveCluster's
+                          `status.watchedGuests`.
                         type: integer
                         minimum: 1
                         maximum: 999999999

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec } from '../../src/api/generated/balance-policy.ts';
 import { validatePolicy } from '../../src/api/validation/validate-manifest.ts';
 import { makePlan } from '../../src/balancing/planner.ts';
-import { standaloneContext } from '../../src/commands/balance/run-balance.ts';
+import { type BalanceRun, standaloneContext } from '../../src/commands/balance/run-balance.ts';
 import { createRunRecord } from '../../src/commands/balance/run-record.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
@@ -73,7 +73,7 @@ interface Operator {
 async function startOperator(
   cluster: ReplayedCluster,
   minute: () => number,
-  { record, clock }: Pick<EvaluationContext, 'record' | 'clock'>,
+  { record, clock }: Pick<BalanceRun, 'record' | 'clock'>,
 ): Promise<Operator> {
   const { signal } = new AbortController();
   const reader: ProxmoxReader = {
@@ -126,6 +126,7 @@ async function completeRun(context: EvaluationContext) {
       kind: 'Clear',
       before,
       withLocalDisks: false,
+      hasHeartbeat: false,
       warnings: [],
     });
     for (const entry of record.status.migrations ?? []) {
@@ -133,5 +134,7 @@ async function completeRun(context: EvaluationContext) {
     }
   }
   memory.run = undefined;
+  // No replayed guest comes to harm, so none needs to be watched.
+  await context.watch.store(() => ({}));
   return remaining;
 }

@@ -40,6 +40,7 @@ const REASONS: Readonly<Record<ErrorCode, Reason>> = {
   MemoryShort: 'ProgressingWithRetry',
   NotQuorate: 'NotQuorate',
   DataIncomplete: 'DataIncomplete',
+  GuestHarmed: 'GuestHarmed',
   PlanningFailed: 'ProgressingWithRetry',
   CredentialsNotFound: 'CredentialsNotFound',
   CredentialsInvalid: 'CredentialsInvalid',

@@ -89,6 +89,8 @@ export const MAINTENANCE_REASONS = {
   UpgradeUnfinished: 'Packages of the node are half installed, so it might not boot.',
   ServesStorage: 'The node serves a storage that running guests use.',
   NodeDegraded: 'A rebooted node has reset itself, or takes no guests. No further node starts.',
+  GuestHarmed:
+    'A guest is down, locked or frozen after a migration or a reboot, so nothing starts. The message has the commands.',
   NodeFailed: 'A drain or reboot failed or timed out. Other nodes wait until that node recovers.',
 } as const;
 

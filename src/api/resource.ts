@@ -21,6 +21,8 @@ export const APPROVE = `${GROUP}/approve`;
  * migration targets again, and a NodeMaintenance that stopped at a failed node continues.
  */
 export const RETRY_NODES = `${GROUP}/retry-nodes`;
+/** Setting this annotation on a PveCluster to a `harmTime` accepts the guests that were harmed until then. */
+export const ACCEPT_HARM = `${GROUP}/accept-harm`;
 /**
  * While a policy or maintenance has this annotation, it is suspended, whatever `spec.suspend` says. GitOps
  * tools leave it alone, because no manifest contains it. Its value is the time of the stop.

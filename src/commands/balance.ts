@@ -4,6 +4,8 @@ import { invalidInput, messageOf } from '../lib/errors.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
+import { newestHarmTime } from '../migrations/record/harm-messages.ts';
+import { openHarm, withAcceptance } from '../migrations/record/watch-record.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import {
@@ -65,7 +67,7 @@ Balancing and cluster options can also be set in the file (max_migrations for --
 (CSLB_MAX_MIGRATIONS). The command line overrides the environment, which overrides the file. If any source asks for a
 dry run, nothing is migrated.
 
-Exit code: 0 done, 2 invalid input, 1 a failed migration, a concurrent run or any other error.
+Exit code: 0 done, 2 invalid input, 1 a failed migration, a harmed guest, a concurrent run or any other error.
 
 Examples:
   cslb balance --dry-run --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
@@ -83,8 +85,9 @@ Examples:
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
     const given = balancePolicy(options, policy?.spec).spec;
-    const isDryRun = given.mode === 'DryRun';
-    const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun;
+    const { 'accept-harm': acceptedUntil } = options.run;
+    const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
+    const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun && acceptedUntil === undefined;
     if (needsApproval && !io.canPrompt) {
       if (location.kind === 'Shared')
         throw invalidInput(
@@ -95,7 +98,9 @@ Examples:
     const spec = needsApproval && io.canPrompt ? { ...given, mode: 'Approve' as const } : given;
     // A dry run of the timer takes the lock too, so that only one node reads the cluster and logs a plan.
     const sharedLock =
-      location.kind === 'Shared' && !options.isPreview ? await takeSharedLock(location.mountPoint) : NO_LOCK;
+      location.kind === 'Shared' && !(options.isPreview && isDryRun)
+        ? await takeSharedLock(location.mountPoint)
+        : NO_LOCK;
     const skip = () => reportLocked(location, options, isDryRun, io);
     if (sharedLock === undefined) return skip();
     const balanceNow = async (cluster: LiveCluster): Promise<ExitCode> => {
@@ -104,7 +109,9 @@ Examples:
       const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
       if (state === undefined) return skip();
       try {
-        const record = await createRunRecord({ store: state.store, spec, identity });
+        const record = await createRunRecord({ store: state.store, spec, identity, args, isDryRun });
+        if (acceptedUntil !== undefined)
+          return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
         return await balanceOnce(cluster, options, { record, checkPolicy }, state.lock, io);
       } finally {
         await state.lock.release();
@@ -116,6 +123,25 @@ Examples:
     }).finally(sharedLock.release);
   },
 };
+
+/** Accepts the guests that were found harmed until a time. Exits with 1 if later harm still stops the runs. */
+async function acceptHarm(
+  { watch }: RunRecord,
+  until: number,
+  proxmoxTime: number,
+  io: CommandIo,
+): Promise<ExitCode> {
+  const before = openHarm(watch.lists()).length;
+  await watch.store((lists) => withAcceptance(lists, until, proxmoxTime));
+  const left = openHarm(watch.lists());
+  io.stdout.write(`Accepted ${countOf(before - left.length, 'harmed guest')}.\n`);
+  if (left.length === 0) return 0;
+  const vmids = abbreviateList(left.map(({ vmid }) => vmid));
+  io.stderr.write(
+    `cslb: Guests are still listed as harmed (${vmids}): to accept them too, use --accept-harm ${newestHarmTime(left)}.\n`,
+  );
+  return 1;
+}
 
 /**
  * Reports that another run holds the lock. With `--shared-state` the exit code is 0, because a timer starts
@@ -157,6 +183,7 @@ async function balanceOnce(
   const progress = createBalanceProgress(output, logger);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
+  let isWatching = false;
   let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
@@ -168,6 +195,7 @@ async function balanceOnce(
       identity: cluster.probe.identity,
       record,
       announce: progress.announce,
+      announceWatch: progress.announceWatch,
       clock: io.clock,
       logger,
       signal,
@@ -188,6 +216,10 @@ async function balanceOnce(
         cluster.endProgress();
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);
+      },
+      onWatching(message) {
+        if (!isWatching) progressOutput.write(`${printable(message)}\n`);
+        isWatching = true;
       },
       onSettling() {
         if (!isSettling)
@@ -213,12 +245,13 @@ async function balanceOnce(
       `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
-  const result = balanceResult(record.status, progress);
+  const result = balanceResult(record, progress);
   if (options.run.output === 'json') {
     writeReport(balanceReport(record, progress, result), 'json', [], io);
   } else {
     // A log keeps the result on one line, where grep finds it.
-    const lines = io.isTerminal ? wrapText(result.message, io.screenSize().columns - 1) : [result.message];
+    const message = printable(result.message);
+    const lines = io.isTerminal ? wrapText(message, io.screenSize().columns - 1) : [message];
     (result.isGood ? progressOutput : io.stderr).write(`${lines.join('\n')}\n`);
   }
   return result.isGood ? 0 : 1;

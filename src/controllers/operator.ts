@@ -12,6 +12,7 @@ import {
   type StoredPolicy,
 } from '../resources/kinds.ts';
 import { createPolicyController } from './balance-policy/controller.ts';
+import { createGuestWatchController } from './guest-watch/controller.ts';
 import { createKubernetesNodesController } from './kubernetes-nodes/controller.ts';
 import { createMaintenanceController } from './node-maintenance/controller.ts';
 import { createClusterController } from './pve-cluster/controller.ts';
@@ -28,6 +29,7 @@ const CONTROLLER_FACTORIES = [
   createPolicyController,
   createMaintenanceController,
   createKubernetesNodesController,
+  createGuestWatchController,
 ];
 
 /** How often the checkpoints' ConfigMap is read, to notice dismissals and to repair it. */

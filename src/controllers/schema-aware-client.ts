@@ -99,7 +99,8 @@ function withOldestTypesFirst(status: object, { properties }: StructuralSchema):
   const { conditions } = fieldsOf(status);
   const maxItems = properties?.conditions?.maxItems ?? Number.POSITIVE_INFINITY;
   if (!Array.isArray(conditions) || conditions.length <= maxItems) return status;
-  const rankOf = ({ type }: Condition) => CONDITION_TYPES.findIndex((each) => each === type);
+  const types: readonly string[] = CONDITION_TYPES;
+  const rankOf = ({ type }: Condition) => types.indexOf(type);
   return { ...status, conditions: conditions.toSorted(ascending(rankOf)) };
 }
 

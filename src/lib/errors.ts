@@ -24,6 +24,7 @@ const CATALOGUE = {
   // The state of a cluster
   NotQuorate: 'Wait',
   DataIncomplete: 'Wait',
+  GuestHarmed: 'Stall',
   // Planning
   PlanningFailed: 'Retry',
   // Kubernetes objects

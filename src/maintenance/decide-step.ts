@@ -3,6 +3,7 @@ import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
 import { whyUndone } from './drain/stuck-drain.ts';
+import { whyNotProven } from './state/harm.ts';
 import { needsHold } from './state/hold.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
 import { finalStep, isDisruptive, type NodeStep, needsLock, nextStep } from './state/next-step.ts';
@@ -26,7 +27,9 @@ export async function decide(
   const { record, clock } = context;
   const facts = await readPreRebootFacts(context, node, inventory);
   const wanted = nextStep(node, facts, clock.now());
-  const claim = isDisruptive(wanted) ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined;
+  const claim =
+    (isDisruptive(wanted) ? (awaitPolicies(context, facts) ?? claimCluster(context)) : undefined) ??
+    (wanted.kind === 'Reboot' ? await whyNotProven(context, node.name, inventory) : undefined);
   const claimed: NodeStep = claim ? { kind: 'Claim', why: claim } : wanted;
   const lock = needsLock(claimed, facts, needsHold(record.object))
     ? await holdLock(context, node.name, inventory)

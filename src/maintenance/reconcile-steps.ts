@@ -2,8 +2,8 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/nod
 import type { StatusUpdate } from '../api/status-store.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
-import { watchContainers } from '../migrations/outcome/watch-containers.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
+import { followHarm } from '../migrations/watch/follow-harm.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
@@ -45,6 +45,7 @@ const IDLE_POLL_MS = 600_000;
 
 /** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(context: MaintenanceContext): Promise<number> {
+  if (!context.notReady) await followHarm(context.migrations);
   const wasHolding = needsHold(context.record.object);
   const requeueMs = await takeStep(context, await chooseStep(context));
   if (!wasHolding || needsHold(context.record.object)) return requeueMs;
@@ -295,7 +296,6 @@ async function executeStep(
         // Poll less often during a backup, which may take hours.
         requeueMs: facts.isBackupRunning ? WAITING_POLL_MS : REBOOT_POLL_MS,
       });
-      await watchContainers(migrations);
       if (facts.drain) await startMigrations(context, inventory, facts.drain);
       return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;
     }

@@ -1,10 +1,11 @@
-import type { BalancePolicyStatus, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { StatusStore } from '../api/status-store.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Logger } from '../lib/logger.ts';
 import type { ClusterIdentity } from '../proxmox/access/identity.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import type { GuestWatch } from './guest-watch.ts';
 import type { MigrationMemory, Run } from './migration-memory.ts';
 import type { ConcurrencyLimits } from './record/in-flight.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './record/migration-record.ts';
@@ -23,6 +24,7 @@ export interface MigrationContext extends ClusterIdentity {
   readInventory(signal: AbortSignal, until?: AbortSignal): Promise<Inventory>;
   readonly record: StatusStore<MigrationRecord, RecordChange>;
   readonly memory: MigrationMemory;
+  readonly watch: GuestWatch;
   readonly announce: MigrationAnnouncer;
   /** Returns the owner's current limits. */
   limits(): MigrationLimits;
@@ -105,8 +107,6 @@ export interface MigrationAnnouncer {
    * Only a drain or a Pin rule forces such a migration.
    */
   tieOverridden(warning: string): void;
-  /** Reports a container that was shut down for a migration and is still stopped. */
-  containerStopped(entry: HistoryEntry): void;
   /** Reports planned migrations that will not be started. */
   dropped(count: number, reason: string): void;
 }

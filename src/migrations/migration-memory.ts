@@ -1,4 +1,4 @@
-import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
 import { getOrCreate } from '../lib/collections.ts';
@@ -15,12 +15,6 @@ export interface MigrationMemory {
   inFlight: readonly MigrationEntry[];
   /** The state of each in-flight migration, by entry ID. Read it with `entryMemory`. */
   readonly entries: Map<string, EntryMemory>;
-  /**
-   * The containers that are watched because their migration failed, keyed by entry ID and VMID.
-   * `status.history` is not enough for this, because `historyLimit` may be 0. The value is undefined once a
-   * container is no longer watched.
-   */
-  readonly watched: Map<string, HistoryEntry | undefined>;
   /**
    * The IDs (UPIDs) of tasks that have ended since the last plan. They are remembered because Proxmox's
    * cluster-wide task list keeps showing a finished task as running for a while.
@@ -86,6 +80,8 @@ export interface Run {
   readonly waitReason?: string | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number | undefined;
+  /** The VMIDs of the guests that have to prove a target. The wait ends early once one of them has. */
+  readonly awaitedGuests?: readonly number[];
 }
 
 export interface EndedMove extends GuestMove {
@@ -99,7 +95,6 @@ export function createMigrationMemory(): MigrationMemory {
     run: undefined,
     inFlight: [],
     entries: new Map(),
-    watched: new Map(),
     ended: new Set(),
     examinations: new Map(),
     lastEnd: undefined,

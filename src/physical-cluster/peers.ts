@@ -34,21 +34,37 @@ export interface Peers {
   readonly entries: readonly MigrationEntry[];
 }
 
+/** A physical cluster, as an object in a namespace sees it. */
+interface ClusterInNamespace {
+  readonly namespace: string;
+  readonly identity?: string | undefined;
+  readonly identityProven?: boolean | undefined;
+}
+
 /**
- * Returns the other policies and maintenances on the same Proxmox cluster as `own`. An endpoint can claim to
- * be any cluster. An object in another namespace therefore counts only if its PveCluster and the PveCluster
- * of `own` both have `IdentityProven`.
+ * Whether two objects work on the same Proxmox cluster. An endpoint can claim to be any cluster. An object in
+ * another namespace therefore counts only if both PveClusters have `IdentityProven`.
  */
+export function isSameCluster(own: ClusterInNamespace, other: ClusterInNamespace): boolean {
+  const isProven = own.identityProven === true && other.identityProven === true;
+  return other.identity === own.identity && (other.namespace === own.namespace || isProven);
+}
+
+/** Returns the other policies and maintenances on the same Proxmox cluster as `own`. */
 export function peersOf(own: Peer, physical: ClusterIdentity, source: ClusterSource): Peers {
-  const isSameCluster = ({ namespace }: ObjectMeta, other: Partial<ClusterIdentity>) =>
-    other.identity === physical.identity &&
-    (namespace === own.metadata.namespace || (physical.identityProven && other.identityProven === true));
+  const home = {
+    namespace: own.metadata.namespace,
+    identity: physical.identity,
+    identityProven: physical.identityProven,
+  };
+  const isHome = ({ namespace }: ObjectMeta, { identity, identityProven }: Partial<ClusterIdentity>) =>
+    isSameCluster(home, { namespace, identity, identityProven });
   const entriesOf = ({ metadata, status }: Peer) =>
-    status?.migrations?.filter((entry) => isSameCluster(metadata, entry)) ?? [];
+    status?.migrations?.filter((entry) => isHome(metadata, entry)) ?? [];
   const isPeer = (object: Peer) => {
     const state = source.directory.get(clusterKeyOf(object));
     const isOnCluster =
-      (state?.kind === 'Ready' && isSameCluster(object.metadata, state)) || entriesOf(object).length > 0;
+      (state?.kind === 'Ready' && isHome(object.metadata, state)) || entriesOf(object).length > 0;
     // This test runs for every object several times per reconcile, so it builds keys last.
     return isOnCluster && peerKey(object) !== peerKey(own);
   };

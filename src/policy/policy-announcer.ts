@@ -94,11 +94,6 @@ export function createPolicyAnnouncer(
       emit('Warning', 'NodeTieOverridden', 'Migrate', warning);
       logger.warn({ warning }, 'Migrating a guest despite a tie to its node');
     },
-    containerStopped(entry) {
-      const text = `${describeMigration(entry)}: the container stopped for its migration, which failed, and is still stopped. The operator does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`;
-      emit('Warning', 'ContainerStopped', 'Migrate', text);
-      logger.warn({ migration: entry }, 'Container is stopped after its migration failed');
-    },
     dropped(count, why) {
       const text = `${count} planned ${count === 1 ? 'migration is' : 'migrations are'} not started: ${why}`;
       emit('Normal', 'MigrationsDropped', 'Plan', text);

@@ -1,4 +1,5 @@
 import {
+  ACCEPT_HARM,
   APPROVE,
   DRAFT,
   DRAFT_NODES,
@@ -14,6 +15,8 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [APPROVE]: 'Executes the plan with this `status.plan.id` once, in Approve mode.',
   [RETRY_NODES]:
     "Any new value clears a BalancePolicy's `status.failingTargets` and evaluates it, or retries a NodeMaintenance's failed node.",
+  [ACCEPT_HARM]:
+    'On a PveCluster, [accepts](../guides/harmed-guests.md#accepting-harm) the guests whose `harmTime` is not after this time, such as `2026-01-08T03:00:00Z`. A time in the future is ignored.',
   [DRAFT]:
     'A NodeMaintenance with it is only previewed, and cannot be resumed. `kubectl cslb` creates such drafts briefly, with the value `kubectl cslb`. The operator deletes those after two minutes.',
   [DRAFT_NODES]: 'The nodes that a draft previews instead of `spec.nodes`, as a JSON list.',

@@ -20,7 +20,11 @@ const KINDS: readonly Kind[] = [
   {
     resource: PVE_CLUSTER,
     path: 'src/api/generated/pve-cluster.ts',
-    names: { 'spec.tls.caRef': 'CertificateAuthorityRef' },
+    names: {
+      'spec.tls.caRef': 'CertificateAuthorityRef',
+      'status.harmedGuests[]': 'HarmedGuest',
+      'status.watchedGuests[]': 'WatchedGuest',
+    },
   },
   {
     resource: BALANCE_POLICY,

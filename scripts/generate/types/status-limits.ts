@@ -68,7 +68,19 @@ const KINDS = [
       'reboot.zones[]',
     ],
   },
-  { name: 'CLUSTER_LIMITS', resource: PVE_CLUSTER, paths: ['kubernetes.nodes', 'kubernetes.problem'] },
+  {
+    name: 'CLUSTER_LIMITS',
+    resource: PVE_CLUSTER,
+    paths: [
+      'harmedGuests',
+      'harmedGuests[].detail',
+      'kubernetes.nodes',
+      'kubernetes.problem',
+      'provenNodes',
+      'watchedGuests',
+      'watchedGuests[].name',
+    ],
+  },
 ] as const;
 
 /** Generates the limits of status fields, so that the code cannot exceed what the CRDs accept. */

@@ -626,7 +626,7 @@ export interface BalancePolicyStatus {
    */
   readonly departures?: readonly Departure[];
   /**
-   * Nodes to which migrations failed. A node receives no guests during a backoff, or after a migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes` annotation clears the list.
+   * Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes` annotation clears the list.
    */
   readonly failingTargets?: readonly FailingTarget[];
   /**
@@ -980,6 +980,10 @@ export interface MigrationEntry {
    */
   readonly intentTime: string;
   /**
+   * Whether the VM's balloon driver reported before the migration.
+   */
+  readonly heartbeat?: boolean;
+  /**
    * The guest's previous migration task, if any.
    */
   readonly afterUpid?: string;
@@ -1140,7 +1144,7 @@ export interface FailingTarget {
    */
   readonly failures: number;
   /**
-   * The VMID of a guest that its migration left down.
+   * Written only by earlier releases. The guest is handed over to the PveCluster's `status.watchedGuests`.
    */
   readonly downGuest?: number;
 }

@@ -324,7 +324,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly cooldowns?: readonly CooldownEntry[];
   /**
-   * Nodes to which migrations failed. A node receives no guests during a backoff, or after a migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes` annotation clears the list.
+   * Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes` annotation clears the list.
    */
   readonly failingTargets?: readonly FailingTarget[];
 }
@@ -393,9 +393,9 @@ export interface MaintainedNode {
    */
   readonly defect?: {
     /**
-     * Reset means that the node booted without shutting down. StartsFail means that a migrating guest did not start there, and MigrationsFail that several migrations to it failed. These two also end once a guest starts on the node.
+     * Reset means that the node booted without shutting down. StartsFail means that a migrating guest did not start there, and MigrationsFail that several migrations to it failed. GuestHarmed means that a user has accepted a guest's harm there. These three also end once a guest starts on the node.
      */
-    readonly kind: 'Reset' | 'StartsFail' | 'MigrationsFail';
+    readonly kind: 'Reset' | 'StartsFail' | 'MigrationsFail' | 'GuestHarmed';
     /**
      * When the defect showed, by Proxmox's clock.
      */

@@ -200,7 +200,148 @@ export interface PveClusterStatus {
     readonly problem?: string;
   };
   /**
+   * Guests that ran before a migration or a reboot, and were found down or frozen afterwards. While one is listed and not accepted, no migration or reboot starts in the cluster.
+   */
+  readonly harmedGuests?: readonly HarmedGuest[];
+  /**
+   * Guests that have been migrated, or started after a reboot, within the last ten minutes.
+   */
+  readonly watchedGuests?: readonly WatchedGuest[];
+  /**
+   * Nodes on which a migrated guest has run for 90 seconds. An entry counts until the node boots again. Any other node receives one guest at a time.
+   *
+   * Items: A node.
+   */
+  readonly provenNodes?: {
+    /**
+     * The node's name.
+     */
+    readonly name: string;
+    /**
+     * When the guest had run for that long, by Proxmox's clock.
+     */
+    readonly time: string;
+  }[];
+  /**
    * When the cluster was last probed.
    */
   readonly lastProbeTime?: string;
+}
+/**
+ * A harmed guest.
+ */
+export interface HarmedGuest {
+  /**
+   * The guest's VMID.
+   */
+  readonly vmid: number;
+  /**
+   * The guest's type.
+   */
+  readonly type: 'qemu' | 'lxc';
+  /**
+   * The guest's name, cut to 32 characters.
+   */
+  readonly name: string;
+  /**
+   * The node on which the guest was last seen.
+   */
+  readonly node: string;
+  /**
+   * The migration's source node. Absent after a reboot.
+   */
+  readonly source?: string;
+  /**
+   * The migration's target node, or the node that has rebooted.
+   */
+  readonly target: string;
+  /**
+   * The migration's ID. Absent after a reboot.
+   */
+  readonly migration?: string;
+  /**
+   * The guest's tasks count from this time on, by Proxmox's clock.
+   */
+  readonly startTime: string;
+  /**
+   * Whether the VM's balloon driver has been seen to report.
+   */
+  readonly heartbeat?: boolean;
+  /**
+   * When the watch began, by Proxmox's clock.
+   */
+  readonly since: string;
+  /**
+   * What is wrong. Halted means that QEMU reports an error, and Locked that the guest runs. Restarted means that HA has restarted it after a crash.
+   */
+  readonly state: 'Stopped' | 'Paused' | 'IoError' | 'Halted' | 'Frozen' | 'Locked' | 'Restarted' | 'HaError';
+  /**
+   * Whether the guest still has the lock `migrate`.
+   */
+  readonly locked?: boolean;
+  /**
+   * Why the guest's start failed, if its task says so.
+   */
+  readonly detail?: string;
+  /**
+   * When the guest was listed, by Proxmox's clock.
+   */
+  readonly harmTime: string;
+  /**
+   * When a user accepted the harm, by Proxmox's clock.
+   */
+  readonly acceptedTime?: string;
+}
+/**
+ * A watched guest.
+ */
+export interface WatchedGuest {
+  /**
+   * The guest's VMID.
+   */
+  readonly vmid: number;
+  /**
+   * The guest's type.
+   */
+  readonly type: 'qemu' | 'lxc';
+  /**
+   * The guest's name, cut to 32 characters.
+   */
+  readonly name: string;
+  /**
+   * The node on which the guest was last seen.
+   */
+  readonly node: string;
+  /**
+   * The migration's source node. Absent after a reboot.
+   */
+  readonly source?: string;
+  /**
+   * The migration's target node, or the node that has rebooted.
+   */
+  readonly target: string;
+  /**
+   * The migration's ID. Absent after a reboot.
+   */
+  readonly migration?: string;
+  /**
+   * The guest's tasks count from this time on, by Proxmox's clock.
+   */
+  readonly startTime: string;
+  /**
+   * Whether the VM's balloon driver has been seen to report.
+   */
+  readonly heartbeat?: boolean;
+  /**
+   * When the watch began, by Proxmox's clock.
+   */
+  readonly since: string;
+  /**
+   * Whether the guest has run for 90 seconds since.
+   */
+  readonly proven?: boolean;
+  /**
+   * Set for a container whose migration failed. Allowed means that it is started if it stops on its source, and Requested that this has been done.
+   */
+  readonly restart?: 'Allowed' | 'Requested';
 }

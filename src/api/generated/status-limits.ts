@@ -61,6 +61,11 @@ export const MAINTENANCE_LIMITS = {
 
 /** The most entries, the most characters or the highest value of a PveCluster's status fields. */
 export const CLUSTER_LIMITS = {
+  'harmedGuests': 64,
+  'harmedGuests[].detail': 160,
   'kubernetes.nodes': 300,
   'kubernetes.problem': 256,
+  'provenNodes': 256,
+  'watchedGuests': 384,
+  'watchedGuests[].name': 32,
 } as const;

@@ -2,7 +2,7 @@ import type { Fields } from '../../lib/fields.ts';
 import { isRecord } from '../../lib/fields.ts';
 import type { BalancePolicy, BalancePolicyStatus } from '../generated/balance-policy.ts';
 import type { NodeMaintenance, NodeMaintenanceStatus } from '../generated/node-maintenance.ts';
-import type { PveCluster } from '../generated/pve-cluster.ts';
+import type { PveCluster, PveClusterStatus } from '../generated/pve-cluster.ts';
 import { API_VERSION } from '../resource.ts';
 import { KINDS, type Kind, kindSchema, manifestSchema } from './crd-schema.ts';
 import { withDefaults } from './defaults.ts';
@@ -85,6 +85,7 @@ export function readStatus<K extends keyof Statuses>(kind: K, value: unknown): S
 interface Statuses {
   readonly BalancePolicy: BalancePolicyStatus;
   readonly NodeMaintenance: NodeMaintenanceStatus;
+  readonly PveCluster: PveClusterStatus;
 }
 
 function withoutUnknownFields(schema: StructuralSchema, value: unknown): unknown {

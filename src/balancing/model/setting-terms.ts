@@ -22,8 +22,6 @@ export interface SettingTerms {
   readonly history: string;
   /** Where the guests in cooldown are listed. */
   readonly cooldowns: string;
-  /** How to mark failing nodes as working again. The phrase completes "you can also ...". */
-  readonly retryNodes: string;
 }
 
 /** The phrases for a BalancePolicy. */
@@ -36,7 +34,6 @@ export const SPEC_TERMS: SettingTerms = {
   exclusions: 'spec.exclusions',
   history: 'status.history',
   cooldowns: 'status.cooldowns',
-  retryNodes: 'set pve-cslb.io/retry-nodes',
 };
 
 export interface HasTerms {

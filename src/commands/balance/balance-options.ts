@@ -122,6 +122,11 @@ export const BALANCE_OPTIONS = {
   'include-type': { ...TYPES, ...includeOption('type') },
 } as const;
 
+const TIME: OptionFormat = {
+  name: 'a time such as 2030-01-31T12:00:00Z',
+  matches: (text) => !Number.isNaN(Date.parse(text)),
+};
+
 /** Options that exist only on the command line. */
 export const RUN_OPTIONS = {
   'config-file': {
@@ -136,7 +141,12 @@ export const RUN_OPTIONS = {
   'no-wait': { help: 'start the migrations that can start now, and leave the rest to the next run' },
   state: {
     value: 'FILE',
-    help: 'the file with cooldowns and migrations in flight; default: a file for each cluster in ~/.local/state/cslb',
+    help: 'the file with cooldowns, harmed guests and migrations in flight; default: a file for each cluster in ~/.local/state/cslb',
+  },
+  'accept-harm': {
+    value: 'TIME',
+    form: TIME,
+    help: 'accept the guests that were found harmed until this time, so that later runs migrate again; balances nothing',
   },
   output: { value: 'FORM', choices: ['text', 'json'], short: 'o', help: 'text (the default) or json' },
   quiet: { short: 'q', help: 'print only warnings and errors' },
@@ -159,10 +169,7 @@ const SETTINGS = { ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS };
 const RECORDED = {
   'token-expires': {
     value: 'TIME',
-    form: {
-      name: 'a time such as 2030-01-31T12:00:00Z',
-      matches: (text: string) => !Number.isNaN(Date.parse(text)),
-    },
+    form: TIME,
     help: 'when the token expires',
   },
 } as const;

@@ -4,7 +4,9 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
+import { describeRecovery, describeRestart } from '../../migrations/record/harm-messages.ts';
 import type { MigrationEnd } from '../../migrations/record/migration-record.ts';
+import type { WatchAnnouncer } from '../../migrations/watch/watch-guests.ts';
 import {
   createPolicyAnnouncer,
   describeEnd,
@@ -28,7 +30,6 @@ export const BALANCE_TERMS: SettingTerms = {
   exclusions: 'the exclusions',
   history: '`history` in the file of --state',
   cooldowns: '`cooldowns` in the file of --state',
-  retryNodes: 'remove `failingTargets` from the file of --state',
 };
 
 export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
@@ -80,20 +81,20 @@ export function createBalanceProgress(
       print(warnings, `${describeMigration(entry)} has exceeded its timeout and is left running (${task})`);
     },
     tieOverridden: (warning) => print(warnings, warning),
-    containerStopped(entry) {
-      const what = `${describeMigration(entry)}: the container was shut down for a migration that failed`;
-      print(
-        warnings,
-        `${what}. cslb does not start it. Run this on ${entry.source}: pct start ${entry.vmid}`,
-      );
-    },
     // Print nothing for these three events, because the final summary reports them.
     balanced: () => undefined,
     exhausted: () => undefined,
     ruleConflict: () => undefined,
   };
+  const announceWatch: WatchAnnouncer = {
+    // The final summary names the harmed guests.
+    harmed: () => undefined,
+    recovered: (guest) => print(info, describeRecovery(guest)),
+    restarted: (guest) => print(warnings, describeRestart(guest)),
+  };
   return {
     announce,
+    announceWatch,
     get plan() {
       return plan;
     },

@@ -1,15 +1,21 @@
 import { findCondition } from '../../api/condition-updates.ts';
-import type { BalancePolicyStatus, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
+import type { GuestWatch } from '../../migrations/guest-watch.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
-import type { PolicyStore } from '../../policy/policy.ts';
+import { correctedOutcome } from '../../migrations/record/watched-migrations.ts';
 import { planReport } from '../plan/plan-report.ts';
 import type { BalanceProgress } from './balance-progress.ts';
+import type { RunRecord } from './run-record.ts';
 
 export type BalanceResult = ReturnType<typeof balanceResult>;
 
 /** Derives the result of `cslb balance` from the final status: a success flag and a summary message. */
-export function balanceResult(status: BalancePolicyStatus, { ended }: BalanceProgress) {
+export function balanceResult(
+  { status, watch }: Pick<RunRecord, 'status' | 'watch'>,
+  progress: BalanceProgress,
+) {
+  const ended = endedMigrations(progress, watch);
   const { migrations = [], conditions } = status;
   const succeeded = ended.filter(({ outcome }) => outcome === 'Succeeded').length;
   const hasFailed = succeeded < ended.length;
@@ -17,6 +23,8 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
     const summary = ended.length > 0 && `${succeeded} of ${countOf(ended.length, 'migration')} succeeded.`;
     return { isGood: isGood && !hasFailed, message: present([summary, detail]).join(' ') };
   };
+  const harm = watch.describeHarm();
+  if (harm !== undefined) return result(false, harm);
   if (migrations.length > 0) {
     const isOverdue = migrations.some(({ state }) => state === 'Overdue');
     const [they, them] = migrations.length === 1 ? ['it', 'it'] : ['they', 'them'];
@@ -34,15 +42,22 @@ export function balanceResult(status: BalancePolicyStatus, { ended }: BalancePro
   return result(ready?.status === 'True', ready?.message);
 }
 
+/** Returns the migrations that have ended in this run. One whose guest was harmed afterwards has failed. */
+function endedMigrations({ ended }: BalanceProgress, watch: GuestWatch): BalanceProgress['ended'] {
+  const { harmedGuests = [] } = watch.lists();
+  return ended.map((end) => ({ ...end, ...correctedOutcome({ ...end.entry, ...end }, harmedGuests) }));
+}
+
 /**
  * Returns the output of `--output json`. The `plan` field has the same format as the output of `cslb plan`,
  * and is null if there was nothing to migrate.
  */
 export function balanceReport(
-  { policy, status }: PolicyStore,
-  { ended, plan }: BalanceProgress,
+  { policy, status, watch }: RunRecord,
+  progress: BalanceProgress,
   { isGood, message }: BalanceResult,
 ): object {
+  const { plan } = progress;
   return {
     good: isGood,
     message,
@@ -50,7 +65,7 @@ export function balanceReport(
     found: status.evaluation?.result ?? null,
     plan: plan === undefined ? null : planReport(plan),
     migrations: [
-      ...ended.map(({ entry, outcome, message, downtime }) => ({
+      ...endedMigrations(progress, watch).map(({ entry, outcome, message, downtime }) => ({
         ...reportOf(entry),
         outcome,
         message,

@@ -2,14 +2,18 @@ import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
+import { unprovenGuests, withHarmfulNodes } from '../../migrations/record/watch-record.ts';
+import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
+import { describeAwaited } from '../../migrations/watch/awaited-guests.ts';
+import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
@@ -19,17 +23,17 @@ import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
 import { BALANCE_TERMS } from './balance-progress.ts';
+import type { RunRecord } from './run-record.ts';
 
 /**
  * The inputs of one run of `cslb balance`. If `signal` is aborted, in-flight migrations continue in Proxmox,
  * and the next run tracks them.
  */
 export interface BalanceRun
-  extends Pick<
-    EvaluationContext,
-    'proxmox' | 'identity' | 'record' | 'announce' | 'clock' | 'logger' | 'signal'
-  > {
-  /** Whether to wait until all migrations have ended. */
+  extends Pick<EvaluationContext, 'proxmox' | 'identity' | 'announce' | 'clock' | 'logger' | 'signal'> {
+  readonly record: PolicyStore & Pick<RunRecord, 'watch'>;
+  readonly announceWatch: WatchAnnouncer;
+  /** Whether to wait until all migrations have ended, and their guests have run for a while. */
   readonly wait: boolean;
   /**
    * The lock that excludes concurrent runs. The lock may expire, so it is checked before each migration
@@ -53,6 +57,8 @@ export interface BalanceRun
   readonly onStep: (waiting: readonly PlannedMigration[]) => void;
   /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
   readonly onSettling: () => void;
+  /** Called while the run waits for guests, with a message that names them. */
+  readonly onWatching?: (message: string) => void;
 }
 
 // With the backoff below, the retries take about five minutes.
@@ -60,31 +66,51 @@ const MAX_FAILURES = 9;
 const RETRY_DELAY_MS = { first: 2_000, longest: 60_000 } as const;
 /** How often the migrations in flight and the statistics are polled. */
 const POLL_MS = 2_000;
+/** How long a run without migrations in flight waits for guests that are busy or unreadable. */
+const MAX_AWAIT_MS = 900_000;
 
 /**
  * Follows the migrations that earlier runs left in flight, evaluates the cluster once, and executes the plan.
- * Returns early if a migration is overdue. Transient errors are retried while migrations are in flight, and
+ * It plans nothing while a guest is listed as harmed. Returns early if a migration is overdue. Transient errors are retried while migrations are in flight, and
  * all other errors are thrown.
  */
 export async function runBalance(run: BalanceRun): Promise<void> {
   const context = standaloneContext(run);
   const { record, clock, signal } = run;
+  const watching = watchContextOf(context, run);
+  let idleSince: number | undefined;
   for (let failures = 0; ; ) {
     let delayMs = POLL_MS;
     try {
+      await watchGuests(watching);
       await followMigrations(context);
-      if (!isBusy(context) && !hasEvaluated(record)) {
+      const isHarmed = record.watch.describeHarm() !== undefined;
+      if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else await continueRun(context, await evaluate(context, run));
       }
       run.onStep(context.memory.run?.remaining ?? []);
-      if (isRunFinished(context, run.wait)) return;
+      if (hasLeftMigrations(context, run.wait)) return;
+      const isIdle = (record.status.migrations ?? []).length === 0 && (isHarmed || hasEvaluated(record));
+      idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
+      if (idleSince !== undefined) {
+        const awaited = isHarmed ? undefined : await readAwaited(context, run);
+        if (awaited === undefined && !isBusy(context)) return;
+        if (awaited !== undefined && clock.monotonic() - idleSince > MAX_AWAIT_MS)
+          throw new OperatorError(
+            'DataIncomplete',
+            `${awaited} That has taken too long: check those guests.`,
+          );
+        if (awaited !== undefined && !isBusy(context)) run.onWatching?.(awaited);
+      }
       failures = 0;
     } catch (error) {
       if (signal.aborted) dropRun(context, 'the run was stopped');
-      const inFlight = record.status.migrations?.length ?? 0;
+      const isWorking =
+        (record.status.migrations?.length ?? 0) > 0 ||
+        (idleSince !== undefined && run.wait && clock.monotonic() - idleSince <= MAX_AWAIT_MS);
       const isTransient = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
-      if (signal.aborted || inFlight === 0 || failures >= MAX_FAILURES || !isTransient) throw error;
+      if (signal.aborted || !isWorking || failures >= MAX_FAILURES || !isTransient) throw error;
       dropRun(context, messageOf(error));
       if (failures === 0) run.onRetry(messageOf(error));
       delayMs = exponentialBackoff(failures, RETRY_DELAY_MS.first, RETRY_DELAY_MS.longest);
@@ -92,6 +118,28 @@ export async function runBalance(run: BalanceRun): Promise<void> {
     }
     await clock.sleep(delayMs, signal);
   }
+}
+
+function watchContextOf(context: EvaluationContext, { record, announceWatch }: BalanceRun): WatchContext {
+  return {
+    ...context,
+    ...record.watch,
+    announce: announceWatch,
+    isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
+    mayStartContainers: record.policy.spec.mode !== 'DryRun',
+  };
+}
+
+/**
+ * Names the guests that the run has to see again before it ends. A suspicion lives in memory, so even a run that
+ * does not wait has to confirm it.
+ */
+async function readAwaited(
+  context: EvaluationContext,
+  { wait, record }: BalanceRun,
+): Promise<string | undefined> {
+  if (record.policy.spec.mode === 'DryRun') return undefined;
+  return await describeAwaited(context, wait ? unprovenGuests(record.watch.lists()) : []);
 }
 
 /**
@@ -111,7 +159,7 @@ async function evaluate(context: EvaluationContext, { seekApproval }: BalanceRun
  * are no other policies or maintenances whose migrations must be taken into account.
  */
 export function standaloneContext(
-  run: Omit<BalanceRun, 'wait' | 'onRetry' | 'onStep' | 'onSettling'>,
+  run: Omit<BalanceRun, 'wait' | 'announceWatch' | 'onRetry' | 'onStep' | 'onSettling'>,
 ): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;
@@ -126,7 +174,9 @@ export function standaloneContext(
     ...run,
     identityProven: false,
     memory: createMigrationMemory(),
-    readInventory: (signal, until) => proxmox.readInventory(signal, until),
+    watch: record.watch,
+    readInventory: async (signal, until) =>
+      withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists()),
     limits: () => migrationLimits(record.policy.spec),
     others: () => NO_OTHER_MIGRATIONS,
     stopReason(started) {
@@ -153,12 +203,13 @@ function hasEvaluated({ policy, status }: PolicyStore): boolean {
   return status.observedGeneration === policy.generation;
 }
 
-function isRunFinished(context: EvaluationContext, wait: boolean): boolean {
+/** Whether the run ends with migrations in flight, which the next run follows. */
+function hasLeftMigrations(context: EvaluationContext, wait: boolean): boolean {
   const { migrations = [] } = context.record.status;
   if (migrations.some(({ state }) => state === 'Overdue')) return true;
   if (migrations.length > 0 && !wait) {
     dropRun(context, 'they are left to the next run');
     return true;
   }
-  return hasEvaluated(context.record) && !isBusy(context);
+  return false;
 }

@@ -4,7 +4,9 @@ import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
+import { type WatchRecord, watchRecordOf } from '../../migrations/record/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
+import { createRunWatch, type RunWatch } from './run-watch.ts';
 
 /** Storage for the state that `cslb balance` keeps between runs. */
 export interface StateFile {
@@ -21,11 +23,16 @@ interface RunRecordOptions {
   readonly spec: BalancePolicySpec;
   /** The identity of the Proxmox cluster, as in a PveCluster's `status.identity`. */
   readonly identity: string;
+  /** The run's command line. */
+  readonly args?: readonly string[];
+  /** Whether the run stores nothing. By default, the spec's mode decides. */
+  readonly isDryRun?: boolean;
 }
 
 export interface RunRecord extends PolicyStore {
   /** Approves a plan, as the annotation of a BalancePolicy does. */
   approve(planId: string): void;
+  readonly watch: RunWatch;
 }
 
 /**
@@ -33,7 +40,13 @@ export interface RunRecord extends PolicyStore {
  * increments the policy's generation, which forces a new evaluation of the cluster.
  * @throws OperatorError `InvalidInput` if the stored state is invalid or has another cluster's migrations
  */
-export async function createRunRecord({ store, spec, identity }: RunRecordOptions): Promise<RunRecord> {
+export async function createRunRecord({
+  store,
+  spec,
+  identity,
+  args = [],
+  isDryRun = spec.mode === 'DryRun',
+}: RunRecordOptions): Promise<RunRecord> {
   const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
   if (before && before.identity !== identity && migrations.length > 0) {
@@ -47,16 +60,19 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
   // Discard the previous run's plan, because a plan is valid for one run only.
   const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
   // A dry run ignores in-flight migrations, so that it never has to wait for another run.
-  const status = { ...last, ...(inFlight && spec.mode !== 'DryRun' ? { migrations: inFlight } : {}) };
+  const status = { ...last, ...(inFlight && !isDryRun ? { migrations: inFlight } : {}) };
   let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 
-  const write: PolicyStore['store'] = async (change) => {
-    const status = withInFlightCount(change(policy.status));
-    if (statusEquals(status, policy.status)) return;
-    const stored: ReturnType<typeof parseStateFile> = { version: 1, identity, uid, runs, status };
+  let lists = known?.watch ?? {};
+
+  async function save(status: Policy['status'], watch: WatchRecord): Promise<void> {
+    if (statusEquals(status, policy.status) && statusEquals(watch, lists)) return;
+    const stored = { version: 1, identity, uid, runs, status, ...(!statusEquals(watch, {}) && { watch }) };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
-  };
+    lists = watch;
+  }
+  const write: PolicyStore['store'] = (change) => save(withInFlightCount(change(policy.status)), lists);
 
   return {
     get policy() {
@@ -67,6 +83,10 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
     },
     store: write,
     storeWithRetry: write,
+    watch: createRunWatch(
+      { lists: () => lists, store: (change) => save(policy.status, watchRecordOf(change(lists))) },
+      args,
+    ),
     approve(approval) {
       policy = { ...policy, requests: { approval } };
     },
@@ -76,10 +96,12 @@ export async function createRunRecord({ store, spec, identity }: RunRecordOption
 /** Parses a cluster's state file. `runs` counts the runs so far. */
 function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
-  const { version, identity, uid, runs, status: stored } = parseFields(text);
+  const { version, identity, uid, runs, status: stored, watch: lists = {} } = parseFields(text);
+  const watch = readStatus('PveCluster', lists);
   const status = readStatus('BalancePolicy', stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
-  if (isRecord && typeof runs === 'number' && status) return { version, identity, uid, runs, status };
+  if (isRecord && typeof runs === 'number' && status && watch)
+    return { version, identity, uid, runs, status, watch: watchRecordOf(watch) };
   const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
   throw invalidInput(message);
 }

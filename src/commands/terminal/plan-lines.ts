@@ -1,6 +1,6 @@
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { STOPPED_GUEST_MEMORY } from '../../migrations/record/migration-record.ts';
+import { wasRunning } from '../../migrations/record/migration-record.ts';
 import type { StepView } from '../../presentation/cluster-view.ts';
 import { type MovabilitySummary, movabilityText } from '../../presentation/movability-summary.ts';
 import { plannedSteps } from '../../presentation/view-migrations.ts';
@@ -60,7 +60,7 @@ export function planLines(steps: readonly StepView[], view: TableView): readonly
   return explainedLines(steps, view, {
     after: [MEMORY, hasStarted && { title: 'STATE', cell: ({ state }) => state }],
     remark: ({ type, memory, state }) =>
-      type === 'lxc' && state === 'Waiting' && memory !== STOPPED_GUEST_MEMORY ? 'It restarts.' : undefined,
+      type === 'lxc' && state === 'Waiting' && wasRunning({ memory }) ? 'It restarts.' : undefined,
   });
 }
 

@@ -4,6 +4,7 @@ import {
   withKubernetesNodes,
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
+import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import {
   activeMaintenanceNode,
@@ -44,14 +45,16 @@ export function createPolicyContext(
   const clusterKey = clusterKeyOf(record.object);
   const peers = () => peersOf(record.object, cluster, clusters);
   const activeNode = () => activeMaintenanceNode(peers().maintenances);
+  const watch = reconcile.guestWatches.of(clusterKey, cluster);
   return {
     ...reconcile,
     ...cluster,
     ended,
+    watch,
     planning: operatorPlanning({ ...reconcile, proxmox }, reconcile.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
-      const inventory = await proxmox.readInventory(signal, until);
+      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       return { ...inventory, cluster: withoutHeldNodes(known, heldNodes(peers().maintenances)) };
     },

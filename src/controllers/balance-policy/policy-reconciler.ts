@@ -2,10 +2,11 @@ import { type ConditionUpdate, failedConditions, initialConditions } from '../..
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
-import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
@@ -13,7 +14,7 @@ import { peerKey, peerKeyOf } from '../../physical-cluster/peers.ts';
 import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
-import type { Policy } from '../../policy/policy.ts';
+import { isRetryRequested, type Policy } from '../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import { withDrained } from '../../policy/status/drained-condition.ts';
 import { withUnknownNodeLoss } from '../../policy/status/node-loss-condition.ts';
@@ -86,15 +87,18 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
 
 /** Runs the steps of one reconcile. The caller stores any thrown error in the status. */
 async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
-  const { record, host, notReady } = context;
+  const { record, host, notReady, watch } = context;
   await backfillSpecDigest(record);
-  const nextPollMs = (await followMigrations(context, notReady)) ?? Number.POSITIVE_INFINITY;
+  if (isRetryRequested(record.policy)) await watch.store(withoutAcceptedHarm);
+  await followMigrations(context, notReady);
+  const harm = watch.describeHarm();
+  if (harm !== undefined) throw new OperatorError('GuestHarmed', harm);
   if (!isBusy(context)) {
     host.releaseCluster();
     if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   }
   const delayMs = isBusy(context) ? await reportMigrating(context) : await evaluateWhenDue(context);
-  return { kind: 'RequeueAfter', milliseconds: Math.min(delayMs, nextPollMs) };
+  return { kind: 'RequeueAfter', milliseconds: delayMs };
 }
 
 /** Like the steps below, returns the milliseconds until the next reconcile. */

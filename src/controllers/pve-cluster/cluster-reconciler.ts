@@ -18,6 +18,7 @@ import { parseDuration } from '../../lib/duration.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { withWatchRecord } from '../../migrations/record/watch-record.ts';
 import type { ClusterState } from '../../physical-cluster/cluster-directory.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../resources/credentials.ts';
@@ -115,8 +116,11 @@ async function publishResult(
       tokenExpirationTime,
       ...known
     } = previous;
+    const { identity = known.identity } = result.statusFields;
+    // The watched guests of another physical cluster have nothing to do with this one's.
+    const isSame = (known.identity ?? identity) === identity;
     const updated: PveClusterStatus = {
-      ...known,
+      ...(isSame ? known : withWatchRecord(known, {})),
       // After a failed probe, the last known expiry may be its explanation.
       ...(result.failure && tokenExpirationTime !== undefined && { tokenExpirationTime }),
       observedGeneration: generation,

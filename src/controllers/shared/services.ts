@@ -16,6 +16,7 @@ import { createMaintenanceMemories } from '../../maintenance/state/maintenance-m
 import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
+import { createGuestWatches } from '../../physical-cluster/guest-watches.ts';
 import { createObjectMemories } from '../../physical-cluster/object-memory.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { createReportWriter, type ReportWriter } from '../../resources/report-writer.ts';
@@ -111,6 +112,7 @@ export function createServices(
     reports: createReportWriter(options),
     memories: createObjectMemories(),
     clusterLocks: createClusterLocks(),
+    guestWatches: createGuestWatches({ ...options, cached: caches.clusters, directory: clusters.directory }),
     kubernetesNodes: new Map(),
     leadership: options.elector ?? SOLE_LEADERSHIP,
     isNamespaced: options.namespaces.length > 0,

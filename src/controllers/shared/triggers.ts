@@ -1,4 +1,4 @@
-import { APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
+import { ACCEPT_HARM, APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
@@ -8,7 +8,7 @@ import { mayClearSuspend } from '../../resources/suspension-status.ts';
 import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
-export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED, DRAFT];
+export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED, DRAFT, ACCEPT_HARM];
 
 /** Whether a watch event triggers a reconcile. Status updates are ignored, unless they remove the status or confirm a stop. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {
@@ -46,7 +46,7 @@ export function watchClusters(queue: WorkQueue, { caches, clusters }: Services):
   directory.onProbeRequested(queue.add);
 }
 
-/** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state. */
+/** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state or its watch. */
 export function watchDependents(queue: WorkQueue, objects: DependentCache, services: Services): void {
   const enqueueOn = (clusterKey: string) => {
     for (const object of objects.list()) {
@@ -60,6 +60,23 @@ export function watchDependents(queue: WorkQueue, objects: DependentCache, servi
     if (change.kind !== 'Updated') enqueueOn(objectKey(change.object));
   });
   services.clusters.directory.onChange(enqueueOn);
+  services.guestWatches.onChange((changed, mattersToOwners) => {
+    if (mattersToOwners) for (const key of sameClusterKeys(changed, services)) enqueueOn(key);
+  });
+}
+
+/** Returns the keys of the PveClusters that have the same identity as this one. */
+function sameClusterKeys(key: string, { caches, clusters }: Services): readonly string[] {
+  const identityOf = (each: string) => {
+    const state = clusters.directory.get(each);
+    return state?.kind === 'Ready' ? state.identity : undefined;
+  };
+  const identity = identityOf(key);
+  if (identity === undefined) return [key];
+  return caches.clusters
+    .list()
+    .map(objectKey)
+    .filter((each) => identityOf(each) === identity);
 }
 
 /** Enqueues a key and resets its backoff, because a change may have fixed the failure. */

@@ -12,6 +12,7 @@ import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
 import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
+import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
@@ -50,10 +51,12 @@ export function createMaintenanceContext(
   const { proxmox, identity } = cluster;
   const peers = peersOf(record.object, cluster, clusters);
   const context = { ...base, ...cluster, ended, peers };
+  const watch = base.guestWatches.of(clusterKeyOf(record.object), cluster);
   const migrations: MigrationContext = {
     ...context,
+    watch,
     async readInventory(signal, until) {
-      const inventory = await proxmox.readInventory(signal, until);
+      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
       const known = kubernetesNodes.get(clusterKeyOf(record.object));
       return { ...inventory, cluster: withKubernetesNodes(inventory.cluster, known) };
     },

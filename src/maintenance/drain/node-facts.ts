@@ -18,6 +18,7 @@ import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { isDue, isOffline } from '../state/candidates.ts';
 import { describeNetworkChanges, fitnessScope } from '../state/fitness.ts';
+import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
@@ -100,7 +101,8 @@ export async function readPreRebootFacts(
     // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
     pause: isKeptEmpty
       ? undefined
-      : (whyDefective(object, node.name) ??
+      : (whyHarmed(context) ??
+        whyDefective(object, node.name) ??
         whyPaused(object, context.clock.now(), requiredWindowMs(object, node))),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,

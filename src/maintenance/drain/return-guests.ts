@@ -1,6 +1,7 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { isSuspended } from '../../api/suspension.ts';
 import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -11,6 +12,7 @@ import {
   withDisplacedGuests,
   withPlannedGuests,
 } from '../state/displaced-guests.ts';
+import { whyHarmed } from '../state/harm.ts';
 import { type MaintenanceContext, timeoutOf, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
@@ -84,6 +86,8 @@ export async function returnGuests(
       staying === undefined ? `All guests have returned to ${name}.` : `${name} is done, but ${staying}`;
     return advance(context, entry, event, ({ away: _, awayFrom: __, ...status }) => status);
   };
+  if (whyHarmed(context) && !isSuspended(record.object))
+    return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
   if (now - Date.parse(node.since) > timeoutOf(record.object.spec, 'drain'))
     return await finish(() => 'the return took longer than timeouts.drain');
   const pause = whyPaused(record.object, now);

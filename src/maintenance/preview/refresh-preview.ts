@@ -11,6 +11,7 @@ import { readKubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
 import { surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
+import { whyHarmed } from '../state/harm.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
@@ -33,7 +34,7 @@ export async function refreshPreview(
   const { record, memory, clock } = context;
   if (waiting.length === 0) return await record.store(({ preview: _, ...status }) => status);
   const { generation = 0, uid } = record.object.metadata;
-  const digest = digestOf({ uid, generation, policy: policySpecOf(context) });
+  const digest = digestOf({ uid, generation, policy: policySpecOf(context), harm: whyHarmed(context) });
   if (isCurrent(context, digest, waiting)) return;
   const summary = await previewOrFailure(context, waiting, inventory, why);
   memory.preview = { digest, madeAt: clock.monotonic() };
@@ -76,7 +77,7 @@ async function previewOrFailure(
     );
     return summarizePreview(
       turns,
-      [why, whyDefective(context.record.object)].filter((each) => each !== undefined),
+      [whyHarmed(context), why, whyDefective(context.record.object)].filter((each) => each !== undefined),
     );
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;

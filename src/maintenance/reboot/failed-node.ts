@@ -3,6 +3,7 @@ import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { requestAnnotation } from '../../resources/request-annotation.ts';
@@ -87,9 +88,10 @@ function isRetryDue({ record, clock }: MaintenanceContext, { since }: Maintained
 }
 
 /** Retries the failed node if a user has set the retry annotation. */
-export async function retryIfRequested({ record, clock }: MaintenanceContext): Promise<void> {
+export async function retryIfRequested({ record, clock, migrations }: MaintenanceContext): Promise<void> {
   const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
+  await migrations.watch.store(withoutAcceptedHarm);
   const now = clock.now();
   await record.store((status) => {
     const failed = nodeIn(status, 'Failed');

@@ -15,6 +15,7 @@ import { readLosses } from './baseline.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { watchRebootedNodes } from './watch-nodes.ts';
+import { watchStartedGuests } from './watch-started-guests.ts';
 
 /** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
 export async function followReboot(context: MaintenanceContext, node: MaintainedNode): Promise<number> {
@@ -47,12 +48,13 @@ async function followSettling(
   let node = stored.watchTime === undefined ? await asBooted(context, stored) : stored;
   let facts = readSettling(context, node, reboot, inventory);
   if (facts.missing.length + facts.unfinished.length === 0 && reboot) {
-    const { toStart, unfinished } = await readStopped(context, reboot, inventory);
+    const { toStart, unfinished, started } = await readStopped(context, reboot, inventory);
+    await watchStartedGuests(context, reboot, inventory, started);
     const losses = await readLosses(context, reboot, inventory.cluster);
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
     if (isAccepted) node = { ...node, isDegraded: true };
     facts = { ...facts, toStart, unfinished, losses: isAccepted ? [] : losses };
-  }
+  } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
   const isOff = isAllowedOffline(spec, node.name, inventory);
   return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step);

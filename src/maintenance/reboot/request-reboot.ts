@@ -8,6 +8,7 @@ import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { drainKubernetesNodes } from '../drain/kubernetes-drain.ts';
 import { readPreRebootFacts } from '../drain/node-facts.ts';
+import { whyNotProven } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
 import { withoutDefect, withoutWatch } from '../state/node-defects.ts';
@@ -228,6 +229,7 @@ async function send(
  * - the node still needs the reboot and is still drained;
  * - nothing blocks the shutdown, such as a risk to quorum, Ceph or Kubernetes;
  * - the boot activates no network change that has not been named;
+ * - no watched guest is harmed, in doubt, or too new on the node that booted last;
  * - only the guests in `status.reboot.guests` are shut down;
  * - the Kubernetes nodes among those guests are still cordoned and empty.
  */
@@ -256,7 +258,8 @@ async function preflight(
   if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
   if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changed;
-  return (await drainKubernetesNodes(context, facts.targets))?.why;
+  const unproven = await whyNotProven(context, node.name, inventory);
+  return unproven ?? (await drainKubernetesNodes(context, facts.targets))?.why;
 }
 
 /** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */

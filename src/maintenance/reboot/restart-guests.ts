@@ -22,31 +22,38 @@ const REQUEST_LOST_AFTER_MS = 120_000;
 
 type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
 
-/** Returns which guests still have to start. Call it only after the node is back in service. */
+/**
+ * Returns which guests still have to start, and which are stopped although no further start is due (`started`).
+ * Call it only after the node is back in service.
+ */
 export async function readStopped(
   { proxmox, signal }: MaintenanceContext,
   { node, guests = [], intentTime, startTime }: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
-): Promise<Restarts> {
+): Promise<Restarts & { readonly started: readonly number[] }> {
   const unreadable: number[] = [];
   for (const vmid of guests.filter((each) => !cluster.guests.some((guest) => guest.vmid === each))) {
     const isListed = cluster.unreadable.some((guest) => guest.vmid === vmid);
     if (isListed || !(await isDeleted(proxmox, { vmid, node }, signal))) unreadable.push(vmid);
   }
   if (unreadable.length > 0)
-    return { unfinished: describeGuests('could not be read', unreadable), toStart: [] };
+    return { unfinished: describeGuests('could not be read', unreadable), toStart: [], started: [] };
   const stopped = cluster.guests.filter(
     (guest) => guests.includes(guest.vmid) && guest.node === node && guest.status === 'stopped',
   );
   const awaited = awaitedFromHa(stopped);
   const own = stopped.filter(({ ha }) => ha === undefined);
-  if (own.length === 0) return { unfinished: awaited, toStart: [] };
+  const inError = stopped.flatMap(({ vmid, ha }) => (ha?.state === 'error' ? [vmid] : []));
+  if (own.length === 0) return { unfinished: awaited, toStart: [], started: inError };
   const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
-  const { unfinished, toStart } = evaluateRestarts(
-    await proxmox.readRestarts({ node, guests: own, since }, signal),
-    startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime),
+  const restarts = await proxmox.readRestarts({ node, guests: own, since }, signal);
+  const sinceRequestMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
+  const { unfinished, toStart } = evaluateRestarts(restarts, sinceRequestMs);
+  const isFinal = sinceRequestMs !== undefined && sinceRequestMs > REQUEST_LOST_AFTER_MS;
+  const started = [...restarts].flatMap(([vmid, { kind }]) =>
+    kind === 'LeftAlone' || (kind === 'Failed' && isFinal) ? [vmid] : [],
   );
-  return { unfinished: [...unfinished, ...awaited], toStart };
+  return { unfinished: [...unfinished, ...awaited], toStart, started: [...started, ...inError] };
 }
 
 /** Names the stopped guests that HA has yet to start. Only HA starts them, unless a user has stopped them. */

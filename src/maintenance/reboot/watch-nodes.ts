@@ -3,13 +3,13 @@ import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { historyOf } from '../../migrations/plan/planning-input.ts';
 import { isFailingRepeatedly } from '../../migrations/record/failing-targets.ts';
+import { PROOF_MS, suspectedNode } from '../../migrations/record/watch-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { type Defect, withoutDefect } from '../state/node-defects.ts';
 import { withNode } from '../state/node-entries.ts';
 
-const PROVEN_UPTIME_SECONDS = 90;
 /** How far a guest's statistics may lag behind, which makes its start look later than it was. */
 const MAX_STATS_AGE_MS = 30_000;
 
@@ -38,12 +38,27 @@ async function watchNode(
     const time = formatTime(boot.seenTime);
     return { ...node, watchTime: time, ...(!boot.isOrderly && { defect: { kind: 'Reset', time } }) };
   }
-  const failure = await ifNodeResponds(readNewFailure(context, name, since));
+  const failure =
+    acceptedHarm(context, name, since) ?? (await ifNodeResponds(readNewFailure(context, name, since)));
   // A reset stays the defect, because a guest's start does not end it.
   if (failure)
     return { ...node, watchTime: failure.time, defect: defect?.kind === 'Reset' ? defect : failure };
   if (defect === undefined || defect.kind === 'Reset') return undefined;
   return hasGuestStartedSince(name, Date.parse(defect.time), inventory) ? withoutDefect(node) : undefined;
+}
+
+/**
+ * Finds a guest that was harmed on the node, and that a user has accepted since. That lets other work go on, but
+ * not the rolling reboot whose new kernel may be the cause.
+ */
+function acceptedHarm({ migrations }: MaintenanceContext, name: string, since: number): Defect | undefined {
+  const { harmedGuests = [] } = migrations.watch.lists();
+  const guest = harmedGuests.find(
+    (each) => suspectedNode(each) === name && Date.parse(each.acceptedTime ?? '') > since,
+  );
+  return guest?.acceptedTime === undefined
+    ? undefined
+    : { kind: 'GuestHarmed', time: guest.acceptedTime, vmid: guest.vmid };
 }
 
 /** Whether a guest has started or arrived on the node, and has run for long enough to prove a repair. */
@@ -52,7 +67,7 @@ function hasGuestStartedSince(name: string, time: number, { cluster, proxmoxTime
     ({ node, status, uptimeSeconds }) =>
       node === name &&
       status === 'running' &&
-      uptimeSeconds >= PROVEN_UPTIME_SECONDS &&
+      uptimeSeconds * 1_000 >= PROOF_MS &&
       proxmoxTime - uptimeSeconds * 1_000 > time + MAX_STATS_AGE_MS,
   );
 }

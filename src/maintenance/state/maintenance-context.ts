@@ -6,6 +6,7 @@ import type { Logger } from '../../lib/logger.ts';
 import type { Leadership, MigrationContext } from '../../migrations/migration-context.ts';
 import type { ClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import type { ClusterSource, FoundCluster } from '../../physical-cluster/find-cluster.ts';
+import type { GuestWatches } from '../../physical-cluster/guest-watches.ts';
 import type { ObjectMemories } from '../../physical-cluster/object-memory.ts';
 import type { Peers } from '../../physical-cluster/peers.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
@@ -22,6 +23,7 @@ export interface MaintenanceServices extends RecordServices {
   readonly clusters: ClusterSource;
   readonly memories: ObjectMemories;
   readonly clusterLocks: ClusterLocks;
+  readonly guestWatches: GuestWatches;
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;

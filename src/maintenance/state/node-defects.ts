@@ -15,6 +15,7 @@ export type Defect = NonNullable<MaintainedNode['defect']>;
 const DEFECT_PHRASES: Readonly<Record<Defect['kind'], string>> = {
   Reset: 'has reset itself since its reboot',
   StartsFail: 'has failed to start a guest since its reboot',
+  GuestHarmed: 'has harmed a guest since its reboot',
   MigrationsFail: 'has failed to receive guests since its reboot',
 };
 

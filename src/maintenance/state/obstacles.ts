@@ -15,6 +15,7 @@ import { ascending, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { haResetCommands } from '../../migrations/record/harm-messages.ts';
 import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
@@ -221,8 +222,8 @@ function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): 
   ]);
 }
 
-/** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
-export function haErrorCommands({ type, vmid }: Pick<Guest, 'type' | 'vmid'>): string {
-  const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
-  return `fix the cause, then run \`${command} disabled\` and \`${command} started\``;
+/** Says how to clear HA's `error` state. */
+export function haErrorCommands(guest: Pick<Guest, 'type' | 'vmid'>): string {
+  const [disable, start] = haResetCommands(guest);
+  return `fix the cause, then run \`${disable}\` and \`${start}\``;
 }

@@ -35,6 +35,7 @@ export function summarizeStatus(
   // Skipped nodes do not count, nor do finished ones that the spec no longer selects.
   const nodes = listed.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
   const stalled =
+    (why?.reason === 'GuestHarmed' ? why : undefined) ??
     whyFailed(metadata, status, why) ??
     whyDefective({ spec, metadata, status }) ??
     (why?.stalled ? why : undefined);
@@ -52,7 +53,8 @@ export function summarizeStatus(
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
-  const isComplete = isReady && node === undefined && nodes.length > 0 && done === nodes.length;
+  const isWorking = node !== undefined || why?.reason === 'Maintaining';
+  const isComplete = isReady && !isWorking && nodes.length > 0 && done === nodes.length;
   const conditions: readonly ConditionUpdate[] = [
     { type: 'Ready', status: isReady ? 'True' : 'False', ...shown },
     { type: 'Reconciling', status: 'Absent' },

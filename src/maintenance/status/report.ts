@@ -4,8 +4,14 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { handledRequest } from '../../resources/request-annotation.ts';
-import { IMMEDIATE_REQUEUE_MS, type MaintenanceContext } from '../state/maintenance-context.ts';
+import { whyHarmed, whyNotFinished } from '../state/harm.ts';
+import {
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceContext,
+  REBOOT_POLL_MS,
+} from '../state/maintenance-context.ts';
 import { inState, isRebooting, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
@@ -34,7 +40,15 @@ export async function report(
 ): Promise<number> {
   const { record, clock, clusterLocks, announce } = context;
   const { spec, metadata } = record.object;
-  const why = escalate(context, wait);
+  const changed = (stored: NodeMaintenanceStatus) => {
+    const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
+    return { ...rest, ...(node === undefined ? {} : { node }) };
+  };
+  const stopped = whyHarmed(context) ?? wait;
+  const unfinished = completes(record.object, changed(record.status), stopped)
+    ? await whyNotFinished(context)
+    : undefined;
+  const why = escalate(context, unfinished ?? stopped);
   const warning = context.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
   if (node === undefined) clusterLocks.release(peerKey(record.object));
@@ -44,15 +58,25 @@ export async function report(
       .join();
   const before = messages();
   await record.store((stored) => {
-    const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
-    const status = { ...rest, ...(node === undefined ? {} : { node }) };
+    const status = changed(stored);
     const { progress, conditions: updates } = summarizeStatus(record.object, status, why, warning);
     const conditions = withConditions(status.conditions, updates, generation, clock.now());
     return { ...status, ...handledRequest(metadata), observedGeneration: generation, progress, conditions };
   });
   if (entry && event !== undefined) announce.reached(entry.name, entry.state, event);
   if (why && !EXPECTED_REASONS.includes(why.reason) && messages() !== before) announce.waiting(why);
-  return requeueMs;
+  return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : requeueMs;
+}
+
+/** Whether the maintenance would become complete with this status. One that is complete already stays so. */
+function completes(
+  maintenance: StoredMaintenance,
+  status: NodeMaintenanceStatus,
+  why: WaitReason | undefined,
+): boolean {
+  if (findCondition(status.conditions, 'Complete')?.status === 'True') return false;
+  const { conditions } = summarizeStatus(maintenance, status, why, undefined);
+  return conditions.some(({ type, status }) => type === 'Complete' && status === 'True');
 }
 
 /**

@@ -1,10 +1,11 @@
 import { getOrCreate } from '../../lib/collections.ts';
-import type { GuestReading } from '../../proxmox/guests/guest.ts';
 import type { GuestOnNode } from '../../proxmox/responses/guest-responses.ts';
 import type { MigrationContext } from '../migration-context.ts';
+import { describeOutcome, type GuestHarm } from '../record/harm-messages.ts';
+import { harmOf, type PresentGuest, readGuestState } from './guest-state.ts';
 
 /**
- * The state of a guest on the target node after a migration. Proxmox does not check this state. For example,
+ * The state of a guest on the target node when its migration ends. Proxmox does not check this state. For example,
  * the migration task can end with `OK` although the VM stays paused, or the container stops right after
  * starting (docs/development/proxmox-api.md §6.6).
  */
@@ -16,10 +17,8 @@ export type Arrival =
   /** The guest is down. `message` gives the fix and the cause. */
   | { readonly kind: 'Down'; readonly message: string };
 
-export type PresentGuest = GuestReading & { readonly kind: 'Present' };
-
 /** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */
-const STARTUP_TIMEOUT_MS = 600_000;
+export const STARTUP_TIMEOUT_MS = 600_000;
 
 /**
  * Reads whether a migrated guest has come up on the target node.
@@ -34,65 +33,19 @@ export async function readArrival(
   reading: PresentGuest,
   { since, unclearSince }: { readonly since: number; readonly unclearSince: Map<number, number> },
 ): Promise<Arrival> {
-  const arrival = await evaluateArrival(context, guest, reading, since);
-  if (arrival.kind !== 'Unclear') return arrival;
+  const down = (harm: GuestHarm): Arrival => ({
+    kind: 'Down',
+    message: describeOutcome({ ...guest, ...harm }),
+  });
+  const state = await readGuestState(context, guest, reading, since);
+  if (state.kind !== 'Down' && state.kind !== 'Changing') return { kind: 'Up' };
+  if (state.kind === 'Down' && !awaitsHa(reading, state.harm)) return down(state.harm);
   const now = context.clock.monotonic();
   const first = getOrCreate(unclearSince, guest.vmid, () => now);
-  return now - first < STARTUP_TIMEOUT_MS ? arrival : neverCameUp(guest, reading);
+  return now - first < STARTUP_TIMEOUT_MS ? { kind: 'Unclear' } : down(harmOf(reading));
 }
 
-const RUNNING_STATES = ['running', 'suspended'];
-const TRANSIENT_STATES = ['inmigrate', 'finish-migrate', 'restore-vm', 'save-vm'];
-
-async function evaluateArrival(
-  { proxmox, signal }: Pick<MigrationContext, 'proxmox' | 'signal'>,
-  guest: GuestOnNode,
-  reading: PresentGuest,
-  since: number,
-): Promise<Arrival> {
-  const { status, lock, haManaged, haState } = reading;
-  if (RUNNING_STATES.includes(status)) return { kind: 'Up' };
-  if (TRANSIENT_STATES.includes(status)) return { kind: 'Unclear' };
-  // Any lock other than `migrate` comes from a user action, such as a hibernation, a backup or a rollback.
-  if (lock !== undefined && lock !== 'migrate') return { kind: 'Up' };
-  // If the HA state is not `started`, a user has asked HA not to run the guest, so this is not a failure.
-  if (haManaged && haState !== 'started') return { kind: 'Up' };
-  const cause = await proxmox.readDownCause(guest, since, signal);
-  switch (cause.kind) {
-    case 'Intended':
-      return { kind: 'Up' };
-    case 'Pending':
-      return { kind: 'Unclear' };
-    case 'StartFailed':
-      return downArrival(
-        guest,
-        reading,
-        `It did not start${cause.errorText ? ` (${cause.errorText})` : ''}.`,
-      );
-    case 'Unexplained':
-      // Keep waiting for a stopped HA guest, because HA will restart or relocate it. Do not wait for a paused
-      // VM, because HA treats it as running.
-      return haManaged && status === 'stopped' ? { kind: 'Unclear' } : neverCameUp(guest, reading);
-  }
-}
-
-function neverCameUp(guest: GuestOnNode, reading: PresentGuest): Arrival {
-  return downArrival(guest, reading, `After its migration it was ${reading.status}.`);
-}
-
-function downArrival({ vmid, type, node }: GuestOnNode, { status }: PresentGuest, reason: string): Arrival {
-  const command = `${type === 'qemu' ? 'qm' : 'pct'} ${remedyFor(status)} ${vmid}`;
-  return {
-    kind: 'Down',
-    message: `Down on ${node}: repair the cause, then run \`${command}\` there. ${reason}`,
-  };
-}
-
-/**
- * Returns the `qm` or `pct` subcommand that brings the guest up. `start` works only for a stopped guest,
- * because in every other state the QEMU process already exists.
- */
-function remedyFor(status: string): 'start' | 'resume' | 'reset' {
-  if (status === 'stopped') return 'start';
-  return ['paused', 'prelaunch', 'postmigrate', 'io-error'].includes(status) ? 'resume' : 'reset';
+/** Whether HA is about to start or relocate the guest. It does nothing for a paused VM, which it takes for running. */
+export function awaitsHa({ haManaged }: PresentGuest, { state, detail }: GuestHarm): boolean {
+  return haManaged && state === 'Stopped' && detail === undefined;
 }

@@ -4,7 +4,8 @@ import { HA_PICKUP_TIMEOUT_MS } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationEnd, OutcomeName } from '../record/migration-record.ts';
-import type { Arrival, PresentGuest } from './arrival.ts';
+import type { Arrival } from './arrival.ts';
+import type { PresentGuest } from './guest-state.ts';
 
 /**
  * The result of evaluating a migration. The guest's Proxmox tasks show whether our migrate request was
@@ -74,18 +75,17 @@ export interface HaRequest extends TaskEnd {
 type GuestLocation = 'Source' | 'Target' | 'Neither';
 
 export function evaluateGuest(guest: GuestFindings): Verdict {
-  const { request, arrival, vmid, source, target } = guest;
+  const { request, arrival, source, target } = guest;
   const location: GuestLocation =
     target.kind === 'Present' ? 'Target' : source.kind === 'Present' ? 'Source' : 'Neither';
-  const downGuest = location === 'Target' ? vmid : undefined;
   if (request.by === 'HA') {
     if (request.newerTasks.some(({ running }) => running)) return UNDECIDED;
-    if (isGuestInError(guest)) return { ...IN_ERROR, downGuest };
+    if (isGuestInError(guest)) return IN_ERROR;
     const reading = location === 'Target' ? target : source;
     if (reading.kind === 'Present' && !isSettled(reading, request.newerTasks)) return UNDECIDED;
   }
   if (arrival?.kind === 'Unclear') return UNDECIDED;
-  if (arrival?.kind === 'Down') return { ...ended('Failed', arrival.message), downGuest };
+  if (arrival?.kind === 'Down') return ended('Failed', arrival.message);
   switch (request.by) {
     case 'None':
       return NEVER_ARRIVED[location];

@@ -40,13 +40,7 @@ export function evaluateMigration(
   });
   const [lead, ...companions] = ended;
   if (lead === undefined || ended.length < guests.length) return { kind: 'Undecided' };
-  const downGuest = ended.find((each) => each.downGuest !== undefined)?.downGuest;
-  const end = (outcome: OutcomeName, message: string): Ended => ({
-    kind: 'Ended',
-    outcome,
-    message,
-    downGuest,
-  });
+  const end = (outcome: OutcomeName, message: string): Ended => ({ kind: 'Ended', outcome, message });
   if (companions.length === 0) return end(lead.outcome, lead.message);
 
   const onTarget = ended.filter((each) => each.target.kind === 'Present');

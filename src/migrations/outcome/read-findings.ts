@@ -3,7 +3,7 @@ import { tasksNewerThan } from '../../proxmox/responses/upid.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
-import { migrationStartTime, STOPPED_GUEST_MEMORY } from '../record/migration-record.ts';
+import { migrationStartTime, wasRunning } from '../record/migration-record.ts';
 import { readArrival } from './arrival.ts';
 import type { GuestFindings, HaRequest, RequestEnd } from './evaluate-guest.ts';
 
@@ -23,7 +23,7 @@ export async function readGuestFindings(
     return { vmid, source, target: { kind: 'Absent', proxmoxTime: source.proxmoxTime }, request };
   const onTarget = { ...place, node: entry.target };
   const target = await proxmox.readGuest(onTarget, signal);
-  const isExpectedUp = request.by === 'HA' || entry.memory !== STOPPED_GUEST_MEMORY;
+  const isExpectedUp = request.by === 'HA' || wasRunning(entry);
   if (target.kind === 'Absent' || !isExpectedUp) return { vmid, source, target, request };
   const { unclearSince } = entryMemory(memory, entry.id);
   const arrival = await readArrival(context, onTarget, target, {
@@ -70,7 +70,7 @@ async function readHaRequest(
     by: 'HA',
     sinceRequestMs: time - migrationStartTime(entry),
     targetNode: entry.target,
-    wasStopped: entry.memory === STOPPED_GUEST_MEMORY,
+    wasStopped: !wasRunning(entry),
     newerTasks,
     ...(reading && reading.kind !== 'Pruned' && { impact: reading }),
     exitStatus: end?.exitStatus,

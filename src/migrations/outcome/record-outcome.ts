@@ -11,12 +11,12 @@ import {
   type MigrationEnd,
   type MigrationRecord,
   migrationStartTime,
-  STOPPED_GUEST_MEMORY,
-  toHistoryEntry,
+  wasRunning,
   withEnd,
   withEntry,
 } from '../record/migration-record.ts';
-import { watchIfFailed } from './watch-containers.ts';
+import { withWatched } from '../record/watch-record.ts';
+import { watchedAfter } from '../record/watched-migrations.ts';
 
 /**
  * Returns the current time on the Proxmox clock, for measuring a migration's timeouts. The returned time
@@ -74,11 +74,14 @@ function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
  * failure count. Only then is the in-memory state cleared and the outcome reported.
  */
 export async function recordEnd(
-  { record, memory, announce, clock, limits }: MigrationContext,
+  { record, memory, announce, clock, limits, watch }: MigrationContext,
   entry: MigrationEntry,
   end: MigrationEnd,
 ): Promise<void> {
   const { historyLimit, cooldownMs } = limits();
+  // The watch is stored first, because a crash after the outcome's write would otherwise lose it.
+  const watched = watchedAfter(entry, end, memory.entries.get(entry.id)?.arrivals);
+  if (watched.length > 0) await watch.store((lists) => withWatched(lists, watched));
   await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);
     // If the entry is gone, an earlier write has already stored the outcome and the cooldowns.
@@ -86,7 +89,6 @@ export async function recordEnd(
   });
   memory.entries.delete(entry.id);
   if (entry.upid !== undefined) memory.ended.add(entry.upid);
-  watchIfFailed(memory, toHistoryEntry(entry, end));
   memory.lastEnd = Math.max(memory.lastEnd ?? 0, end.endTime);
   recordInRun(memory, entry, end);
   announce.ended(entry, end);
@@ -103,7 +105,7 @@ function withRestrictions<S extends MigrationRecord>(
   const hasSucceeded = end.outcome === 'Succeeded';
   // A stopped guest's migration does not prove that guests can start on the target node, so it does not
   // reset that node's failure count.
-  const isInconclusive = hasSucceeded && entry.memory === STOPPED_GUEST_MEMORY;
+  const isInconclusive = hasSucceeded && !wasRunning(entry);
   let next = isInconclusive ? status : withTargetOutcome(status, entry.target, end);
   next = withHardToMigrateGuests(next, entry, end, now);
   for (const guest of movedGuests(entry)) next = withCooldown(next, guest, end.outcome, cooldownMs, now);

@@ -9,7 +9,14 @@ import { entryMemory } from '../migration-memory.ts';
 import { movedGuests, onSource } from '../record/companions.ts';
 import { formatDowntime, worstImpact } from '../record/downtime.ts';
 import { withTask } from '../record/migration-record.ts';
-import { evaluateGuest, haRejection, hasArrived, type RequestEnd, type Verdict } from './evaluate-guest.ts';
+import {
+  evaluateGuest,
+  type GuestFindings,
+  haRejection,
+  hasArrived,
+  type RequestEnd,
+  type Verdict,
+} from './evaluate-guest.ts';
 import { evaluateMigration } from './evaluate-migration.ts';
 import { evaluateLostResponse } from './lost-response.ts';
 import { readGuestFindings, readHaFindings } from './read-findings.ts';
@@ -108,6 +115,8 @@ interface PollResult {
   readonly progress?: Progress;
   /** The downtime and convergence data from each task log that was read. */
   readonly impacts?: readonly GuestImpact[];
+  /** The guests that were read. */
+  readonly guests?: readonly GuestFindings[];
   readonly proxmoxTime: number;
 }
 
@@ -124,7 +133,10 @@ async function settleEntry(context: MigrationContext, entry: MigrationEntry): Pr
   if (!result) return;
   const impact = worstImpact(result.impacts ?? []);
   if (result.verdict.kind === 'Ended') {
-    await recordEnd(context, entry, { ...result.verdict, ...impact, endTime: result.proxmoxTime });
+    const arrived = (result.guests ?? []).flatMap(({ vmid, target }) =>
+      target.kind === 'Present' ? [vmid] : [],
+    );
+    await recordEnd(context, entry, { ...result.verdict, ...impact, arrived, endTime: result.proxmoxTime });
     return;
   }
   const { notConverging, allowedDowntimeMs } = impact;
@@ -200,12 +212,13 @@ async function evaluateRequest(
 ): Promise<PollResult> {
   const isGroup = entry.companions !== undefined;
   if (isGroup && request.by === 'Task') return await pollHaMigration(context, entry, proxmoxTime);
-  const verdict = evaluateGuest(await readGuestFindings(context, entry, entry, request));
+  const guest = await readGuestFindings(context, entry, entry, request);
+  const verdict = evaluateGuest(guest);
   const hasSucceeded = verdict.kind === 'Ended' && verdict.outcome === 'Succeeded';
   // If HA moves a group of guests, check all of them: the requested guest may arrive before the others.
   return isGroup && hasSucceeded
     ? await pollHaMigration(context, entry, proxmoxTime)
-    : { verdict, proxmoxTime };
+    : { verdict, guests: [guest], proxmoxTime };
 }
 
 async function pollHaMigration(
@@ -227,5 +240,5 @@ async function pollHaMigration(
     memory.apartSince = verdict.isApart ? (memory.apartSince ?? time) : undefined;
   }
   const impacts = guests.flatMap(({ request }) => (request.by === 'HA' ? (request.impact ?? []) : []));
-  return { verdict, impacts, progress: { state: 'Queued' }, proxmoxTime };
+  return { verdict, impacts, guests, progress: { state: 'Queued' }, proxmoxTime };
 }

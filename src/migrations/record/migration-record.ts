@@ -63,8 +63,10 @@ export function belongsToPlan({ id }: Pick<MigrationEntry, 'id'>, planId: string
   return id.startsWith(`${planId}-`);
 }
 
-/** The `memory` value of an entry whose guest was stopped when the migration was planned. */
-export const STOPPED_GUEST_MEMORY = formatBytes(0);
+/** Whether the guest ran when its migration was planned. A stopped guest's entry has no memory. */
+export function wasRunning({ memory }: { readonly memory?: string | undefined }): boolean {
+  return memory !== formatBytes(0);
+}
 
 /**
  * Returns when the migration's task started, in epoch milliseconds on the Proxmox clock. If the task is not
@@ -79,6 +81,8 @@ export interface Intent extends ClusterIdentity {
   readonly migration: PlannedMigration;
   /** The ID (UPID) of the guest's most recent migrate task before this request. */
   readonly afterUpid: string | undefined;
+  /** Whether the VM's balloon driver reports. */
+  readonly hasHeartbeat?: boolean;
   /** When the intent was created, in epoch milliseconds on the Proxmox clock. */
   readonly proxmoxTime: number;
 }
@@ -100,6 +104,7 @@ export function withIntent<S extends MigrationRecord>(status: S, intent: Intent)
     identity: intent.identity,
     identityProven: intent.identityProven,
     intentTime: formatTime(intent.proxmoxTime),
+    ...(intent.hasHeartbeat && { heartbeat: true }),
     ...(intent.afterUpid === undefined ? {} : { afterUpid: intent.afterUpid }),
   };
   return { ...status, migrations: [...(status.migrations ?? []), entry] };
@@ -159,8 +164,8 @@ export function restoreRemovedEntries<S extends Pick<MigrationRecord, 'migration
 export interface MigrationEnd extends GuestImpact {
   readonly outcome: OutcomeName;
   readonly message: string;
-  /** The VMID of a guest that is down on the target because of the migration. */
-  readonly downGuest?: number | undefined;
+  /** The VMIDs of the guests that were found on the target. */
+  readonly arrived?: readonly number[];
   /** When the migration ended, in epoch milliseconds on the Proxmox clock. */
   readonly endTime: number;
 }
@@ -187,7 +192,7 @@ export function withEnd<S extends MigrationRecord>(
   };
 }
 
-export function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
+function toHistoryEntry(entry: MigrationEntry, end: MigrationEnd): HistoryEntry {
   return {
     id: entry.id,
     vmid: entry.vmid,

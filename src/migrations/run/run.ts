@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
+import { openHarm } from '../record/watch-record.ts';
 
 /**
  * A run is a plan that is being executed. A run is kept only in memory, so its BalancePolicy or
@@ -40,7 +41,8 @@ export function dropRun(
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
-  const reason = run && context.stopReason(run);
+  const reason =
+    run && (openHarm(context.watch.lists()).length > 0 ? 'a guest was harmed' : context.stopReason(run));
   if (reason === undefined) return false;
   dropRun(context, reason);
   return true;

@@ -33,7 +33,7 @@ export interface Assessment {
 /** Makes the plan for an evaluation or for a refresh of the status. */
 export async function assessPolicy(context: EvaluationContext, inventory: Inventory): Promise<Assessment> {
   const { record, memory, proxmox, planning } = context;
-  const { cluster, proxmoxTime, runningMigrations } = inventory;
+  const { proxmoxTime, runningMigrations } = inventory;
   const now = context.clock.now();
   const { policy } = record;
   const { spec } = policy;
@@ -44,7 +44,7 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
   const failingTargets = isRetryRequested(policy)
     ? []
-    : stillFailing(record.status.failingTargets ?? [], cluster, proxmoxTime);
+    : stillFailing(record.status.failingTargets ?? [], proxmoxTime);
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;

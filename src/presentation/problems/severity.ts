@@ -18,6 +18,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   Unauthorized: 'Critical',
   Forbidden: 'Critical',
   NodeFailed: 'Critical',
+  GuestHarmed: 'Critical',
 
   ProgressingWithRetry: 'Warning',
   GuestsLeft: 'Warning',

@@ -80,6 +80,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       identity: proxmox.identity,
       record,
       announce: progress.announce,
+      announceWatch: progress.announceWatch,
       clock: { ...clock, sleep: clock.advance },
       logger: silentLogger,
       signal: new AbortController().signal,
@@ -88,7 +89,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       onStep: () => undefined,
       onSettling: () => undefined,
     });
-    return balanceResult(record.status, progress);
+    return balanceResult(record, progress);
   }
 
   return {

@@ -1,4 +1,5 @@
 import { createPolicyController } from '../../../src/controllers/balance-policy/controller.ts';
+import { createGuestWatchController } from '../../../src/controllers/guest-watch/controller.ts';
 import {
   createKubernetesNodesController,
   SWEEP_KEY,
@@ -108,13 +109,14 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
 
 interface Process extends KillableProcess {
   readonly services: Services;
-  readonly controllers: Readonly<Record<'policies' | 'maintenances' | 'nodes', Controller>>;
+  readonly controllers: Readonly<Record<'policies' | 'maintenances' | 'nodes' | 'watch', Controller>>;
 }
 
 const NAMESPACE = 'lab';
 /** The prefix of maintenance keys in the queue, because a policy may have the same name. */
 const MAINTENANCE = 'NodeMaintenance ';
 const NODES = 'KubernetesNodes ';
+const WATCH = 'GuestWatch ';
 const SYNC = 'Checkpoints';
 
 /**
@@ -222,6 +224,10 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
         policies: createPolicyController(services),
         maintenances: createMaintenanceController(services),
         nodes: createKubernetesNodesController(services),
+        watch: createGuestWatchController({
+          ...services,
+          createQueue: () => ({ ...services.createQueue(), add: (key) => queue.add(`${WATCH}${key}`) }),
+        }),
       },
       dead: false,
       expire: () => late.abort(new OperatorError('DeadlineExceeded', 'The time was up.')),
@@ -246,6 +252,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     const context = { signal: late.signal, stopSignal: services.signal, logger };
     async function dispatch(): Promise<ReconcileResult> {
       if (key === SYNC) return services.checkpoints.sync(services.signal).then(() => ({ kind: 'Done' }));
+      if (key.startsWith(WATCH)) return controllers.watch.reconcile(key.slice(WATCH.length), context);
       if (key.startsWith(MAINTENANCE))
         return controllers.maintenances.reconcile(key.slice(MAINTENANCE.length), context);
       if (!key.startsWith(NODES)) return controllers.policies.reconcile(key, context);
@@ -263,6 +270,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     queue.clear();
     if (Object.keys(checkpointData(ownApi)).length > 0) queue.add(SYNC);
     if (world.evictsPodsFor.length + world.otherClusters.size > 0) world.lookForNodes();
+    for (const key of states.keys()) queue.add(`${WATCH}${key}`);
     for (const each of policies()) queue.add(objectKey(each));
     for (const each of maintenances()) queue.add(`${MAINTENANCE}${objectKey(each)}`);
   }

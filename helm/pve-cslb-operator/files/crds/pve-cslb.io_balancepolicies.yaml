@@ -1496,6 +1496,9 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
+                      heartbeat:
+                        description: Whether the VM's balloon driver reported before the migration.
+                        type: boolean
                       afterUpid:
                         description: The guest's previous migration task, if any.
                         type: string
@@ -1747,8 +1750,7 @@ spec:
                         maxLength: 20
                 failingTargets:
                   description: >-
-                    Nodes to which migrations failed. A node receives no guests during a backoff, or after a
-                    migration left a guest down, until a guest starts there. The `pve-cslb.io/retry-nodes`
+                    Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes`
                     annotation clears the list.
                   type: array
                   maxItems: 16
@@ -1774,7 +1776,9 @@ spec:
                         minimum: 1
                         maximum: 1000
                       downGuest:
-                        description: The VMID of a guest that its migration left down.
+                        description: >-
+                          Written only by earlier releases. The guest is handed over to the PveCluster's
+                          `status.watchedGuests`.
                         type: integer
                         minimum: 1
                         maximum: 999999999

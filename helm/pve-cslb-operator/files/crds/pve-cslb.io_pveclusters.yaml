@@ -397,6 +397,197 @@ spec:
                       description: Why the operator cannot manage the Nodes.
                       type: string
                       maxLength: 256
+                harmedGuests:
+                  description: >-
+                    Guests that ran before a migration or a reboot, and were found down or frozen
+                    afterwards. While one is listed and not accepted, no migration or reboot starts
+                    in the cluster.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A harmed guest.
+                    type: object
+                    required: [vmid, type, name, node, target, startTime, since, state, harmTime]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      type:
+                        description: >-
+                          The guest's type.
+                        type: string
+                        enum: [qemu, lxc]
+                        maxLength: 4
+                      name:
+                        description: >-
+                          The guest's name, cut to 32 characters.
+                        type: string
+                        maxLength: 32
+                      node:
+                        description: >-
+                          The node on which the guest was last seen.
+                        type: string
+                        maxLength: 63
+                      source:
+                        description: >-
+                          The migration's source node. Absent after a reboot.
+                        type: string
+                        maxLength: 63
+                      target:
+                        description: >-
+                          The migration's target node, or the node that has rebooted.
+                        type: string
+                        maxLength: 63
+                      migration:
+                        description: >-
+                          The migration's ID. Absent after a reboot.
+                        type: string
+                        maxLength: 48
+                      startTime:
+                        description: >-
+                          The guest's tasks count from this time on, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      heartbeat:
+                        description: >-
+                          Whether the VM's balloon driver has been seen to report.
+                        type: boolean
+                      since:
+                        description: >-
+                          When the watch began, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      state:
+                        description: >-
+                          What is wrong. Halted means that QEMU reports an error, and Locked that the
+                          guest runs. Restarted means that HA has restarted it after a crash.
+                        type: string
+                        enum: [Stopped, Paused, IoError, Halted, Frozen, Locked, Restarted, HaError]
+                        maxLength: 9
+                      locked:
+                        description: >-
+                          Whether the guest still has the lock `migrate`.
+                        type: boolean
+                      detail:
+                        description: >-
+                          Why the guest's start failed, if its task says so.
+                        type: string
+                        maxLength: 160
+                      harmTime:
+                        description: >-
+                          When the guest was listed, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      acceptedTime:
+                        description: >-
+                          When a user accepted the harm, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                watchedGuests:
+                  description: >-
+                    Guests that have been migrated, or started after a reboot, within the last ten
+                    minutes.
+                  type: array
+                  maxItems: 384
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A watched guest.
+                    type: object
+                    required: [vmid, type, name, node, target, startTime, since]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      type:
+                        description: >-
+                          The guest's type.
+                        type: string
+                        enum: [qemu, lxc]
+                        maxLength: 4
+                      name:
+                        description: >-
+                          The guest's name, cut to 32 characters.
+                        type: string
+                        maxLength: 32
+                      node:
+                        description: >-
+                          The node on which the guest was last seen.
+                        type: string
+                        maxLength: 63
+                      source:
+                        description: >-
+                          The migration's source node. Absent after a reboot.
+                        type: string
+                        maxLength: 63
+                      target:
+                        description: >-
+                          The migration's target node, or the node that has rebooted.
+                        type: string
+                        maxLength: 63
+                      migration:
+                        description: >-
+                          The migration's ID. Absent after a reboot.
+                        type: string
+                        maxLength: 48
+                      startTime:
+                        description: >-
+                          The guest's tasks count from this time on, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      heartbeat:
+                        description: >-
+                          Whether the VM's balloon driver has been seen to report.
+                        type: boolean
+                      since:
+                        description: >-
+                          When the watch began, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      proven:
+                        description: >-
+                          Whether the guest has run for 90 seconds since.
+                        type: boolean
+                      restart:
+                        description: >-
+                          Set for a container whose migration failed. Allowed means that it is started
+                          if it stops on its source, and Requested that this has been done.
+                        type: string
+                        enum: [Allowed, Requested]
+                        maxLength: 9
+                provenNodes:
+                  description: >-
+                    Nodes on which a migrated guest has run for 90 seconds. An entry counts until
+                    the node boots again. Any other node receives one guest at a time.
+                  type: array
+                  maxItems: 256
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A node.
+                    type: object
+                    required: [name, time]
+                    properties:
+                      name:
+                        description: >-
+                          The node's name.
+                        type: string
+                        maxLength: 63
+                      time:
+                        description: >-
+                          When the guest had run for that long, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
                 lastProbeTime:
                   description: When the cluster was last probed.
                   type: string

@@ -86,6 +86,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => world.proxmox.power.starts.length > 0)).to.equal(true);
     const guest = world.proxmox.guests.get(900);
     if (guest) guest.status = 'stopped';
+    world.proxmox.downCauses.set(900, { kind: 'Intended', user: 'root@pam' });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
     expect(world.proxmox.power.starts).to.deep.equal([900]);
   });
@@ -265,6 +266,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     world.proxmox.readRestarts = async () => new Map([[900, { kind: 'Starting' }]]);
     await world.run(3 * 60_000);
     world.proxmox.readRestarts = readRestarts;
+    if (guest) guest.status = 'running';
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 

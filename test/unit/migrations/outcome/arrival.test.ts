@@ -63,7 +63,14 @@ describe('a guest on the target of its migration', () => {
     ['was not resumed, and runs to HA', 'qemu', { status: 'paused', ...HA }, UNEXPLAINED, 'qm resume 100'],
     ['is stopped for a backup', 'qemu', { status: 'stopped', lock: 'backup' }, UNEXPLAINED, 'Up'],
     ['has a disk in trouble', 'qemu', { status: 'io-error' }, UNEXPLAINED, 'qm resume 100'],
-    ['has panicked', 'qemu', { status: 'guest-panicked' }, UNEXPLAINED, 'qm reset 100'],
+    ['has panicked', 'qemu', { status: 'guest-panicked' }, UNEXPLAINED, 'qm stop 100 && qm start 100'],
+    [
+      'is left paused and locked',
+      'qemu',
+      { status: 'paused', lock: 'migrate' },
+      UNEXPLAINED,
+      'qm unlock 100 && qm resume 100',
+    ],
   ];
   for (const [what, type, reading, cause, expected] of cases) {
     it(`that ${what} is ${expected.includes(' ') ? `down: ${expected}` : expected}`, async () => {

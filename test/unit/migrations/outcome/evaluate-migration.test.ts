@@ -188,7 +188,6 @@ describe('the evaluation of a migration', () => {
     expect(evaluateMigration(NODES, [first, paused], 0)).to.include({
       outcome: 'Failed',
       message,
-      downGuest: 101,
     });
   });
 

@@ -7,7 +7,7 @@ import {
   withTargetOutcome,
 } from '../../../../src/migrations/record/failing-targets.ts';
 import type { OutcomeName } from '../../../../src/migrations/record/migration-record.ts';
-import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
+import { cluster, node } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = Date.UTC(2026, 6, 1);
 const MINUTE_MS = 60_000;
@@ -28,16 +28,6 @@ function restMinutes(status: BalancePolicyStatus): number {
   return Array.from({ length: 500 }, (_, minute) => minute).find((minute) => !rests(minute)) ?? 500;
 }
 
-function withDownGuest(): BalancePolicyStatus {
-  return withTargetOutcome({}, 'pve2', { outcome: 'Failed', message: '', endTime: NOW, downGuest: 100 });
-}
-
-/** Whether pve2 is still avoided an hour later with this guest on it. */
-function isAvoidedWith(vmid: number, status: string, uptimeMinutes: number): boolean {
-  const guests = [guest(vmid, 'pve2', { status, uptimeSeconds: uptimeMinutes * 60 })];
-  return stillFailing(withDownGuest().failingTargets ?? [], { guests }, NOW + 60 * MINUTE_MS).length > 0;
-}
-
 describe('a target of migrations that fail', () => {
   it('is avoided from the second consecutive failure, twice as long each time, up to six hours', () => {
     expect(restMinutes(statusAfter('Failed'))).to.equal(0);
@@ -54,14 +44,7 @@ describe('a target of migrations that fail', () => {
 
   it('is forgotten a day after its last failure', () => {
     const { failingTargets = [] } = statusAfter('Failed', 'Failed');
-    expect(stillFailing(failingTargets, { guests: [] }, NOW + 23 * 60 * MINUTE_MS)).to.have.lengthOf(1);
-    expect(stillFailing(failingTargets, { guests: [] }, NOW + 25 * 60 * MINUTE_MS)).to.deep.equal([]);
-  });
-
-  it('is avoided while a guest is down there, until one has started', () => {
-    expect(isAvoidedWith(100, 'stopped', 0)).to.equal(true);
-    expect(isAvoidedWith(300, 'running', 600), 'another that has always run').to.equal(true);
-    expect(isAvoidedWith(100, 'running', 60), 'the guest itself').to.equal(false);
-    expect(isAvoidedWith(300, 'running', 5), 'another that has just started').to.equal(false);
+    expect(stillFailing(failingTargets, NOW + 23 * 60 * MINUTE_MS)).to.have.lengthOf(1);
+    expect(stillFailing(failingTargets, NOW + 25 * 60 * MINUTE_MS)).to.deep.equal([]);
   });
 });

@@ -78,9 +78,13 @@ describe('a refresh of the status between evaluations', () => {
     await world.run(26 * SECOND);
     expect(statusOf(world).activity).to.equal('Idle');
 
-    const calls = world.ioCalls;
+    const { proxmox } = world;
+    const { resourceVersion } = world.policy().metadata;
+    const before = proxmox.calls.length;
     await world.run(2 * MINUTE);
-    expect(world.ioCalls).to.equal(calls);
+    // Only the watch of the migrated guest goes on.
+    expect(new Set(proxmox.calls.slice(before))).to.deep.equal(new Set(['readGuest']));
+    expect(world.policy().metadata.resourceVersion).to.equal(resourceVersion);
   });
 
   it('is retried after a failure, which neither fails the policy nor brings the next run forward', async () => {

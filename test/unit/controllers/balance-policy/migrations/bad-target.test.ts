@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../../src/api/resource.ts';
+import { formatTime } from '../../../../../src/lib/timestamp.ts';
 import {
   conditionOf,
   expectConsistentRecord,
@@ -43,13 +44,13 @@ async function untilOneIsDown(world: PolicyWorld): Promise<void> {
 }
 
 describe('a node on which guests do not start', () => {
-  it('takes down one guest, gets no other, and the rest of the cluster is balanced', async () => {
+  it('takes down one guest, and stalls the policy', async () => {
     const world = begin(['pve3']);
-    expect(await world.run(3 * HOUR_MS, () => isBalanced(world))).to.equal(true);
+    await world.run(3 * HOUR_MS);
     expect(downGuests(world)).to.have.lengthOf(1);
     expect(outcomes(world).filter((each) => each.endsWith('Failed'))).to.have.lengthOf(1);
     expect(world.proxmox.requests.filter(({ target }) => target === 'pve3')).to.have.lengthOf(1);
-    expect(world.events.map(({ reason }) => reason)).to.not.include('MigrationsFailing');
+    expect(conditionOf(world, 'Stalled')).to.match(/^True.*GuestHarmed/);
     expectConsistentRecord(world);
   });
 
@@ -57,58 +58,76 @@ describe('a node on which guests do not start', () => {
     const world = begin(['pve3'], { mode: 'Automatic' });
     await untilOneIsDown(world);
     const [guest] = downGuests(world);
+    const advice = `is stopped on pve3: repair the cause, then run \`pct start ${guest?.vmid}\` there`;
     const told = world.events.find(({ reason }) => reason === 'MigrationFailed');
     expect(told).to.include({ type: 'Warning' });
-    expect(told?.message).to.contain(
-      `Down on pve3: repair the cause, then run \`pct start ${guest?.vmid}\` there`,
-    );
-    const failed = history(world).find(({ outcome }) => outcome === 'Failed');
-    expect(failed?.message).to.contain(`pct start ${guest?.vmid}`);
-    expect(world.policy().status?.failingTargets).to.deep.include({
-      downGuest: guest?.vmid,
-      failures: 1,
-      node: 'pve3',
-      since: failed?.endTime,
-    });
-    await world.run(5 * MINUTE_MS);
-    expect(messageOf(world, 'Ready')).to.contain(`pve3 receives no guests until one starts there`);
+    expect(told?.message).to.contain(advice);
+    expect(history(world).find(({ outcome }) => outcome === 'Failed')?.message).to.contain(advice);
+    await world.run(MINUTE_MS);
+    expect(messageOf(world, 'Stalled')).to.contain(`\`pct start ${guest?.vmid}\` on pve3`);
   });
 
-  it('gets guests again once one has started there', async () => {
+  it('gets guests again once the guests that are down have started', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
     await world.run(HOUR_MS);
-    expect(downGuests(world)).to.have.lengthOf(4);
+    // Two migrations were in flight together.
+    expect(downGuests(world)).to.have.lengthOf(2);
     expect(isBalanced(world)).to.equal(false);
     world.proxmox.badNodes.clear();
     for (const guest of downGuests(world)) guest.status = 'running';
     expect(await world.run(30 * HOUR_MS, () => isBalanced(world))).to.equal(true);
-    expect(failingNodes(world)).to.deep.equal([]);
+    expect(downGuests(world)).to.deep.equal([]);
   });
 
-  it('gets guests again when a user says that it is fixed', async () => {
-    const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
+  it('stalls the policy even if a user retries the nodes, because that accepts no harm', async () => {
+    const world = begin(['pve3']);
     await world.run(HOUR_MS);
     const before = world.proxmox.requests.length;
-    world.proxmox.badNodes.clear();
     world.apply('lab', { annotations: { [RETRY_NODES]: 'the bridge is there' } });
-    await world.run(30 * HOUR_MS, () => world.proxmox.requests.length > before);
-    expect(world.proxmox.requests.length).to.be.above(before);
-    expect(world.policy().status?.lastHandledRetry).to.equal('the bridge is there');
+    await world.run(HOUR_MS);
+    expect(world.proxmox.requests).to.have.lengthOf(before);
   });
 
-  it('is remembered after a restart, and by other policies on the cluster', async () => {
+  it('stalls a policy of another PveCluster for the same cluster too, also after a restart', async () => {
     const world = begin(['pve3']);
     await untilOneIsDown(world);
+    await world.run(5 * MINUTE_MS);
+    const before = world.proxmox.requests.length;
+    world.remove();
     world.restart();
-    world.apply('lab', { spec: { suspend: true } });
     world.putCluster('twin');
     world.setCluster('Ready', 'twin');
     world.apply('twin', {
       spec: { interval: '1m', clusterRef: { name: 'twin' }, migration: { containers: 'Restart' } },
     });
-    await world.run(3 * HOUR_MS, () => isBalanced(world, 'twin'));
-    expect(world.proxmox.requests.length).to.be.above(1);
-    expect(downGuests(world)).to.have.lengthOf(1);
+    await world.run(HOUR_MS);
+    expect(world.proxmox.requests).to.have.lengthOf(before);
+    expect(messageOf(world, 'Stalled', 'twin')).to.contain('pvecluster lab pve-cslb.io/accept-harm=');
+  });
+});
+
+describe('a guest that an earlier release has stored as `downGuest`', () => {
+  async function upgraded(status: 'stopped' | 'running'): Promise<PolicyWorld> {
+    const world = begin([], { mode: 'DryRun' });
+    await world.run(MINUTE_MS);
+    world.proxmox.addGuest(500, 'pve3', { type: 'lxc', status });
+    const since = formatTime(world.proxmox.now() - 50 * HOUR_MS);
+    const failingTargets = [{ node: 'pve3', since, failures: 1, downGuest: 500 }];
+    world.editStatus('lab', (stored) => ({ ...stored, failingTargets }));
+    await world.run(2 * MINUTE_MS);
+    return world;
+  }
+
+  it('is listed as harmed if it is still down', async () => {
+    const world = await upgraded('stopped');
+    expect(messageOf(world, 'Stalled')).to.contain(
+      'Guest 500 (vm-500) is stopped on pve3 after its migration to pve3.',
+    );
+    expect(world.policy().status?.failingTargets?.[0]).to.not.have.property('downGuest');
+  });
+
+  it('stalls nothing if it runs again', async () => {
+    expect(conditionOf(await upgraded('running'), 'Ready')).to.match(/^True/);
   });
 });
 
@@ -148,7 +167,8 @@ describe('a VM that stays paused after its migration', () => {
     const entry = history(world).find(({ vmid }) => vmid === request?.vmid);
     expect(entry).to.include({ outcome: 'Failed' });
     expect(entry?.message).to.contain(`qm resume ${request?.vmid}`);
-    expect(conditionOf(world, 'Ready')).to.match(/^True/);
+    await world.run(MINUTE_MS);
+    expect(conditionOf(world, 'Stalled')).to.match(/^True.*GuestHarmed/);
   });
 });
 

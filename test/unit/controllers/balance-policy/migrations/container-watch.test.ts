@@ -27,7 +27,7 @@ function warnings(world: PolicyWorld): readonly string[] {
 }
 
 describe('a container whose migration failed', () => {
-  it('is watched, and reported once when it stops after all', async () => {
+  it('is started again, and reported once, when it stops after all', async () => {
     const world = await failed();
     await world.run(4 * MINUTE);
     expect(warnings(world)).to.deep.equal([]);
@@ -35,36 +35,28 @@ describe('a container whose migration failed', () => {
     await world.run(5 * MINUTE);
 
     expect(warnings(world)).to.have.lengthOf(1);
-    expect(warnings(world)[0]).to.match(/: pct start 400$/);
+    expect(world.proxmox.power.starts).to.deep.equal([400]);
     expectConsistentRecord(world);
   });
 
-  it('is ignored while HA is about to restart it', async () => {
+  it('is left to HA if HA manages it, and reported if HA does not start it within a minute', async () => {
     const world = await failed();
     stop(world);
     Object.assign(world.proxmox.guests.get(400) ?? {}, { haManaged: true });
-    await world.run(5 * MINUTE);
+    await world.run(0.9 * MINUTE);
     expect(warnings(world)).to.deep.equal([]);
+    await world.run(MINUTE);
+    expect(warnings(world).join()).to.contain('`pct start 400`');
+    expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
-  it('is watched even if it was to move along with another guest', async () => {
+  it('is not started if a user has stopped it', async () => {
     const world = await failed();
-    world.proxmox.addGuest(500, 'pve1', {
-      type: 'lxc',
-      status: 'stopped',
-      haManaged: true,
-      haState: 'error',
-    });
-    world.editStatus('lab', (status) => ({
-      ...status,
-      history: (status.history ?? []).map((entry) => ({
-        ...entry,
-        companions: [{ vmid: 500, type: 'lxc', name: 'vm-500' }],
-      })),
-    }));
-    await world.run(2 * MINUTE);
-    expect(warnings(world)).to.have.lengthOf(1);
-    expect(warnings(world)[0]).to.match(/: pct start 500$/);
+    stop(world);
+    world.proxmox.downCauses.set(400, { kind: 'Intended', user: 'root@pam' });
+    await world.run(5 * MINUTE);
+    expect(warnings(world)).to.deep.equal([]);
+    expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
   it('is watched even if the history keeps nothing of it', async () => {
@@ -73,9 +65,6 @@ describe('a container whose migration failed', () => {
     stop(world);
     await world.run(5 * MINUTE);
     expect(warnings(world)).to.have.lengthOf(1);
-    const reads = world.proxmox.calls.filter((call) => call === 'readGuest').length;
-    await world.run(5 * MINUTE);
-    expect(world.proxmox.calls.filter((call) => call === 'readGuest')).to.have.lengthOf(reads);
   });
 
   it('is watched by the next process as well', async () => {
@@ -89,7 +78,7 @@ describe('a container whose migration failed', () => {
 
   it('is not watched for longer than ten minutes, nor when it runs on', async () => {
     const world = await failed();
-    await world.run(12 * MINUTE);
+    await world.run(15 * MINUTE);
     const reads = world.proxmox.calls.filter((call) => call === 'readGuest').length;
     stop(world);
     await world.run(10 * MINUTE);

@@ -1,0 +1,33 @@
+import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { isListed, WATCH_MS, withWatched } from '../../migrations/record/watch-record.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+
+/**
+ * Hands the guests that a reboot has shut down over to the cluster's watch, each once it has been started.
+ *
+ * @param down The guests that were started, and may be down again. The watch finds out whether a user stopped them.
+ */
+export async function watchStartedGuests(
+  { migrations: { watch } }: MaintenanceContext,
+  { node: target, guests = [], intentTime }: RebootIntent,
+  { cluster, proxmoxTime }: Inventory,
+  down: readonly number[],
+): Promise<void> {
+  const requestTime = Date.parse(intentTime);
+  const startTime = formatTime(requestTime - MAX_NODE_CLOCK_SKEW_MS);
+  const lists = watch.lists();
+  const started = cluster.guests
+    .filter(({ vmid, node }) => guests.includes(vmid) && node === target && !isListed(lists, vmid))
+    .flatMap(({ vmid, type, name, node, status, uptimeSeconds }): readonly WatchedGuest[] => {
+      const isRunning = status === 'running';
+      const since = isRunning ? proxmoxTime - uptimeSeconds * 1_000 : proxmoxTime;
+      // Statistics from before the reboot show a start that precedes its request.
+      const isNew = isRunning ? since > requestTime && proxmoxTime - since < WATCH_MS : down.includes(vmid);
+      return isNew ? [{ vmid, type, name, node, target, startTime, since: formatTime(since) }] : [];
+    });
+  if (started.length > 0) await watch.store((record) => withWatched(record, started));
+}

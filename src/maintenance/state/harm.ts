@@ -1,0 +1,51 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { present } from '../../lib/text/listing.ts';
+import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
+import { describeAwaited, guestsBeforeReboot } from '../../migrations/watch/awaited-guests.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { MaintenanceContext } from './maintenance-context.ts';
+import { describeKernels } from './node-defects.ts';
+import type { WaitReason } from './obstacles.ts';
+
+/** Decides what watched and harmed guests mean for a maintenance. */
+
+type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
+
+/** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
+export function whyHarmed({ migrations: { watch }, record }: HarmContext): WaitReason | undefined {
+  const harm = watch.describeHarm();
+  if (harm === undefined) return undefined;
+  const suspected = openHarm(watch.lists()).map(suspectedNode);
+  const rebooted = record.status.nodes?.find(
+    ({ name, kernelAfter }) => kernelAfter && suspected.includes(name),
+  );
+  const message = present([harm, rebooted && describeKernels(rebooted)]).join(' ');
+  return { reason: 'GuestHarmed', message, stalled: true };
+}
+
+/** Returns why the node does not reboot yet, if a watched guest is too new or may be harmed. */
+export async function whyNotProven(
+  { migrations }: HarmContext,
+  node: string,
+  inventory: Inventory,
+): Promise<WaitReason | undefined> {
+  return await awaiting(migrations, guestsBeforeReboot(node, migrations.watch.lists(), inventory));
+}
+
+/** Returns why a maintenance whose nodes are all done is not complete yet. */
+export async function whyNotFinished({ migrations, record }: HarmContext): Promise<WaitReason | undefined> {
+  const { history = [], nodes = [] } = record.status;
+  const isOwn = ({ migration, target }: WatchedGuest) =>
+    migration === undefined
+      ? nodes.some(({ name }) => name === target)
+      : history.some(({ id }) => id === migration);
+  return await awaiting(migrations, unprovenGuests(migrations.watch.lists()).filter(isOwn));
+}
+
+async function awaiting(
+  migrations: MaintenanceContext['migrations'],
+  guests: readonly WatchedGuest[],
+): Promise<WaitReason | undefined> {
+  const message = await describeAwaited(migrations, guests);
+  return message === undefined ? undefined : { reason: 'Maintaining', message };
+}

@@ -1,0 +1,38 @@
+import type { WatchedGuest } from '../api/generated/pve-cluster.ts';
+import type { StatusUpdate } from '../api/status-store.ts';
+import type { WatchRecord } from './record/watch-record.ts';
+
+/** How the owner of a plan uses the watch of its physical cluster. */
+export interface GuestWatch {
+  /** Returns the lists of the whole physical cluster. */
+  lists(): WatchRecord;
+  /** Changes the lists that the owner adds to. Retries until the change is written. */
+  store(change: StatusUpdate<WatchRecord>): Promise<void>;
+  /** Returns what the last look at a watched guest has shown. Undefined if this process has not looked yet. */
+  sightingOf(guest: WatchedGuest): Sighting | undefined;
+  /** Returns the message about the harmed guests that stop all work, or undefined if there are none. */
+  describeHarm(): string | undefined;
+}
+
+/** What a process remembers between two looks at a guest. Losing it only costs another look. */
+export interface Sighting {
+  /** The entry's `startTime`. A sighting of an earlier watch of the same guest does not count. */
+  readonly startTime: string;
+  /** The monotonic time of the next look. */
+  readonly nextLookAt: number;
+  /** The VM's last heartbeat, in Proxmox time. */
+  readonly heartbeatTime: number | undefined;
+  /** Since when the guest has looked harmed, in Proxmox time. */
+  readonly suspectSince: number | undefined;
+}
+
+/** The sightings of one list of guests, by VMID. */
+export type Sightings = Map<number, Sighting>;
+
+export function sightingIn(
+  sightings: Sightings,
+  { vmid, startTime }: Pick<WatchedGuest, 'vmid' | 'startTime'>,
+): Sighting | undefined {
+  const sighting = sightings.get(vmid);
+  return sighting?.startTime === startTime ? sighting : undefined;
+}

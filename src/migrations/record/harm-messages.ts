@@ -1,0 +1,138 @@
+import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { ACCEPT_HARM } from '../../api/resource.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+
+/** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
+
+/** What is wrong with a guest. */
+export interface GuestHarm {
+  readonly state: HarmedGuest['state'];
+  readonly locked?: boolean | undefined;
+  readonly detail?: string | undefined;
+}
+
+type HarmOnNode = GuestHarm & Pick<HarmedGuest, 'vmid' | 'type' | 'node'>;
+
+interface HarmKind {
+  /** The state, as a phrase that follows the guest's name. */
+  readonly phrase: string;
+  /** The subcommands of `qm` or `pct` that bring the guest up. `start` works only if no process is left. */
+  readonly subcommands: readonly string[];
+  /** What looks the same, although it is no harm. */
+  readonly doubt?: string;
+}
+
+const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
+  Stopped: {
+    phrase: 'is stopped',
+    subcommands: ['start'],
+    doubt: 'A guest that powers itself off looks the same.',
+  },
+  Paused: { phrase: 'is paused', subcommands: ['resume'] },
+  IoError: { phrase: 'is paused by an I/O error', subcommands: ['resume'] },
+  Halted: { phrase: 'is halted by an error in QEMU', subcommands: ['stop', 'start'] },
+  Frozen: {
+    phrase: 'is frozen',
+    subcommands: ['reset'],
+    doubt: 'Its balloon driver has stopped reporting, so look at its console first.',
+  },
+  Locked: { phrase: 'runs, but is left locked', subcommands: [] },
+  Restarted: { phrase: 'has crashed and was restarted by HA', subcommands: [] },
+  HaError: { phrase: "is in HA's error state", subcommands: [] },
+};
+
+/** Returns the state as a phrase that follows the guest's name, such as "is stopped and locked on pve2". */
+export function describeState({ state, locked, node }: HarmOnNode): string {
+  const lock = locked && state !== 'Locked' ? ' and locked' : '';
+  return `${HARM_KINDS[state].phrase}${lock} on ${node}`;
+}
+
+/** Returns the command line that brings the guest up on its node. Undefined if the guest needs none. */
+export function repairCommand({ vmid, type, state, locked }: HarmOnNode): string | undefined {
+  const tool = type === 'qemu' ? 'qm' : 'pct';
+  const subcommands = present([locked && 'unlock', ...HARM_KINDS[state].subcommands]);
+  const commands = [
+    ...subcommands.map((subcommand) => `${tool} ${subcommand} ${vmid}`),
+    ...(state === 'HaError' ? haResetCommands({ type, vmid }) : []),
+  ];
+  return commands.length === 0 ? undefined : commands.join(' && ');
+}
+
+/** Returns the commands that clear HA's `error` state, which requires disabling the service first. */
+export function haResetCommands({
+  type,
+  vmid,
+}: Pick<HarmedGuest, 'type' | 'vmid'>): readonly [string, string] {
+  const command = `ha-manager set ${type === 'qemu' ? 'vm' : 'ct'}:${vmid} --state`;
+  return [`${command} disabled`, `${command} started`];
+}
+
+/** Returns the message of a history entry whose guest was harmed. The command precedes the cause, which may be cut. */
+export function describeOutcome(guest: HarmOnNode): string {
+  const command = repairCommand(guest);
+  return present([
+    `The guest ${describeState(guest)}${command ? `: repair the cause, then run \`${command}\` there` : ''}.`,
+    guest.detail && `It did not start (${guest.detail}).`,
+  ]).join(' ');
+}
+
+/** Says what has happened to a guest, and what to do about it. */
+export function describeHarmedGuest(guest: HarmedGuest): string {
+  const { vmid, name, node, source, target, migration, state, detail } = guest;
+  const from = source === undefined ? '' : ` from ${source}`;
+  const cause = migration === undefined ? `the reboot of ${target}` : `its migration${from} to ${target}`;
+  const command = repairCommand(guest);
+  return present([
+    `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`,
+    detail === undefined ? HARM_KINDS[state].doubt : `It did not start (${detail}).`,
+    command ? `Repair the cause, then run \`${command}\` on ${node}.` : `Look for the cause on ${node}.`,
+  ]).join(' ');
+}
+
+/** Says that a container has been started again after its migration had shut it down. */
+export function describeRestart({ vmid, name, node, target }: WatchedGuest): string {
+  return `Container ${vmid} (${name}) was shut down for its migration to ${target}, which failed, and is started again on ${node}.`;
+}
+
+export function describeRecovery({ vmid, name }: HarmedGuest): string {
+  return `Guest ${vmid} (${name}) is no longer listed as harmed: it runs, or a user has stopped or deleted it.`;
+}
+
+/** How many characters describe guests in full. With more, the last command would not fit into a condition. */
+const MAX_DESCRIBED_LENGTH = 560;
+
+/**
+ * Says why nothing starts, for harmed guests that are not accepted.
+ *
+ * @param acceptCommand The command that accepts them.
+ */
+export function describeHarm(guests: readonly HarmedGuest[], acceptCommand: string): string {
+  const all = guests.map(describeHarmedGuest);
+  const fitting = all.filter(
+    (_, at) => at === 0 || all.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH,
+  );
+  const others = guests.slice(fitting.length).map(({ vmid }) => vmid);
+  return present([
+    ...fitting,
+    others.length > 0 && `Also harmed: ${abbreviateList(others)}.`,
+    `No migration or reboot starts meanwhile. To accept this and go on: \`${acceptCommand}\`.`,
+  ]).join(' ');
+}
+
+/** Returns the command that accepts a PveCluster's harmed guests. Flux leaves its field manager's fields alone. */
+export function acceptHarmCommand(
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  guests: readonly HarmedGuest[],
+): string {
+  return `kubectl annotate --overwrite --field-manager cslb -n ${namespace} pvecluster ${name} ${ACCEPT_HARM}=${newestHarmTime(guests)}`;
+}
+
+/** Returns the time that accepts all of these guests. */
+export function newestHarmTime(guests: readonly HarmedGuest[]): string {
+  return (
+    guests
+      .map(({ harmTime }) => harmTime)
+      .toSorted()
+      .at(-1) ?? ''
+  );
+}

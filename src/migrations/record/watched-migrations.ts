@@ -1,0 +1,89 @@
+import type { HistoryEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { movedGuests } from './companions.ts';
+import { describeOutcome } from './harm-messages.ts';
+import {
+  type MigrationEnd,
+  type MigrationRecord,
+  migrationStartTime,
+  wasRunning,
+} from './migration-record.ts';
+
+/** Connects an owner's migrations with the watch of the cluster. This file does no I/O. */
+
+/**
+ * Returns the guests to watch after a migration. A request that Proxmox never acted on has touched none.
+ *
+ * @param arrivals When HA's guests were first seen on the target. A VM runs from then on, but a container starts later.
+ */
+export function watchedAfter(
+  entry: MigrationEntry,
+  { outcome, endTime, arrived = [] }: Pick<MigrationEnd, 'outcome' | 'endTime' | 'arrived'>,
+  arrivals: ReadonlyMap<number, number> = new Map(),
+): readonly WatchedGuest[] {
+  if (!wasRunning(entry) || outcome === 'Refused' || outcome === 'NotStarted') return [];
+  const { id: migration, source, target } = entry;
+  const hasArrived = (vmid: number) => outcome === 'Succeeded' || arrived.includes(vmid);
+  return movedGuests(entry).map((guest) => ({
+    ...guest,
+    // A guest that is elsewhere is found at the first look.
+    node: hasArrived(guest.vmid) ? target : source,
+    source,
+    target,
+    migration,
+    startTime: formatTime(migrationStartTime(entry)),
+    since: formatTime(
+      Math.min(
+        endTime,
+        (guest.type === 'qemu' && hasArrived(guest.vmid) && arrivals.get(guest.vmid)) || endTime,
+      ),
+    ),
+    ...(entry.heartbeat && guest.vmid === entry.vmid && { heartbeat: true }),
+    ...(outcome === 'Failed' &&
+      guest.type === 'lxc' &&
+      !hasArrived(guest.vmid) && { restart: 'Allowed' as const }),
+  }));
+}
+
+/** Whether a later migration than the one that it is listed for is moving the guest now. */
+export function isMigratingAgain(
+  { vmid, migration }: Pick<WatchedGuest, 'vmid' | 'migration'>,
+  inFlight: readonly MigrationEntry[],
+): boolean {
+  return inFlight.some(
+    (entry) => entry.id !== migration && movedGuests(entry).some((each) => each.vmid === vmid),
+  );
+}
+
+/** Returns the true outcome of a successful migration whose guest was harmed afterwards, and otherwise undefined. */
+export function correctedOutcome(
+  { id, outcome, companions }: Pick<HistoryEntry, 'id' | 'outcome' | 'companions'>,
+  harmed: readonly HarmedGuest[],
+) {
+  const guest = harmed.find(({ migration }) => migration === id);
+  if (!guest || outcome !== 'Succeeded') return undefined;
+  const named = companions ? `Guest ${guest.vmid}: ` : '';
+  const message = shorten(`${named}${describeOutcome(guest)}`, POLICY_LIMITS['history[].message']);
+  return { outcome: 'Failed', message } as const;
+}
+
+/** Turns the successful migrations whose guests were harmed afterwards into failed ones. */
+export function withHarmInHistory<S extends MigrationRecord>(status: S, harmed: readonly HarmedGuest[]): S {
+  const { history = [], totals } = status;
+  const corrected = history.map((entry): HistoryEntry => {
+    const correction = correctedOutcome(entry, harmed);
+    return correction ? { ...entry, ...correction } : entry;
+  });
+  const count = corrected.filter((entry, at) => entry !== history[at]).length;
+  if (count === 0) return status;
+  return {
+    ...status,
+    history: corrected,
+    ...(totals && {
+      totals: { succeeded: Math.max(0, totals.succeeded - count), failed: totals.failed + count },
+    }),
+  };
+}

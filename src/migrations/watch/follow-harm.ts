@@ -1,0 +1,40 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { MigrationContext } from '../migration-context.ts';
+import { withWatched } from '../record/watch-record.ts';
+import { withHarmInHistory } from '../record/watched-migrations.ts';
+
+/** Brings an owner's record in line with the watch of its cluster. It makes no request if nothing is harmed. */
+export async function followHarm(context: MigrationContext): Promise<void> {
+  const { record, watch } = context;
+  await adoptDownGuests(context);
+  const { harmedGuests = [] } = watch.lists();
+  if (withHarmInHistory(record.status, harmedGuests) === record.status) return;
+  await record.store((status) => withHarmInHistory(status, harmedGuests));
+}
+
+/** Hands the guests that an earlier release stored in `failingTargets[].downGuest` over to the watch. */
+async function adoptDownGuests(context: MigrationContext): Promise<void> {
+  const { record, watch, signal, ended } = context;
+  const { failingTargets = [], history = [] } = record.status;
+  if (!failingTargets.some(({ downGuest }) => downGuest !== undefined)) return;
+  const { cluster, proxmoxTime } = await context.readInventory(signal, ended);
+  const guests = failingTargets.flatMap(({ node: target, since, downGuest }): readonly WatchedGuest[] => {
+    const guest = cluster.guests.find(({ vmid }) => vmid === downGuest);
+    if (!guest) return [];
+    const { vmid, type, name, node } = guest;
+    const entry = history.find((each) => each.endTime === since && each.target === target);
+    const { id: migration = 'unknown', source, startTime = since } = entry ?? {};
+    const place = { node, target, ...(source !== undefined && { source }) };
+    return [{ vmid, type, name, ...place, migration, startTime, since: formatTime(proxmoxTime) }];
+  });
+  await watch.store((lists) => withWatched(lists, guests));
+  const isUnreadable = (vmid: number | undefined) => cluster.unreadable.some((guest) => guest.vmid === vmid);
+  await record.store((status) => ({
+    ...status,
+    failingTargets: (status.failingTargets ?? []).map((target) => {
+      const { downGuest, ...rest } = target;
+      return isUnreadable(downGuest) ? target : rest;
+    }),
+  }));
+}

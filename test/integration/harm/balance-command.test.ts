@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+
+const ARGS = ['balance', '--tolerance', '0.3'];
+
+describe('cslb balance, if a migrated guest crashes,', () => {
+  const labs = liveLabs();
+  const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
+  const posts = ({ simulator }: LiveLab) => simulator.requests().filter(({ method }) => method === 'POST');
+
+  async function crashingAfter(after: string): Promise<LiveLab> {
+    const lab = await labs.start();
+    lab.simulator.control.addHarm({ effect: 'crash', when: 'arrival', after });
+    return lab;
+  }
+
+  it('exits with 1 within the first 90 seconds, and so does every later run until the guest runs', async () => {
+    const lab = await crashingAfter('1m');
+    const first = await run(lab, [...ARGS, '-o', 'json', '-q']);
+    const report = JSON.parse(first.stdout);
+    expect(first.code).to.equal(1);
+    expect(report.good).to.equal(false);
+    expect(report.migrations.map(({ outcome }: { outcome: string }) => outcome)).to.deep.equal(['Failed']);
+
+    await lab.advance(3_600_000);
+    for (const args of [ARGS, [...ARGS, '--no-wait'], [...ARGS, '--dry-run']]) {
+      const next = await run(lab, args);
+      expect(next.code, args.join(' ')).to.equal(1);
+      expect(next.stderr).to.contain('is stopped on pve3 after its migration from pve1 to pve3');
+      expect(next.stderr).to.contain('`qm start 101`');
+    }
+    expect(posts(lab)).to.have.lengthOf(1);
+
+    lab.simulator.control.actAsUser(101, 'start');
+    await lab.advance(60_000);
+    expect(await run(lab)).to.deep.include({ code: 0, stderr: '' });
+  });
+
+  for (const flag of ['--wait', '--no-wait']) {
+    it(`exits with 1 in the next run with ${flag} if the crash came after the first had ended`, async () => {
+      const lab = await crashingAfter('5m');
+      expect((await run(lab)).code).to.equal(0);
+      await lab.advance(900_000);
+      expect((await run(lab, [...ARGS, flag])).code).to.equal(1);
+      expect(posts(lab)).to.have.lengthOf(1);
+    });
+  }
+
+  it('prints a command without the secret that accepts the harm, and migrates nothing itself', async () => {
+    const lab = await crashingAfter('10s');
+    const secret = lab.env.CSLB_TOKEN_SECRET ?? '';
+    const { stderr } = await run(lab, [...ARGS, '--token-secret', secret, `--token-secret=${secret}`]);
+    const [, command = ''] = /`cslb (balance [^`]*)`/.exec(stderr) ?? [];
+    expect(command).to.match(/^balance --tolerance 0\.3 --accept-harm \S+$/);
+
+    expect(await run(lab, command.split(' '))).to.deep.include({
+      code: 0,
+      stdout: 'Accepted 1 harmed guest.\n',
+    });
+    expect(posts(lab)).to.have.lengthOf(1);
+    expect((await run(lab)).code).to.equal(0);
+    const targets = lab.simulator.cluster.tasks().map(({ target }) => target);
+    expect(targets.filter((target) => target === 'pve3')).to.have.lengthOf(1);
+  });
+
+  it('accepts no harm that was listed after the given time', async () => {
+    const lab = await crashingAfter('10s');
+    await run(lab);
+    const { code, stderr } = await run(lab, [...ARGS, '--accept-harm', '2020-01-01T00:00:00Z']);
+    expect(code).to.equal(1);
+    expect(stderr).to.contain('still listed as harmed (101)');
+  });
+});
