@@ -6,6 +6,7 @@ import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts
 import type { PveClusterStatus } from '../api/generated/pve-cluster.ts';
 import type { BlockKind } from '../balancing/model/block.ts';
 import type { Clock } from '../lib/clock.ts';
+import { openHarm } from '../migrations/record/watch-record.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
 const KSTATUS = ['Ready', 'Reconciling', 'Stalled'] as const;
@@ -149,12 +150,16 @@ export const DETAILED_POLICY_GAUGES: StatusGauges<BalancePolicyStatus> = {
   },
 };
 
-/** Returns the gauges for the conditions and the token of each PveCluster. */
+/** Returns the gauges for the conditions, the harmed guests and the token of each PveCluster. */
 export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatus> => ({
   pve_cslb_cluster_condition: {
     help: 'The status of a condition of the PveCluster: 1 is True, 0 is False, -1 is Unknown. Absent while the PveCluster does not have the condition.',
     labels: detail ? ['condition', 'status'] : ['condition'],
     read: ({ conditions }) => conditionSamples(CLUSTER_CONDITIONS, conditions, detail),
+  },
+  pve_cslb_cluster_harmed_guests: {
+    help: 'How many guests were harmed by a migration or a reboot, and are not accepted. Absent for none.',
+    read: (status) => openHarm(status).length || undefined,
   },
   pve_cslb_cluster_token_remaining_seconds: {
     help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',

@@ -17,6 +17,7 @@ type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
  * or would only repeat the problem.
  */
 const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
+  'GuestHarmed',
   'Stale',
   'NoOperator',
   'ClusterNotReady',

@@ -71,6 +71,7 @@ export const SEVERITY_INDICATORS: Readonly<Record<Severity, Indicator>> = {
 
 /** The kinds of problems, most urgent first. `kubectl cslb status` prints them as JSON. */
 export const PROBLEM_KINDS = [
+  'GuestHarmed',
   'Stale',
   'NoOperator',
   'ClusterNotReady',

@@ -63,6 +63,20 @@ describe("the operator chart's alerts, evaluated against the operator's metrics"
     expect(await alertsAfter(15)).to.deep.equal([]);
   });
 
+  it('report the first guest that a maintenance has harmed, also after the maintenance is deleted', async () => {
+    const world = outdatedWorld();
+    world.maintain({ nodes: ['pve1'] });
+    await world.run(30 * MINUTE, () => (world.maintenance().status?.history ?? []).length > 0);
+    const guest = world.proxmox.guests.get(world.maintenance().status?.history?.[0]?.vmid ?? 0);
+    Object.assign(guest ?? {}, { status: 'stopped' });
+    world.removeMaintenance();
+    await world.run(2 * MINUTE);
+    expect(await activeAlerts(world)).to.deep.equal(['PveCslbGuestHarmed cluster=lab,namespace=lab']);
+    Object.assign(guest ?? {}, { status: 'running' });
+    await world.run(MINUTE);
+    expect(await activeAlerts(world)).to.deep.equal([]);
+  });
+
   it('report a stalled maintenance until it continues', async () => {
     const world = outdatedWorld();
     world.proxmox.power.missingPrivileges = ['Sys.PowerMgmt on /nodes'];

@@ -60,6 +60,13 @@ last value holds until the next pod reports one. With `status=""`, they give the
   annotations:
     summary: A Proxmox VE cluster has lost its quorum.
     description: The PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} has had no quorum for 5 minutes. Nobody can change anything in it.
+- alert: PveCslbGuestHarmed
+  expr: max by (namespace, cluster) (pve_cslb_cluster_harmed_guests) > 0
+  labels:
+    severity: critical
+  annotations:
+    summary: A guest is down after a migration or a reboot.
+    description: The PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} lists {{ "{{ $value }}" }} harmed guests, so no migration or reboot starts. The command kubectl cslb status names them, and says what to do.
 - alert: PveCslbPolicyStalled
   expr: max by (namespace, policy) (pve_cslb_policy_condition{status="",condition="Stalled"}) == 1
   for: 10m

@@ -61,7 +61,8 @@ function readObjects(request: PolicyCommandInput): Promise<VisibleObjects> {
 function finish(objects: VisibleObjects, { io }: PolicyCommandInput): Omit<CommandOutput, 'lines'> {
   const reports = objects.policies.map((policy) => statusReport(policy, objects, io.clock.now()));
   if (reports.length > 0) return { reports };
-  io.stderr.write('kubectl cslb: there is no BalancePolicy, only NodeMaintenances.\n');
+  const only = objects.maintenances.length > 0 ? ', only NodeMaintenances' : '';
+  io.stderr.write(`kubectl cslb: there is no BalancePolicy${only}.\n`);
   return { reports, exitCode: 2 };
 }
 

@@ -6,10 +6,14 @@ import type {
   PlanEntry,
   PlanStatus,
 } from '../../api/generated/balance-policy.ts';
+import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
+import { descending } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
+import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
+import { openHarm } from '../../migrations/record/watch-record.ts';
 import { movesGuest } from '../../presentation/guest-migrations.ts';
 import {
   concernsGuest,
@@ -19,9 +23,10 @@ import {
 } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
-import type { StoredPolicy } from '../../resources/kinds.ts';
+import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster, type StoredPolicy } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
 import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
+import { listIfPermitted } from './shared/objects.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
 import { selectedPolicies } from './shared/selection.ts';
 
@@ -36,6 +41,8 @@ export const why = policyCommand({
     const explained = new Map(
       await Promise.all(selected.map(async (policy) => [policy, await guestsOf(request, policy)] as const)),
     );
+    const clusters =
+      (await listIfPermitted<StoredCluster>(request.client, PVE_CLUSTERS, request.scope)) ?? [];
     const reports = [...explained.values()];
     const isComplete = reports.every(hasGuestReports);
     const vmid = findVmid(
@@ -51,7 +58,8 @@ export const why = policyCommand({
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
     }
     return outputPerPolicy(selected, style, (policy) => {
-      const found = facts.get(policy) ?? [];
+      const cluster = clusters.find((each) => objectKey(each) === clusterKeyOf(policy));
+      const found = [...harmFacts(vmid, cluster), ...(facts.get(policy) ?? [])];
       return {
         lines: found.flatMap(({ message, change }) => [
           ...wrap(message),
@@ -69,6 +77,13 @@ interface GuestFact {
   readonly message: string;
   /** A command or a part of a manifest, which is printed on one line so that it can be copied. */
   readonly change?: string;
+}
+
+/** Returns the harm that keeps every guest from migrating. If this guest is among the harmed, it is named first. */
+function harmFacts(vmid: number, cluster: StoredCluster | undefined): readonly GuestFact[] {
+  const guests = openHarm(cluster?.status ?? {}).toSorted(descending((guest) => Number(guest.vmid === vmid)));
+  if (!cluster || guests.length === 0) return [];
+  return [{ kind: 'Harmed', message: describeHarm(guests, acceptHarmCommand(cluster.metadata, guests)) }];
 }
 
 /**

@@ -2,7 +2,8 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { Condition } from '../../api/generated/condition.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
@@ -14,6 +15,7 @@ const TITLES: Readonly<Record<string, string>> = {
   Unreachable: 'Proxmox VE is unreachable',
   NotQuorate: 'The cluster has no quorum',
   Unauthorized: 'Proxmox VE rejects the credentials',
+  GuestHarmed: 'A guest was harmed',
   MigrationsFailing: 'Migrations keep failing',
   MigrationsOverdue: 'A migration is overdue',
 } satisfies Partial<Record<Reason, string>>;
@@ -26,11 +28,14 @@ export function conditionProblems({ cluster, policy, maintenances }: ClusterFact
     'The cluster is not usable',
   );
   const cause = findCondition(cluster?.status?.conditions, 'Ready')?.reason;
-  // If the PveCluster is not ready, its policies and maintenances fail too. Report only the cluster's
+  // If the PveCluster is not ready or lists harmed guests, its policies and maintenances fail too. Report only the cluster's
   // problem.
+  const causes = present([
+    ...(clusterProblems.length > 0 ? ['ClusterNotReady', cause] : []),
+    openHarm(cluster?.status ?? {}).length > 0 && 'GuestHarmed',
+  ]);
   const isConsequence = ({ status }: PolicyFacts | StoredMaintenance) =>
-    clusterProblems.length > 0 &&
-    ['ClusterNotReady', cause].includes(findCondition(status?.conditions, 'Ready')?.reason);
+    causes.includes(findCondition(status?.conditions, 'Ready')?.reason ?? '');
   const authorized = findCondition(cluster?.status?.conditions, 'Authorized');
   return [
     ...clusterProblems,

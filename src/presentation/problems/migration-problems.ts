@@ -1,7 +1,9 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
+import { acceptHarmCommand, describeHarm, describeState } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
+import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
 import { guestLabel, movesGuest } from '../guest-migrations.ts';
@@ -12,9 +14,27 @@ const RECENT_FAILURE_MS = 3_600_000;
 
 /** Reports the failed and the stuck migrations of the policy and of all maintenances. */
 export function migrationProblems(facts: ClusterFacts, now: number): readonly ProblemView[] {
-  return [...downGuests(facts), ...recentFailures(facts, now), ...slowMigrations(facts)];
+  return [
+    ...harmedGuests(facts),
+    ...downGuests(facts),
+    ...recentFailures(facts, now),
+    ...slowMigrations(facts),
+  ];
 }
 
+function harmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
+  const guests = openHarm(cluster?.status ?? {});
+  const [first] = guests;
+  if (!cluster || !first) return [];
+  const title =
+    guests.length === 1
+      ? `Guest ${guestLabel(first)} ${describeState(first)}`
+      : `${guests.length} guests were harmed`;
+  const message = describeHarm(guests, acceptHarmCommand(cluster.metadata, guests));
+  return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
+}
+
+/** Only the operator of an earlier release stores a guest in `failingTargets`. */
 function downGuests(facts: ClusterFacts): readonly ProblemView[] {
   return statusesOf(facts)
     .flatMap(({ failingTargets = [] }) => failingTargets)
@@ -38,7 +58,9 @@ function recentFailures(facts: ClusterFacts, now: number): readonly ProblemView[
     now - Date.parse(entry.endTime) < RECENT_FAILURE_MS ||
     (plan !== undefined && belongsToPlan(entry, plan.id)) ||
     cooldowns.some(({ vmid }) => vmid === entry.vmid);
+  const harmed = openHarm(facts.cluster?.status ?? {});
   const failed = history
+    .filter(({ id }) => !harmed.some(({ migration }) => migration === id))
     .filter((entry) => entry.outcome !== 'Succeeded' && entry.outcome !== 'Superseded' && isCurrent(entry))
     .filter((entry) => history.find((other) => movesGuest(entry.vmid, other)) === entry);
   if (failed.length === 0) return [];

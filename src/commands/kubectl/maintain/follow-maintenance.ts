@@ -84,7 +84,10 @@ function eventsOf(maintenance: StoredMaintenance): readonly (readonly [string, s
 
 function describeMigration({ vmid, name, target, outcome, downtime, message }: HistoryEntry): string {
   if (outcome !== 'Succeeded')
-    return present([`${vmid} ${name} did not move to ${target} (${outcome}).`, message]).join(' ');
+    return present([
+      `The migration of ${vmid} ${name} to ${target} did not succeed (${outcome}).`,
+      message,
+    ]).join(' ');
   return `${vmid} ${name} has moved to ${target}${downtime === undefined ? '' : `, downtime ${downtime}`}.`;
 }
 

@@ -3,6 +3,7 @@ import { ApiError } from '../../../kubernetes/client/api-error.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
+import { openHarm } from '../../../migrations/record/watch-record.ts';
 import {
   groupByCluster,
   type StoredClusterFacts,
@@ -81,8 +82,8 @@ export async function selectedClusters(selection: Selection): Promise<readonly S
 
 /**
  * Returns all objects that are needed to detect problems.
- * @throws OperatorError `InvalidInput` if there is no policy. With `orMaintenances`, a NodeMaintenance is
- *   enough to avoid this error.
+ * @throws OperatorError `InvalidInput` if there is no policy. With `orMaintenances`, a NodeMaintenance or a
+ *   harmed guest is enough to avoid this error.
  */
 export async function readVisibleObjects(
   selection: Selection,
@@ -90,13 +91,15 @@ export async function readVisibleObjects(
 ): Promise<VisibleObjects> {
   const { client, scope, io } = selection;
   const now = io.clock.now();
-  const objects = await readPoliciesAndMaintenances(selection, { orMaintenances });
+  const clusters = await listIfPermitted<StoredCluster>(client, PVE_CLUSTERS, scope);
+  const mayBeEmpty =
+    orMaintenances && (clusters ?? []).some(({ status = {} }) => openHarm(status).length > 0);
+  const objects = await readPoliciesAndMaintenances(selection, { orMaintenances, mayBeEmpty });
   // GuestReports are large, so they are read only to name the guests of an offline node.
   const degraded = objects.policies.filter(({ status }) =>
     status?.nodes?.some(({ role }) => role === 'Offline'),
   );
-  const [clusters, lease, reports] = await Promise.all([
-    listIfPermitted<StoredCluster>(client, PVE_CLUSTERS, scope),
+  const [lease, reports] = await Promise.all([
     readOperatorLease(client, now, NEVER_ABORTED),
     Promise.all(degraded.map((policy) => listGuestReports(selection, policy))),
   ]);
@@ -105,7 +108,10 @@ export async function readVisibleObjects(
 }
 
 /** Like `readVisibleObjects`, but reads no other kinds. */
-export async function readPoliciesAndMaintenances(selection: Selection, { orMaintenances = false } = {}) {
+export async function readPoliciesAndMaintenances(
+  selection: Selection,
+  { orMaintenances = false, mayBeEmpty = false } = {},
+) {
   const listed = await listIfPermitted<StoredMaintenance>(
     selection.client,
     NODE_MAINTENANCES,
@@ -113,7 +119,7 @@ export async function readPoliciesAndMaintenances(selection: Selection, { orMain
   );
   const maintenances = listed ?? [];
   const policies = await selectedPolicies(selection, {
-    mayBeEmpty: orMaintenances && maintenances.length > 0,
+    mayBeEmpty: mayBeEmpty || (orMaintenances && maintenances.length > 0),
   });
   return { policies, maintenances, clusters: [], unreadableKinds: listed ? [] : [NODE_MAINTENANCES.kind] };
 }

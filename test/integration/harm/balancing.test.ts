@@ -1,0 +1,204 @@
+import { expect } from 'chai';
+import { RETRY_NODES } from '../../../src/api/resource.ts';
+import { guestsOn, harmWorlds } from '../../support/maintenance/harm-world.ts';
+import { outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+const RESTART = { migration: { containers: 'Restart' } };
+
+describe('a policy that fills an empty node', () => {
+  const openWorld = harmWorlds();
+
+  async function open(guests = guestsOn(vm, [12, 12]), spec: object = {}) {
+    const world = await openWorld(outdatedCluster(guests), { suspend: true });
+    world.removeMaintenance();
+    world.balance(spec);
+    return world;
+  }
+
+  for (const [effect, state, command] of [
+    ['crash', 'Stopped', 'qm start'],
+    ['pause', 'Paused', 'qm resume'],
+    ['io-error', 'IoError', 'qm resume'],
+    ['lock', 'Locked', 'qm unlock'],
+    ['freeze', 'Frozen', 'qm reset'],
+    ['hang', 'Frozen', 'qm reset'],
+  ] as const) {
+    it(`loses one VM to a node with the fault '${effect}', and stalls with \`${command}\``, async () => {
+      const world = await open();
+      world.control.addHarm({ effect, node: 'pve3', after: '1m' });
+      await world.minutes(20);
+
+      const [guest] = world.harmed();
+      expect(world.harmed()).to.have.lengthOf(1);
+      expect(guest).to.include({ state, node: 'pve3', target: 'pve3' });
+      expect(world.migrations()).to.have.lengthOf(1);
+      expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
+      expect(world.policyStalled()?.message)
+        .to.contain(`migration from ${guest?.source} to pve3`)
+        .and.contain(`\`${command} ${guest?.vmid}\` on pve3`);
+      expect(world.policy().history?.map(({ outcome }) => outcome)).to.deep.equal(['Failed']);
+      expect(world.policy().totals).to.deep.equal({ succeeded: 0, failed: 1 });
+      expect(world.events('GuestHarmed').map(({ type }) => type)).to.include('Warning');
+      expect(world.view().problems.map(({ kind }) => kind)).to.deep.equal(['GuestHarmed']);
+      expect(world.view().headline).to.contain(String(guest?.vmid));
+    });
+  }
+
+  it('lists a VM that crashes nine minutes after its migration, but not one that crashes after eleven', async () => {
+    const world = await open(guestsOn(vm, [12, 12]), { maxMigrations: 2, maxMigrationsPerDay: 2 });
+    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '11m', times: 1 });
+    await world.untilMigrated();
+    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '9m', times: 1 });
+    await world.minutes(16);
+    expect(world.down()).to.have.lengthOf(2);
+    expect(world.harmed().map(({ vmid }) => vmid)).to.deep.equal([world.migrations()[1]?.vmid]);
+  });
+
+  it('keeps a VM listed that HA has restarted after a crash, until a user reboots it', async () => {
+    const world = await open(guestsOn(vm, [12, 12], HA));
+    world.control.addHarm({ effect: 'crash', node: 'pve3', when: 'arrival', after: '1m' });
+    await world.minutes(25);
+    const [guest] = world.harmed();
+    expect(guest).to.include({ state: 'Restarted' });
+    expect(world.down()).to.deep.equal([]);
+    expect(world.migrations()).to.have.lengthOf(1);
+
+    world.control.endHarm();
+    world.control.actAsUser(guest?.vmid ?? 0, 'reboot');
+    expect(await world.minutes(15, () => world.migrations().length > 1)).to.equal(true);
+    expect(world.harmed()).to.deep.equal([]);
+  });
+
+  for (const action of ['start', 'stop', 'destroy'] as const) {
+    it(`goes on after a user's ${action} of the harmed VM`, async () => {
+      const world = await open();
+      world.control.addHarm({ effect: action === 'stop' ? 'pause' : 'crash', after: '1m', times: 1 });
+      await world.untilHarmed();
+      world.control.actAsUser(world.harmed()[0]?.vmid ?? 0, action);
+      expect(await world.minutes(15, () => world.migrations().length > 1)).to.equal(true);
+      expect(world.harmed()).to.deep.equal([]);
+      expect(world.policyStalled()).to.equal(undefined);
+    });
+  }
+
+  it('sends no second VM to the node if the first crashes again after a user has started it', async () => {
+    const world = await open();
+    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
+    await world.untilHarmed();
+    world.control.actAsUser(world.harmed()[0]?.vmid ?? 0, 'start');
+    await world.minutes(15);
+    expect(world.harmed()).to.have.lengthOf(1);
+    expect(world.migrations()).to.have.lengthOf(1);
+  });
+
+  it('keeps the node closed after the printed command has accepted the harm, until the nodes are retried', async () => {
+    const world = await open(guestsOn(vm, [14, 6]));
+    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
+    await world.minutes(30, () => world.policyStalled() !== undefined);
+    const toBrokenNode = () => world.migrations().filter(({ target }) => target === 'pve3');
+    world.accept(world.policyStalled()?.message);
+    await world.minutes(15);
+    expect(world.policyStalled()).to.equal(undefined);
+    expect(toBrokenNode()).to.have.lengthOf(1);
+
+    const policy = world.api.read('BalancePolicy', 'lab/lab') ?? expect.fail('There is no policy.');
+    world.api.put({ ...policy, metadata: { ...policy.metadata, annotations: { [RETRY_NODES]: 'now' } } });
+    await world.minutes(20);
+    // The annotation that accepted the first guest is still there.
+    expect(toBrokenNode()).to.have.lengthOf(2);
+    expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
+  });
+
+  it('accepts nothing with a time in the future', async () => {
+    const world = await open();
+    world.control.addHarm({ effect: 'crash', after: '1m' });
+    await world.untilHarmed();
+    world.accept('pvecluster soak pve-cslb.io/accept-harm=2999-01-01T00:00:00Z`');
+    await world.minutes(2);
+    expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
+  });
+
+  it('lists a VM that froze while the operator was down', async () => {
+    const world = await open();
+    world.control.addHarm({ effect: 'freeze', node: 'pve3' });
+    await world.minutes(30, () => world.migrations().length > 0);
+    world.operators.leader()?.kill();
+    expect(await world.untilHarmed()).to.equal(true);
+    expect(world.harmed()[0]).to.include({ state: 'Frozen' });
+    expect(world.migrations()).to.have.lengthOf(1);
+  });
+
+  it('sends the second guest 90 seconds after the first has arrived, and the third at once', async () => {
+    const world = await open();
+    await world.minutes(30, () => world.migrations().length === 3);
+    const [first, second, third] = world.migrations();
+    const gapSeconds = (one: typeof first, next: typeof first) =>
+      ((next?.startTime ?? 0) - (one?.endTime ?? 0)) / 1_000;
+    expect(gapSeconds(first, second)).to.be.within(90, 100);
+    expect(gapSeconds(second, third)).to.be.below(10);
+  });
+
+  it('reads no guest once the last watch has ended', async () => {
+    const world = await open(guestsOn(vm, [8, 8]));
+    await world.untilMigrated();
+    await world.minutes(30, () => world.migrations().length > 1 && world.watched().length === 0);
+    const reads = () => world.simulator.requests().filter(({ path }) => path.endsWith('/status/current'));
+    const last = reads().at(-1);
+    await world.minutes(10);
+    expect(last).to.not.equal(undefined);
+    expect(reads().filter((request) => request.time > (last?.time ?? 0))).to.deep.equal([]);
+  });
+
+  describe('raises no alarm for a migrated guest', () => {
+    type World = Awaited<ReturnType<typeof open>>;
+    const byUser = (action: Parameters<World['control']['actAsUser']>[1]) => (world: World, vmid: number) =>
+      world.control.actAsUser(vmid, action);
+    const CASES = [
+      ['that a user stops', vm, {}, byUser('stop')],
+      ['that a user reboots', vm, {}, byUser('reboot')],
+      ['that a user pauses', vm, {}, byUser('pause')],
+      ['that a user hibernates', vm, {}, byUser('hibernate')],
+      ['that a user reboots, if it is a container', container, {}, byUser('reboot')],
+      ['that a user stops through HA', vm, HA, byUser('shutdown')],
+      ['that a user reboots, if it is under HA', vm, HA, byUser('reboot')],
+      ['that is under HA, and left alone', container, HA, () => undefined],
+      ['that has no balloon driver', vm, { config: { balloon: 0 } }, () => undefined],
+      [
+        'that a backup stops',
+        container,
+        {},
+        (world: World, vmid: number) => world.control.backup(vmid, 90_000, 'stop'),
+      ],
+      [
+        'that a backup restarts',
+        vm,
+        {},
+        (world: World, vmid: number) => world.control.backup(vmid, 90_000, 'stop'),
+      ],
+      ['that is deleted', vm, {}, (world: World, vmid: number) => world.control.removeGuest(vmid)],
+    ] as const;
+
+    for (const [title, make, more, act] of CASES) {
+      it(title, async () => {
+        const guests = guestsOn(make, [12, 12], { ...more, demand: { cpu: 0.15, memory: '3Gi' } });
+        const world = await open(guests, RESTART);
+        await world.minutes(30, () => world.watched().length > 0);
+        await world.minutes(0.5);
+        act(world, world.watched()[0]?.vmid ?? 0);
+        expect(await world.untilHarmed(8)).to.equal(false);
+        expect(world.migrations().length).to.be.above(1);
+      });
+    }
+
+    it('that cannot be read, but sends no other guest to its node', async () => {
+      const world = await open();
+      await world.minutes(30, () => world.watched().length > 0);
+      const path = new RegExp(`/${world.watched()[0]?.vmid}/status/current$`);
+      const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: '{"data":null}' } as const;
+      world.control.addFault({ matches: { method: 'GET', path }, times: 1_000_000, effect });
+      expect(await world.untilHarmed(12)).to.equal(false);
+      expect(world.migrations()).to.have.lengthOf(1);
+    });
+  });
+});
