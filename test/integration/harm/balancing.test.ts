@@ -24,7 +24,7 @@ describe('a policy that fills an empty node', () => {
     ['freeze', 'Frozen', 'qm reset'],
     ['hang', 'Frozen', 'qm reset'],
   ] as const) {
-    it(`loses one VM to a node with the fault '${effect}', and stalls with \`${command}\``, async () => {
+    it(`loses one VM to a node with the fault '${effect}', and stalls with \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -150,7 +150,7 @@ describe('a policy that fills an empty node', () => {
     expect(reads().filter((request) => request.time > (last?.time ?? 0))).to.deep.equal([]);
   });
 
-  describe('raises no alarm for a migrated guest', () => {
+  describe('raises no alarm for a migrated guest @extended', () => {
     type World = Awaited<ReturnType<typeof open>>;
     const byUser = (action: Parameters<World['control']['actAsUser']>[1]) => (world: World, vmid: number) =>
       world.control.actAsUser(vmid, action);
