@@ -53,7 +53,8 @@ export function createIdleOracle(): IdleOracle {
       const ready = situation.policy.status?.conditions?.find(({ type }) => type === 'Ready');
       if (state !== last?.state) changeTime = situation.now;
       const awaitsCpu = situation.now - changeTime < CPU_LASTING_MS && isCpuUneven(situation);
-      last = { time, state, quiet, paused: ready?.reason === 'MigrationsFailing' || awaitsCpu };
+      const awaitsLoad = situation.now - changeTime < LOAD_LASTING_MS && ready?.reason === 'Stabilizing';
+      last = { time, state, quiet, paused: ready?.reason === 'MigrationsFailing' || awaitsCpu || awaitsLoad };
     },
     end() {
       last = undefined;
@@ -63,6 +64,9 @@ export function createIdleOracle(): IdleOracle {
 
 /** A CPU spread is evened out once it has lasted this long, without any further change. */
 const CPU_LASTING_MS = 40 * 60_000;
+
+/** An imbalance that has just reached the averages must last this long before guests move. */
+const LOAD_LASTING_MS = 5 * 60_000;
 
 function isCpuUneven({ policy }: Situation): boolean {
   const cpu = policy.status?.imbalance?.resources?.find(({ name }) => name === 'cpu');

@@ -82,6 +82,15 @@ describe("the soak's idleness oracle", () => {
     expect(judge({ minute: 0 }, { minute: 10 }, { minute: 20, begun: [10] }).broken).to.deep.equal([]);
   });
 
+  it('allows moves after an imbalance has stabilised, but not if stabilising has taken too long', () => {
+    const stabilizing = (minute: number) => ({ minute, reason: 'Stabilizing' });
+    const before = [{ minute: -10 }, stabilizing(0)];
+    expect(judge(...before, { minute: 10 }, { minute: 20, begun: [10] }).broken).to.deep.equal([]);
+    expect(
+      judge(...before, stabilizing(10), { minute: 20 }, { minute: 30, begun: [20] }).broken,
+    ).to.have.length(1);
+  });
+
   it('allows moves after a change, after moves, and after a pause', () => {
     const before = { minute: -10 };
     const told = [
