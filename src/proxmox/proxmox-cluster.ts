@@ -20,6 +20,7 @@ import { createQDeviceLookup } from './nodes/qdevice-lookup.ts';
 import type { GuestOnNode } from './responses/guest-responses.ts';
 import { groupAccounts, MAX_CLUSTER_BYTES, type OpenAccount } from './responses/memory-budget.ts';
 import { bind, type ProxmoxReader } from './responses/reader.ts';
+import { runsBackupOfMany } from './tasks/backups.ts';
 import { createTargetCache } from './tasks/task-log.ts';
 import { listMigrateTasks, readTask } from './tasks/tasks.ts';
 
@@ -144,6 +145,7 @@ export function createProxmoxCluster(
       return response;
     },
     readTask: (upid: string, signal: AbortSignal) => readTask(readerOf(signal), upid),
+    runsBackupOfMany: (node: string, signal: AbortSignal) => runsBackupOfMany(readerOf(signal), node),
     listMigrateTasks: (guest: GuestOnNode, signal: AbortSignal) => listMigrateTasks(readerOf(signal), guest),
     /** Whether the task's log names this node as the target. Undefined if the log is gone or names none. */
     async taskTargets(upid: string, target: string, signal: AbortSignal) {

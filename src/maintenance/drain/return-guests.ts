@@ -2,8 +2,12 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import { tieBlock } from '../../balancing/constraints/node-ties.ts';
+import { describeTargetBlock } from '../../balancing/model/block.ts';
 import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import {
@@ -99,15 +103,25 @@ export async function returnGuests(
     return await report(context, { node: name, requeueMs: RETURN_POLL_MS });
   // Wait for guests that are unreadable or busy, for example with a nightly backup. A permanently locked guest
   // cannot be among them, because it could not have left the node in the first place.
-  const isBusy = away.some((guest) => guest.lock !== undefined || guest.activeTask !== undefined);
+  const isBusy = away.some(
+    (guest) => guest.lock !== undefined || guest.activeTask !== undefined || guest.mayAwaitBackup,
+  );
   if (isBusy || unreadable.length > 0)
     return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
   const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   return await finish(
     ({ vmid, status }) =>
       reasons.get(vmid) ??
+      tieAgainstReturn(vmid, name, back) ??
       (status === 'stopped' ? 'it is stopped' : `capacity or a rule keeps it off ${name}`),
   );
+}
+
+/** Returns the harm of a guest's return, such as that its node still runs an older release. */
+function tieAgainstReturn(vmid: number, node: string, back: LivePlan): string | undefined {
+  const guest = back.cluster.guests.find((each) => each.vmid === vmid && each.status !== 'stopped');
+  const block = guest && tieBlock(guest, node, indexCluster(back.cluster, back.settings));
+  return block && describeTargetBlock(block, node);
 }
 
 function describeStaying(

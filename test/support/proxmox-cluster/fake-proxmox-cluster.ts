@@ -295,6 +295,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       const share = (now() - startTime) / (task.endTime - startTime);
       return { kind: 'Running', startTime, progressPercent: Math.floor(100 * share), proxmoxTime: now() };
     },
+    runsBackupOfMany: async () => false,
     async listMigrateTasks(guest, signal) {
       await called('listMigrateTasks', signal, guest.node);
       const own: MigrateTask[] = tasks
