@@ -1,5 +1,6 @@
 import { failedConditions } from '../api/condition-updates.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import { isRebooting } from '../api/node-states.ts';
 import { REBOOT } from '../api/resource.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
@@ -14,7 +15,7 @@ import {
   type MaintenanceServices,
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { activeNode, inState, isRebooting, withNode } from './state/node-entries.ts';
+import { activeNode, inState, withNode } from './state/node-entries.ts';
 
 /** Cleans up after a maintenance that its finalizer keeps, and then removes the finalizer. */
 export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {

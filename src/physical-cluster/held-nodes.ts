@@ -1,5 +1,5 @@
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { ACTIONS, isKnownAction } from '../api/maintenance-actions.ts';
+import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import { isSuspended } from '../api/suspension.ts';
 import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
@@ -12,33 +12,16 @@ export interface HeldNode {
   readonly by: string;
 }
 
-/**
- * States in which a node is held, from the start of its drain until it is done. A failed node is held until
- * it recovers.
- */
-const HELD_STATES: readonly MaintainedNode['state'][] = [
-  'Draining',
-  'Drained',
-  'Rebooting',
-  'Settling',
-  'Failed',
-];
-/**
- * The states in which suspending a maintenance returns its node to balancing. Otherwise the node could stay
- * half drained for weeks.
- */
-const RELEASED_WHEN_SUSPENDED: readonly MaintainedNode['state'][] = ['Draining', 'Drained'];
-
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
   return maintenances.flatMap((maintenance) => {
     const { action } = maintenance.spec;
     const isReleased =
       isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
     return (maintenance.status?.nodes ?? [])
-      .filter(
-        ({ state }) =>
-          HELD_STATES.includes(state) && !(isReleased && RELEASED_WHEN_SUSPENDED.includes(state)),
-      )
+      .filter((node) => {
+        const { isHeld } = traitsOfState(node);
+        return isHeld === 'Always' || (isHeld === 'UnlessSuspended' && !isReleased);
+      })
       .map(({ name }) => ({ name, by: objectKey(maintenance) }));
   });
 }
@@ -70,8 +53,6 @@ export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): C
   };
 }
 
-const AT_REST: readonly MaintainedNode['state'][] = ['Waiting', 'Done'];
-
 /**
  * Returns a line for each node that a maintenance is working on. The lines change with each step, but not with
  * its progress, nor when a maintenance that has nothing to do comes or goes.
@@ -81,7 +62,7 @@ export function maintenanceSteps(maintenances: readonly StoredMaintenance[]): re
     const { nodes = [], node: active } = maintenance.status ?? {};
     const held = heldNodes([maintenance]).map(({ name }) => name);
     return nodes
-      .filter(({ name, state }) => name === active || !AT_REST.includes(state))
+      .filter((node) => node.name === active || isInMaintenance(node))
       .map(({ name, state }) =>
         [objectKey(maintenance), name, state, name === active, held.includes(name)].join(),
       );

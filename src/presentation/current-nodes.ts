@@ -1,6 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 
@@ -17,8 +18,8 @@ export function currentNodes(facts: ClusterFacts): readonly CurrentNode[] {
   const { nodes = [], lastEvaluationTime = '' } = facts.policy?.status ?? {};
   const offline = offlineAtNewerProbe(facts);
   const changed = maintainedNames(facts, (node, { status }) => {
-    const { name, state, since = '' } = node;
-    const movesGuests = name === status?.node && (state === 'Draining' || state === 'Returning');
+    const { name, since = '' } = node;
+    const movesGuests = name === status?.node && traitsOfState(node).work === 'MovingGuests';
     return isInMaintenance(node) && (movesGuests || Date.parse(since) > Date.parse(lastEvaluationTime));
   });
   return nodes.map((node): CurrentNode => {
@@ -53,18 +54,4 @@ export function maintainedNames(
   return maintenances.flatMap((maintenance) =>
     (maintenance.status?.nodes ?? []).filter((node) => matches(node, maintenance)).map(({ name }) => name),
   );
-}
-
-export function isRebooting({ state }: MaintainedNode): boolean {
-  return state === 'Rebooting';
-}
-
-/** Whether the node's maintenance has started and has not finished, which includes a failed one. */
-export function isInMaintenance({ state }: MaintainedNode): boolean {
-  return state !== 'Waiting' && state !== 'Done';
-}
-
-/** Whether a maintenance is working on the node, so that its state should change soon. */
-export function isInProgress({ state }: MaintainedNode): boolean {
-  return state === 'Draining' || state === 'Rebooting' || state === 'Settling' || state === 'Returning';
 }

@@ -1,9 +1,10 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { NodeEntry } from '../api/generated/balance-policy.ts';
+import { isBooting, isInMaintenance } from '../api/node-states.ts';
 import { uncapitalize } from '../lib/text/sentence.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import type { FailoverView } from './cluster-view.ts';
-import { isInMaintenance, isRebooting, maintainedNames, offlineNames } from './current-nodes.ts';
+import { maintainedNames, offlineNames } from './current-nodes.ts';
 import { stalenessProblems, withLeaseCaveat } from './problems/staleness.ts';
 
 /** How long an evaluation may be overdue before the last failover verdict is treated as unknown. */
@@ -100,7 +101,7 @@ function whyUnreliable(facts: ClusterFacts, now: number): string | undefined {
   const offline = offlineNames(policy?.status?.nodes);
   const wasOnline = (name: string) => !offline.includes(name);
   const { total = 0, online = 0 } = cluster?.status?.nodes ?? {};
-  if (total - online > offline.length || maintainedNames(facts, isRebooting).some(wasOnline))
+  if (total - online > offline.length || maintainedNames(facts, isBooting).some(wasOnline))
     return 'A node has gone down or started to reboot since the last evaluation.';
   const maintained = maintainedNames(facts, isInMaintenance).find(wasOnline);
   if (maintained !== undefined) return `${maintained} is in maintenance.`;

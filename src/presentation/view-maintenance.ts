@@ -1,6 +1,7 @@
 import { findCondition } from '../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { isInProgress } from '../api/node-states.ts';
 import { isSuspended } from '../api/suspension.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type MaintenanceView,
   SEVERITY_INDICATORS,
 } from './cluster-view.ts';
-import { isInProgress } from './current-nodes.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { readyOf, withSuspensionNote } from './readiness.ts';
 import { viewPreview } from './view-preview.ts';

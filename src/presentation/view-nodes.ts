@@ -1,18 +1,12 @@
 import type { BalancePolicyStatus } from '../api/generated/balance-policy.ts';
+import { isBooting, isInMaintenance } from '../api/node-states.ts';
 import { parseBytes } from '../lib/bytes.ts';
 import { maxBy, sum, sumBy } from '../lib/collections.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { NodeLoadView, NodeState, NodesView, Scale, ScaleName } from './cluster-view.ts';
-import {
-  type CurrentNode,
-  currentNodes,
-  isInMaintenance,
-  isRebooting,
-  maintainedNames,
-  offlineNames,
-} from './current-nodes.ts';
+import { type CurrentNode, currentNodes, maintainedNames, offlineNames } from './current-nodes.ts';
 import { viewNodeFailover } from './view-failover.ts';
 
 /**
@@ -78,7 +72,7 @@ export function viewNodes(facts: ClusterFacts, nowMs: number): NodesView {
 }
 
 function stateOf({ name, role }: CurrentNode, facts: ClusterFacts): NodeState {
-  if (maintainedNames(facts, isRebooting).includes(name)) return 'Maintenance';
+  if (maintainedNames(facts, isBooting).includes(name)) return 'Maintenance';
   if (role === 'Excluded' || role === 'Maintenance' || role === 'Offline' || role === 'Unknown') return role;
   if (maintainedNames(facts, isInMaintenance).includes(name)) return 'Maintenance';
   if (matchesAnyGlob(facts.policy?.spec.placement.drainNodes ?? [], name)) return 'Draining';

@@ -1,4 +1,4 @@
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { isBeforeReboot, isRebooting } from '../../api/node-states.ts';
 import { objectKey, parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
@@ -24,7 +24,6 @@ const SWEEP_INTERVAL_MS = 30_000;
 const GRACE_MS = 90_000;
 /** How long the credentials of a deleted PveCluster are kept to release its remaining nodes. */
 const MAX_RETIRED_MS = 86_400_000;
-const HOLDING_STATES: readonly MaintainedNode['state'][] = ['Draining', 'Drained', 'Rebooting', 'Settling'];
 
 export function createMarkSweeper(
   services: Services,
@@ -99,10 +98,10 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, services: Service
   if (source.kind === 'Other' ? !isInNamespace(source.clusterKey) : !nodeAccess.watches(namespace))
     return false;
   // A host may be rebooting although its maintenance has been deleted.
-  const isRebooting = (key: string) => maintenanceMemories.needCluster(key, clock.now());
-  if ([...kubernetesNodes.keys()].filter(isInNamespace).some(isRebooting)) return false;
+  const needsCluster = (key: string) => maintenanceMemories.needCluster(key, clock.now());
+  if ([...kubernetesNodes.keys()].filter(isInNamespace).some(needsCluster)) return false;
   const maintenance = clusters.maintenances().find((each) => objectKey(each) === by);
-  return !maintenance?.status?.nodes?.some(({ state }) => HOLDING_STATES.includes(state));
+  return !maintenance?.status?.nodes?.some((each) => isBeforeReboot(each) || isRebooting(each));
 }
 
 /**

@@ -1,16 +1,10 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
+import { isBeforeReboot, isRebooting } from '../../api/node-states.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import {
-  activeNode,
-  failedWithGuests,
-  inState,
-  isRebooting,
-  rebootingNode,
-  withNode,
-} from './node-entries.ts';
+import { activeNode, failedWithGuests, inState, rebootingNode, withNode } from './node-entries.ts';
 
 /**
  * What a maintenance holds: a node, the reboot lock, cordons, and a reboot with the guests that it shuts down.
@@ -122,8 +116,8 @@ function withLock(
 
 function knowsReboot({ nodes, hold, reboot }: NodeMaintenanceStatus, { node, time }: RebootHolder): boolean {
   if (reboot?.intentTime === time) return true;
-  const { state, since = '' } = nodes?.find(({ name }) => name === node) ?? {};
-  if (state === 'Waiting' && Date.parse(since) < Date.parse(time)) return false;
+  const entry = nodes?.find(({ name }) => name === node);
+  if (entry?.state === 'Waiting' && Date.parse(entry.since) < Date.parse(time)) return false;
   // A finished reboot also counts as known while `status.hold` shows that its lock has yet to be released.
-  return hold?.node === node && state !== 'Draining' && state !== 'Drained';
+  return hold?.node === node && !(entry && isBeforeReboot(entry));
 }

@@ -1,11 +1,12 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { isRebooting } from '../../api/node-states.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { isAllowedOffline } from './candidates.ts';
 import { needsHold } from './hold.ts';
-import { activeNode, awaitsGuests, isRebooting, nodeIn } from './node-entries.ts';
+import { activeNode, awaitsGuests, nodeIn } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /** The state machine of a whole maintenance. It is pure, and leaves one node's states to `next-step.ts`. */

@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { isActiveNode, isRebooting } from '../../api/node-states.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -9,14 +10,6 @@ import type { WaitReason } from './obstacles.ts';
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
 export const MAX_NODES = MAINTENANCE_LIMITS.nodes;
-
-const ACTIVE_STATES: readonly MaintainedNode['state'][] = [
-  'Draining',
-  'Drained',
-  'Rebooting',
-  'Settling',
-  'Returning',
-];
 
 export function entryOf(
   { nodes = [] }: NodeMaintenanceStatus,
@@ -34,16 +27,12 @@ export function nodeIn(
 
 /** Returns the node that is in progress, if any. */
 export function activeNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
-  return nodes.find(({ state }) => ACTIVE_STATES.includes(state));
+  return nodes.find(isActiveNode);
 }
 
 /** Returns the node whose reboot was requested and that is not back yet, if any. */
 export function rebootingNode({ nodes = [] }: NodeMaintenanceStatus): MaintainedNode | undefined {
   return nodes.find(isRebooting);
-}
-
-export function isRebooting({ state }: Pick<MaintainedNode, 'state'>): boolean {
-  return state === 'Rebooting' || state === 'Settling';
 }
 
 /**

@@ -105,7 +105,9 @@ function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedN
       return `${name} is back, and its guests return to it.`;
     case 'Done':
       return `${name} is done.`;
-    default:
+    case 'Waiting':
+    case 'Drained':
+    case 'Failed':
       return `${name} is next.`;
   }
 }

@@ -1,6 +1,7 @@
 import { findCondition, withConditions } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { isRebooting } from '../../api/node-states.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
@@ -12,7 +13,7 @@ import {
   type MaintenanceContext,
   REBOOT_POLL_MS,
 } from '../state/maintenance-context.ts';
-import { inState, isRebooting, withNode } from '../state/node-entries.ts';
+import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';

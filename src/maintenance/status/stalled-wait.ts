@@ -1,8 +1,8 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { isRebooting } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
 

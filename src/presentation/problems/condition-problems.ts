@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { Condition } from '../../api/generated/condition.ts';
+import { isBooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
@@ -7,7 +8,6 @@ import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
-import { isRebooting } from '../current-nodes.ts';
 import { severityOf } from './severity.ts';
 
 /** The problem titles for specific Ready reasons. Other reasons get a default title. */
@@ -62,7 +62,7 @@ function withRebootNote(problem: ProblemView, maintenances: readonly StoredMaint
   if (problem.kind !== 'NoFailover') return problem;
   const notes = maintenances.flatMap(({ metadata, status }) =>
     (status?.nodes ?? [])
-      .filter(isRebooting)
+      .filter(isBooting)
       .map(({ name }) => `Maintenance ${metadata.name} is rebooting ${name}, which should return by itself.`),
   );
   return { ...problem, message: [...notes, problem.message].join(' ') };

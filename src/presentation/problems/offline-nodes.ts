@@ -1,6 +1,7 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { isActiveNode, isBeforeReboot } from '../../api/node-states.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -44,9 +45,9 @@ function rebootedSince(time: string | undefined, facts: ClusterFacts): readonly 
 }
 
 /** Whether a maintenance is rebooting the node, or has drained it so that it can be switched off. */
-function mayBeOff({ state }: MaintainedNode, { spec }: StoredMaintenance): boolean {
-  if (!rebootsNodes(spec.action)) return state === 'Drained';
-  return state === 'Rebooting' || state === 'Settling' || state === 'Returning';
+function mayBeOff(node: MaintainedNode, { spec }: StoredMaintenance): boolean {
+  if (!rebootsNodes(spec.action)) return node.state === 'Drained';
+  return isActiveNode(node) && !isBeforeReboot(node);
 }
 
 function isDrained(node: string, { policy }: ClusterFacts): boolean {

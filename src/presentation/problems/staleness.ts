@@ -1,10 +1,10 @@
 import { findCondition } from '../../api/condition-updates.ts';
+import { isInProgress } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
-import { isInProgress } from '../current-nodes.ts';
 import { notReconciledMessage } from '../readiness.ts';
 
 /** How late an evaluation may be. This leaves time for an operator restart and a slow plan. */
