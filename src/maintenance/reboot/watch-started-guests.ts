@@ -7,7 +7,8 @@ import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
 /**
- * Hands the guests that a reboot has shut down over to the cluster's watch, each once it has been started.
+ * Hands the guests that a reboot has shut down over to the cluster's watch, each once it has been started. The same
+ * goes for the guests that HA brings back to the node by itself.
  *
  * @param down The guests that were started, and may be down again. The watch finds out whether a user stopped them.
  */
@@ -21,7 +22,10 @@ export async function watchStartedGuests(
   const startTime = formatTime(requestTime - MAX_NODE_CLOCK_SKEW_MS);
   const lists = watch.lists();
   const started = cluster.guests
-    .filter(({ vmid, node }) => guests.includes(vmid) && node === target && !isListed(lists, vmid))
+    .filter(
+      ({ vmid, node, ha }) =>
+        (guests.includes(vmid) || ha !== undefined) && node === target && !isListed(lists, vmid),
+    )
     .flatMap(({ vmid, type, name, node, status, uptimeSeconds }): readonly WatchedGuest[] => {
       const isRunning = status === 'running';
       const since = isRunning ? proxmoxTime - uptimeSeconds * 1_000 : proxmoxTime;

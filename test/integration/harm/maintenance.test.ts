@@ -4,6 +4,7 @@ import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/
 import { NEW_KERNEL, outdatedCluster } from '../../support/maintenance/host-world.ts';
 import {
   container,
+  HA,
   MAINTENANCE_PRIVILEGES,
   ON_ZFS,
   ordinaryCluster,
@@ -19,7 +20,7 @@ async function expectNeverComplete(world: HarmWorld, minutes: number): Promise<v
   expect(world.stalled()).to.include({ reason: 'GuestHarmed' });
 }
 
-describe('a rolling reboot into a kernel that harms guests', () => {
+describe('a rolling reboot into a kernel that harms guests @extended', () => {
   const open = harmWorlds();
 
   for (const effect of ['crash', 'freeze'] as const) {
@@ -58,6 +59,25 @@ describe('a rolling reboot into a kernel that harms guests', () => {
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '2s' });
     await expectNeverComplete(world, 20);
     expect(world.harmed().map(({ vmid }) => vmid)).to.deep.equal([100]);
+  });
+
+  it('reboots no second node if a VM crashes that HA has brought back by itself', async () => {
+    const rules = [
+      {
+        name: 'home',
+        type: 'node-affinity',
+        resources: ['vm:100'],
+        nodes: ['pve1:2', 'pve2:1', 'pve3:1'],
+      } as const,
+    ];
+    const guests = [vm(100, 'pve1', 4, HA), ...guestsOn(vm, [0, 2, 2])];
+    const world = await open(
+      outdatedCluster(guests, { options: { ha: { shutdown_policy: 'migrate' } }, ha: { rules } }),
+    );
+    world.control.addHarm({ effect: 'crash', fromNextBoot: true, vmid: 100, after: '1m' });
+    await expectNeverComplete(world, 15);
+    expect(world.rebooted()).to.deep.equal(['pve1']);
+    expect(world.harmed()[0]).to.include({ vmid: 100, state: 'Restarted' });
   });
 
   it('reboots no second node if a container does not start on the first', async () => {
