@@ -635,8 +635,8 @@ spec:
                             maximum: 999999999
                       isDegraded:
                         description: >-
-                          True if the node returned without a network or a Ceph daemon, and
-                          `spec.nodesThatMayBeDegraded` accepted that.
+                          True if the node returned with fewer CPU flags, or with a loss that
+                          `spec.nodesThatMayBeDegraded` accepted. No guest is shut down for lack of this node.
                         type: boolean
                 preview:
                   description: What the maintenance will do to the nodes that wait, even while it is suspended.
@@ -918,6 +918,10 @@ spec:
                         description: The name of a zone.
                         type: string
                         maxLength: 16
+                    cpuFlags:
+                      description: The node's CPU flags before the reboot, separated by spaces.
+                      type: string
+                      maxLength: 3072
                     cephDaemons:
                       description: The Ceph daemons that must run again after the reboot.
                       type: array

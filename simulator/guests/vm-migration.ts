@@ -3,7 +3,7 @@ import { delay, firstOf, type Process } from '../world/engine/process.ts';
 import { cpuTypeOf, type Guest, hostMemoryBytes } from '../world/guest.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
-import { type Node, nextPid } from '../world/node.ts';
+import { cpuFlagsOf, type Node, nextPid } from '../world/node.ts';
 import { harmNewProcess, scheduleHarm, takeHarmRule } from './harm.ts';
 import {
   connect,
@@ -183,10 +183,10 @@ function failureOnTarget(cluster: Cluster, guest: Guest, target: Node): StartFai
   }
   const cpuType = cpuTypeOf(guest, source);
   if (cpuType === 'host' || cpuType === 'max') {
-    const flags = new Set(target.cpuFlags.split(' '));
+    const flags = new Set(cpuFlagsOf(target));
     const fits =
       source.cpuModel === target.cpuModel &&
-      source.cpuFlags.split(' ').every((flag) => flags.has(flag) || NOT_IN_GUESTS.test(flag));
+      cpuFlagsOf(source).every((flag) => flags.has(flag) || NOT_IN_GUESTS.test(flag));
     if (!fits) return qemuExit("kvm: Host doesn't support requested features");
   }
   return startFailure(cluster, guest, target);

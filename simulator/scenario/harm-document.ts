@@ -36,6 +36,8 @@ export const BOOT_FAULT = record(
   {
     /** A bridge that stays configured, but does not become active. */
     missingBridge: NAME,
+    /** A CPU flag that the new kernel or microcode withdraws. */
+    missingCpuFlag: NAME,
     osdsDown: or(FLAG, false),
     failStarts: or(FLAG, false),
     /** How long the node runs before it resets itself, which it does once. */

@@ -137,3 +137,8 @@ export function nextKernel({ kernel, installedKernels, pinnedKernel }: Node): st
 export function newestFirst(releases: readonly string[]): readonly string[] {
   return [...releases].sort((left, right) => right.localeCompare(left, 'en', { numeric: true }));
 }
+
+/** Returns the CPU flags that the running kernel offers. */
+export function cpuFlagsOf({ cpuFlags, bootFault }: Node): readonly string[] {
+  return cpuFlags.split(' ').filter((flag) => flag !== bootFault?.missingCpuFlag);
+}

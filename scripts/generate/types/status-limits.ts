@@ -60,6 +60,7 @@ const KINDS = [
       'reboot.bridges[]',
       'reboot.cephDaemons',
       'reboot.cephDaemons[]',
+      'reboot.cpuFlags',
       'reboot.guests',
       'reboot.interfaces',
       'reboot.interfaces[]',

@@ -2,7 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import { fingerprintOf } from '../../access/certificates.ts';
 import { machineVersions } from '../../scenario/profile.ts';
 import { nodeLoad, updateLoadAverage } from '../../world/load.ts';
-import { type Node, ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES, uptimeSeconds } from '../../world/node.ts';
+import {
+  cpuFlagsOf,
+  type Node,
+  ROOT_DISK_BYTES,
+  ROOT_USED_BYTES,
+  SWAP_BYTES,
+  uptimeSeconds,
+} from '../../world/node.ts';
 import { nodeEntry } from '../common/node-entry.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
@@ -52,7 +59,7 @@ function status(call: Call) {
       cpus: node.cpus,
       cores: node.cores,
       sockets: node.sockets,
-      flags: node.cpuFlags,
+      flags: cpuFlagsOf(node).join(' '),
       hvm: '1',
       ...(profile.features.has('cpuVendor') ? vendorOf(node) : {}),
     },

@@ -406,7 +406,7 @@ export interface MaintainedNode {
     readonly vmid?: number;
   };
   /**
-   * True if the node returned without a network or a Ceph daemon, and `spec.nodesThatMayBeDegraded` accepted that.
+   * True if the node returned with fewer CPU flags, or with a loss that `spec.nodesThatMayBeDegraded` accepted. No guest is shut down for lack of this node.
    */
   readonly isDegraded?: boolean;
 }
@@ -587,6 +587,10 @@ export interface RebootIntent {
    * Items: The name of a zone.
    */
   readonly zones?: readonly string[];
+  /**
+   * The node's CPU flags before the reboot, separated by spaces.
+   */
+  readonly cpuFlags?: string;
   /**
    * The Ceph daemons that must run again after the reboot.
    *

@@ -51,6 +51,7 @@ export const MAINTENANCE_LIMITS = {
   'reboot.bridges[]': 32,
   'reboot.cephDaemons': 128,
   'reboot.cephDaemons[]': 72,
+  'reboot.cpuFlags': 3072,
   'reboot.guests': 256,
   'reboot.interfaces': 32,
   'reboot.interfaces[]': 32,

@@ -50,7 +50,7 @@ type Flags = readonly string[];
 const differences = new WeakMap<Flags, WeakMap<Flags, Flags>>();
 
 /** Returns the source's flags that a VM may see and the target lacks. It is memoised, because every VM needs it. */
-function lackingFlags(source: Flags, target: Flags): Flags {
+export function lackingFlags(source: Flags, target: Flags): Flags {
   const byTarget = differences.get(source) ?? new WeakMap<Flags, Flags>();
   const known = byTarget.get(target);
   if (known) return known;

@@ -17,11 +17,17 @@ export function lostTarget(
   degradedNodes: readonly string[],
 ): string | undefined {
   if (degradedNodes.length === 0 || guestBlock(guest, index) !== undefined) return undefined;
+  const source = index.node(guest.node);
+  const cpuModel = source?.availability === 'Online' ? source.stats.cpuModel : undefined;
   return degradedNodes.find((name) => {
     const node = index.node(name);
     if (name === guest.node || node?.availability !== 'Online') return false;
     const block = ownTargetBlock(guest, node, index);
-    return block ? block.kind === 'NetworkMissing' : node.closedReason !== undefined;
+    if (block === undefined) return node.closedReason !== undefined;
+    return (
+      block.kind === 'NetworkMissing' ||
+      (block.kind === 'CpuIncompatible' && node.stats.cpuModel === cpuModel)
+    );
   });
 }
 

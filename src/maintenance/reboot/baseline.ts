@@ -1,6 +1,7 @@
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import { lackingFlags } from '../../balancing/constraints/cpu-compatibility.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
@@ -11,7 +12,10 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
  * kernel breaks on one node, it would break on all of them.
  */
 
-type Baseline = Pick<RebootIntent, 'storages' | 'interfaces' | 'bridges' | 'zones' | 'cephDaemons'>;
+type Baseline = Pick<
+  RebootIntent,
+  'storages' | 'interfaces' | 'bridges' | 'zones' | 'cephDaemons' | 'cpuFlags'
+>;
 
 /** How many guests are read for the names of their bridges. */
 const MAX_GUESTS = 256;
@@ -33,6 +37,7 @@ export async function readBaseline(
   const bridges = fitting(active, 'bridges');
   const zones = fitting(sdn.up, 'zones');
   const cephDaemons = fitting(ceph?.up ?? [], 'cephDaemons');
+  const cpuFlags = cpuFlagsOf(node, cluster).join(' ');
   return {
     storages: cluster.storages
       .filter(({ nodes }) => nodes.includes(node))
@@ -42,13 +47,32 @@ export async function readBaseline(
     ...(bridges.length > 0 && { bridges }),
     ...(zones.length > 0 && { zones }),
     ...(cephDaemons.length > 0 && { cephDaemons }),
+    ...(cpuFlags !== '' && cpuFlags.length <= LIMITS['reboot.cpuFlags'] && { cpuFlags }),
   };
 }
 
-function fitting(names: readonly string[], field: Exclude<keyof Baseline, 'storages'>): readonly string[] {
+function fitting(
+  names: readonly string[],
+  field: Exclude<keyof Baseline, 'storages' | 'cpuFlags'>,
+): readonly string[] {
   return names
     .filter(({ length }) => length <= LIMITS[`reboot.${field}[]`])
     .slice(0, LIMITS[`reboot.${field}`]);
+}
+
+function cpuFlagsOf(name: string, cluster: Cluster): readonly string[] {
+  return onlineNodes(cluster).find((node) => node.name === name)?.stats.cpuFlags ?? [];
+}
+
+/**
+ * Whether VMs see fewer CPU flags on the node than before its reboot. Kernels and microcode withdraw flags on
+ * purpose, so this is no fault, but VMs that use such a flag can no longer migrate there.
+ */
+export function hasLostCpuFlags({ node, cpuFlags }: RebootIntent, cluster: Cluster): boolean {
+  const present = cpuFlagsOf(node, cluster);
+  return (
+    cpuFlags !== undefined && present.length > 0 && lackingFlags(cpuFlags.split(' '), present).length > 0
+  );
 }
 
 function nodeNames({ nodes }: Cluster): readonly string[] {

@@ -11,7 +11,7 @@ import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState } from '../state/node-entries.ts';
 import { recoverFromLock } from '../state/reboot-lock.ts';
 import { advance, failNode, report } from '../status/report.ts';
-import { readLosses } from './baseline.ts';
+import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { watchRebootedNodes } from './watch-nodes.ts';
@@ -52,7 +52,7 @@ async function followSettling(
     await watchStartedGuests(context, reboot, inventory, started);
     const losses = await readLosses(context, reboot, inventory.cluster);
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
-    if (isAccepted) node = { ...node, isDegraded: true };
+    if (isAccepted || hasLostCpuFlags(reboot, inventory.cluster)) node = { ...node, isDegraded: true };
     facts = { ...facts, toStart, unfinished, losses: isAccepted ? [] : losses };
   } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
@@ -108,7 +108,8 @@ async function executeStep(
       const { kernelAfter } = done;
       const notes = present([
         bootedOldKernel(done) && describeOldKernel(done),
-        done.isDegraded && 'It lacks a network or a Ceph daemon, which spec.nodesThatMayBeDegraded accepts.',
+        done.isDegraded &&
+          'It has lost CPU flags, or something that spec.nodesThatMayBeDegraded accepts, so some guests may be unable to migrate to it.',
       ]);
       const state = record.status.away?.length ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;

@@ -114,6 +114,21 @@ describe('a rebooted node that is worse than before', function () {
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
+  it('causes no shutdown of a VM that needs a CPU flag which the new kernel has withdrawn', async () => {
+    const cluster = outdatedCluster([vm(200, 'pve2', 4, { cpuType: 'host' })]);
+    const hosts = cluster.nodes.map((node) => (node.name === 'pve3' ? { ...node, cpuModel: 'Other' } : node));
+    const world = await open(
+      { ...cluster, nodes: hosts },
+      { nodes: ['pve1', 'pve2'], guestsThatCannotMove: 'Shutdown' },
+    );
+    world.simulator.control.addBootFault({ node: 'pve1', missingCpuFlag: 'avx2' });
+    await world.settle(30);
+    expect(world.stalled()?.message)
+      .to.include('pve1 cannot take it since its reboot')
+      .and.not.include('Shutdown');
+    expect(world.rebooted()).to.deep.equal(['pve1']);
+  });
+
   it('stalls the maintenance if it resets itself after it was done, until the user retries', async () => {
     const world = await open(outdatedCluster(GUESTS));
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '8m' });
