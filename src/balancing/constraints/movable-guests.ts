@@ -16,11 +16,12 @@ import { companionsOf, guestBlock } from './guest-block.ts';
 export function partitionGuests(
   index: ClusterIndex,
   whyNotDrained?: string,
+  guests = index.cluster.guests,
 ): { readonly movable: readonly Guest[]; readonly skipped: readonly SkippedGuest[] } {
-  const { cluster, settings } = index;
+  const { settings } = index;
   const movable: Guest[] = [];
   const skipped: SkippedGuest[] = [];
-  for (const guest of cluster.guests) {
+  for (const guest of guests) {
     const isStopped = guest.status === 'stopped' && !guest.template;
     if (isStopped && !leavesForDrain(guest, index)) continue;
     const block = guestBlock(guest, index) ?? lastResortBlock(guest, index);

@@ -47,6 +47,7 @@ function unmatchedByList(
   cluster: Cluster,
   exclusions: Exclusions,
 ): readonly (readonly [keyof Exclusions, readonly Unmatched[]])[] {
+  if (Object.values(exclusions).every((list) => (list?.length ?? 0) === 0)) return [];
   const { nodes, guests, unreadable } = cluster;
   const all = [...guests, ...unreadable];
   const known = new Set(all.map(({ vmid }) => vmid));

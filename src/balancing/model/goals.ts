@@ -42,6 +42,11 @@ export function relieves(
   return pursues(settings, 'Relief') && (resource === 'memory' || settings.reliefScope !== 'MemoryShortage');
 }
 
+/** Whether no guest moves for the load, as in a maintenance. Load then only decides between targets. */
+export function onlyRepairs(settings: HasGoals): boolean {
+  return !pursues(settings, 'Balance') && !pursues(settings, 'Relief');
+}
+
 /** Returns the settings with only those of their goals that are urgent. */
 export function onlyUrgent<S extends HasGoals>(settings: S): S {
   return { ...settings, goals: settings.goals.filter((goal) => URGENT_GOALS.includes(goal)) };

@@ -4,10 +4,10 @@ import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts
 import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findUnreportedPressure } from '../load/pressure.ts';
-import type { Cluster, OnlineNode } from '../model/cluster.ts';
+import type { Cluster, Guest, OnlineNode } from '../model/cluster.ts';
 import { pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
-import type { BalanceSettings, FullNode, Plan } from '../model/plan.ts';
+import type { BalanceSettings, FullNode, Plan, SkippedGuest } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
@@ -15,6 +15,7 @@ import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
 import { overfillProblems } from './explain/overfilled-nodes.ts';
 import { explainStayingGuests } from './explain/staying-guests.ts';
+import { involvedGuests, needsOtherGuests } from './involved-guests.ts';
 import type { Migration } from './order/migration-order.ts';
 import { countStuckGuests, countUndrainedGuests } from './problem/must-leave.ts';
 import { buildProblem, type Problem } from './problem/problem.ts';
@@ -54,10 +55,10 @@ export function planOptimize(
   };
   const timeoutTracker = { isTimeUp, wasUp: () => cutShort };
   const index = indexCluster(cluster, settings);
-  const plan = planOnce(index, timeoutTracker);
+  const plan = planInStages(index, timeoutTracker);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
   if (overfill === undefined || !settings.placement.waitsForCapacity) return plan;
-  const waiting = planOnce(index, timeoutTracker, WAITS_FOR_CAPACITY);
+  const waiting = planInStages(index, timeoutTracker, WAITS_FOR_CAPACITY);
   const reason = `waits, because it ${overfill.reason}`;
   return { ...waiting, problems: [...waiting.problems, { ...overfill, reason }] };
 }
@@ -71,10 +72,43 @@ interface TimeoutTracker {
 }
 
 /** Makes one plan. If `whyNotDrained` is set, the guests of drained nodes are skipped with that reason. */
-function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyNotDrained?: string): Plan {
+function planInStages(index: ClusterIndex, tracker: TimeoutTracker, whyNotDrained?: string): Plan {
+  const involved = involvedGuests(index);
+  const first = involved && searchAmong(involved, index, tracker, { whyNotDrained, isFirstAttempt: true });
+  const suffices =
+    first !== undefined &&
+    !needsOtherGuests(first.solution.found?.whole ?? currentAssignment(first.solution.problem));
+  const outcome = suffices
+    ? first
+    : searchAmong(index.cluster.guests, index, tracker, { whyNotDrained, isFirstAttempt: false });
+  return describePlan(index, outcome, tracker);
+}
+
+/** The result of a search, with the facts that it rests on. */
+interface SearchOutcome {
+  readonly solution: Solution;
+  /** The guests that were considered, but may not move. */
+  readonly blocked: readonly SkippedGuest[];
+  /** Why the cluster cannot be evaluated, if it cannot. */
+  readonly undecided: string | undefined;
+  readonly cpu: CpuAssessment | undefined;
+  /** Why the load is not balanced yet, if the plan has that goal. */
+  readonly unsettledLoad: string | undefined;
+}
+
+/** Searches for migrations of these guests. All others stay where they are. */
+function searchAmong(
+  guests: readonly Guest[],
+  index: ClusterIndex,
+  { isTimeUp }: TimeoutTracker,
+  {
+    whyNotDrained,
+    isFirstAttempt,
+  }: { readonly whyNotDrained: string | undefined; readonly isFirstAttempt: boolean },
+): SearchOutcome {
   const { cluster, settings } = index;
-  const partitioned = partitionGuests(index, whyNotDrained);
-  const units = formUnits(partitioned.movable, index);
+  const { movable, skipped: blocked } = partitionGuests(index, whyNotDrained, guests);
+  const units = formUnits(movable, index);
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
   const unsettledLoad = pursues(settings, 'Balance') ? cluster.unsettledLoad : undefined;
@@ -83,7 +117,7 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
     ignoresCpuSpread: cpu?.isSteady === false,
   };
   const problemIn = (isStrictMode: boolean) => {
-    const built = buildProblem(cluster, units, index, searched, isStrictMode);
+    const built = { ...buildProblem(cluster, units, index, searched, isStrictMode), isFirstAttempt };
     return pursues(settings, 'Preferences') ? built : withoutBrokenPreferences(built);
   };
   const strict = problemIn(true);
@@ -97,6 +131,15 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
     undecided === undefined
       ? solve({ createProblem, settings, cpu, isTimeUp })
       : { problem: strict, found: undefined };
+  return { solution, blocked, undecided, cpu, unsettledLoad };
+}
+
+function describePlan(
+  index: ClusterIndex,
+  { solution, blocked, undecided, cpu, unsettledLoad }: SearchOutcome,
+  { wasUp }: TimeoutTracker,
+): Plan {
+  const { cluster, settings } = index;
   const { problem, found, relieved = [], slightGain } = solution;
   const stuck = countStuckGuests(problem.units, index);
   const assessed = (assignment: Assignment) => assess(assignment, stuck, cpu);
@@ -118,7 +161,7 @@ function planOnce(index: ClusterIndex, { isTimeUp, wasUp }: TimeoutTracker, whyN
     .map(({ name }) => name);
   const staying =
     undecided !== undefined || end.isAcceptable ? [] : explainStayingGuests(index, end.assignment);
-  const skipped = [...partitioned.skipped, ...staying].sort((left, right) => left.vmid - right.vmid);
+  const skipped = [...blocked, ...staying].sort((left, right) => left.vmid - right.vmid);
   const plan = {
     strategy: 'Optimize',
     imbalance: now.imbalance,

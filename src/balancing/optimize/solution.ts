@@ -16,7 +16,7 @@ import {
 } from './search/relaxed-problem.ts';
 import { currentAssignment } from './state/assignment.ts';
 import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
-import { leavesHeadroom, overfullOf } from './state/full-nodes.ts';
+import { isOverfilledInSum, leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
 import { ignoresSpreads, pursuedImbalance } from './state/spread.ts';
 
@@ -143,7 +143,9 @@ function search({ createProblem, settings, isTimeUp }: SolveOptions): Solution {
   const { isStopped } = deadlinesOf(isTimeUp);
   const initial = createProblem(true);
   const strict = attempt(initial, initial.isStrict ? STRICT_TIME_FRACTION : 1);
-  const isEnough = isSatisfied(scoreOf(strict.found?.whole ?? currentAssignment(strict.problem)));
+  const reached = strict.found?.whole ?? currentAssignment(strict.problem);
+  // Looser overcommit limits cannot help if the memory in use is too much.
+  const isEnough = isSatisfied(scoreOf(reached)) || (reached.unmet === 0 && isOverfilledInSum(reached));
   // If the retry times out, keep the result of the earlier search.
   const retry = (earlier: Solution, problem: () => Problem): Solution => {
     if (earlier.found && isStopped()) return earlier;

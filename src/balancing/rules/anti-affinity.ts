@@ -19,7 +19,12 @@ export const antiAffinity: ApartBehavior = {
       .filter(({ length }) => length > 1)
       .flat(),
   searchDomains: ({ domainOf }) => domainOf,
-  countBroken: (counts) => counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0),
+  countBroken(counts) {
+    // A loop is several times faster than `reduce`, and every assignment counts all rules on all nodes.
+    let broken = 0;
+    for (const count of counts) if (count > 1) broken += count - 1;
+    return broken;
+  },
   brokenChange: (counts, _maxSkew, { source, target }) =>
     Number((counts[target] ?? 0) > 0) - Number((counts[source] ?? 0) > 1),
   maxPerDomain: () => 1,

@@ -1,4 +1,4 @@
-import { ascending, indexBy, sumBy } from '../../../lib/collections.ts';
+import { ascending, indexBy, partition, sumBy } from '../../../lib/collections.ts';
 import { skippedGuest } from '../../constraints/movable-guests.ts';
 import {
   measureOvercommitment,
@@ -8,8 +8,9 @@ import {
 import { targetBlock } from '../../constraints/target-block.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
+import { pursues } from '../../model/goals.ts';
 import { compareNames } from '../../model/order.ts';
-import type { SkippedGuest } from '../../model/plan.ts';
+import type { BalanceSettings, SkippedGuest } from '../../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../rules/cluster-index.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -26,8 +27,8 @@ import { utilizationOf } from '../state/spread.ts';
 const MAX_EXPLAINED = 1_000;
 
 /**
- * Explains why the plan leaves movable guests in place. It covers guests on overloaded nodes, and guests that
- * should move because of a rule or `drainNodes`. Each reason states what keeps the guest off its best target
+ * Explains why the plan leaves movable guests in place. It covers the guests that should move because of a
+ * rule or `drainNodes`, and then those on overloaded nodes. Each reason states what keeps the guest off its best target
  * node.
  *
  * @param reached The assignment of guests to nodes after the plan.
@@ -37,12 +38,12 @@ export function explainStayingGuests(
   reached: Assignment,
 ): readonly SkippedGuest[] {
   const { problem, place } = reached;
-  const hot = hotNodes(reached);
-  const staying = problem.units
-    .map((moved, unit) => ({ moved, unit }))
-    .filter(({ unit }) => at(place, unit) === at(problem.origin, unit))
-    .filter(({ unit }) => hot.has(at(place, unit)) || isUnmet(reached, unit))
-    .slice(0, MAX_EXPLAINED);
+  const hot = hotNodes(reached, settings);
+  const [unmet, others] = partition(
+    [...problem.units.keys()].filter((unit) => at(place, unit) === at(problem.origin, unit)),
+    (unit) => isUnmet(reached, unit),
+  );
+  const staying = [...unmet, ...others.filter((unit) => hot.has(at(place, unit)))].slice(0, MAX_EXPLAINED);
   if (staying.length === 0) return [];
   const after = clusterAfter(cluster, reached);
   const guests = indexBy(after.guests, ({ vmid }) => vmid);
@@ -53,7 +54,9 @@ export function explainStayingGuests(
     overcommitment: measureOvercommitment(index),
     targets: emptiestFirst(after, reached),
   };
-  return staying.flatMap(({ moved, unit }) => {
+  return staying.flatMap((unit) => {
+    const moved = problem.units[unit];
+    if (moved === undefined) return [];
     const [guest, ...companions] = unitGuests(moved).flatMap(({ vmid }) => guests.get(vmid) ?? []);
     const reason = guest && skipReasonOf(guest, companions, unit, situation);
     return reason ? [guest, ...companions].map((each) => skippedGuest(each, reason.kind, reason.text)) : [];
@@ -170,8 +173,11 @@ function mostWantedFirst(
   return blocks.toSorted(ascending(rankOf));
 }
 
-/** Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. */
-function hotNodes(reached: Assignment): ReadonlySet<number> {
+/**
+ * Returns the nodes that are too full, or exceed the least utilised node by more than the tolerance. Each counts
+ * only if the plan has the goal to change it, so that a drain does not explain the whole cluster.
+ */
+function hotNodes(reached: Assignment, settings: BalanceSettings): ReadonlySet<number> {
   const { resources, nodes, isCounted, tolerance } = reached.problem;
   const fractions = nodes.map((_, node) => utilizationOf(reached, node));
   const counted = fractions.filter((_, node) => isCounted[node] === true);
@@ -180,9 +186,10 @@ function hotNodes(reached: Assignment): ReadonlySet<number> {
   );
   const isUneven = (node: number) =>
     isCounted[node] === true && limits.some((limit, resource) => (fractions[node]?.[resource] ?? 0) > limit);
-  return new Set(
-    [...nodes.keys()].filter((node) => fullResources(reached, node).length > 0 || isUneven(node)),
-  );
+  const isHot = (node: number) =>
+    (pursues(settings, 'Relief') && fullResources(reached, node).length > 0) ||
+    (pursues(settings, 'Balance') && isUneven(node));
+  return new Set([...nodes.keys()].filter(isHot));
 }
 
 /** Whether the unit should leave its node because of a required rule or `drainNodes`. */

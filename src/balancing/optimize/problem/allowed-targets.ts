@@ -34,16 +34,18 @@ export function findAllowedTargets(
   mayReceive: readonly boolean[],
   index: ClusterIndex,
 ): AllowedTargets {
-  const cache = rowsOf(units, nodes, index);
+  const createRow = rowFinder(nodes, index);
+  const rows = new Array<Uint8Array | undefined>(units.length);
 
   function allows(unit: number, node: number): boolean {
-    const row = cache[unit];
-    if (row === undefined) return false;
+    const moved = units[unit];
+    if (moved === undefined) return false;
+    rows[unit] ??= createRow(moved);
+    const row = rows[unit];
     const cached = row[node];
     if (cached !== 0) return cached === ALLOWED;
-    const [moved, target] = [units[unit], nodes[node]];
+    const target = nodes[node];
     const allowed =
-      moved !== undefined &&
       target !== undefined &&
       mayReceive[node] === true &&
       unitGuests(moved).every((guest) => isAllowed(guest, target, index));
@@ -65,24 +67,20 @@ export function findAllowedTargets(
 }
 
 /**
- * Returns a cache row for each unit, with one entry for each node. Units that pass `isOrdinary` share a row
+ * Returns a function that gives a unit its cache row, with one entry for each node. Units that pass `isOrdinary` share a row
  * if they are on the same node and have the same `targetProfile`.
  */
-function rowsOf(
-  units: readonly Unit[],
-  nodes: readonly OnlineNode[],
-  index: ClusterIndex,
-): readonly Uint8Array[] {
+function rowFinder(nodes: readonly OnlineNode[], index: ClusterIndex): (unit: Unit) => Uint8Array {
   const shared = new Map<string, Uint8Array>();
   const cpus = Math.min(...nodes.map(({ stats }) => stats.cpuThreads));
   const memoryBytes = Math.min(...nodes.map(({ stats }) => stats.memoryTotalBytes));
-  return units.map((unit) => {
+  return (unit) => {
     const { cpuCount, memoryMaxBytes } = unit.guest;
     const fitsEverywhere = cpuCount <= cpus && memoryMaxBytes <= memoryBytes;
     if (!fitsEverywhere || !isOrdinary(unit, index)) return new Uint8Array(nodes.length);
     const key = `${unit.guest.node} ${targetProfile(unit.guest)}`;
     return getOrCreate(shared, key, () => new Uint8Array(nodes.length));
-  });
+  };
 }
 
 /** Whether the unit's allowed targets depend only on its current node and its `targetProfile`. */

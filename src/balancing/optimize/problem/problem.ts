@@ -4,7 +4,7 @@ import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../..
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
 import type { Cluster, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
-import { pursues } from '../../model/goals.ts';
+import { onlyRepairs, pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
 import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
@@ -65,6 +65,8 @@ export interface Problem {
   readonly pressure: readonly (ExcessPressure | undefined)[];
   /** Whether the plan has the goal `Balance`. If not, spreads are ignored. */
   readonly evensOutLoad: boolean;
+  /** Whether the plan has neither the goal `Balance` nor `Relief`. */
+  readonly onlyRepairs: boolean;
   /**
    * Spreads are ignored if every node's utilisation is below this value. If a node currently exceeds the
    * policy's `ignoreBelow`, this value is 0. Otherwise the search could settle for bringing that node just
@@ -95,6 +97,8 @@ export interface Problem {
   readonly keepsHeadroom?: boolean;
   /** Whether a node may exceed its CPU threshold halfway through an exchange of guests. */
   readonly allowsCpuExcess?: boolean;
+  /** Whether the search is a quick first attempt, which leaves out simulated annealing. */
+  readonly isFirstAttempt?: boolean;
 }
 
 /** A resource whose weight is not 0. */
@@ -156,7 +160,7 @@ export function buildProblem(
   const units = movable
     .filter(({ guest }) => nodeOf.has(guest.node))
     .sort((left, right) => compareGuests(left.guest, right.guest));
-  const origin = Int16Array.from(units, ({ guest }) => nodeOf.get(guest.node) ?? 0);
+  const origin = new Int16Array(units.map(({ guest }) => nodeOf.get(guest.node) ?? 0));
   const isCounted = names.map((name) => !isDrained(name, settings.placement));
   const mayReceive = nodes.map((node) => whyNotATarget(node, settings) === undefined);
   const loads = resourceLoads(nodes, units, settings);
@@ -173,7 +177,7 @@ export function buildProblem(
     isCounted,
     units,
     origin,
-    misplaced: Int16Array.from(units, (unit) => countMisplaced(unit, index, settings)),
+    misplaced: new Int16Array(units.map((unit) => countMisplaced(unit, index, settings))),
     forbiddenBy: units.map((unit) => ruleAgainst(unit, index)),
     migrationCost: sumsOf(units, (guest) => migrationCostBytes(guest, index)),
     held: new Uint8Array(units.length),
@@ -212,6 +216,7 @@ export function buildProblem(
     ),
     pressure: nodes.flatMap((_, node) => pressures.map((ofNodes) => ofNodes[node])),
     evensOutLoad: pursues(settings, 'Balance'),
+    onlyRepairs: onlyRepairs(settings),
     ignoreBelow: isIdle ? settings.ignoreBelow : 0,
     ceiling: Number.POSITIVE_INFINITY,
     tolerance: settings.tolerance,

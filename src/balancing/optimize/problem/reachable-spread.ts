@@ -16,6 +16,8 @@ interface Bounds {
  */
 const INDIVISIBLE_UNITS = 3;
 const BISECTIONS = 30;
+/** How exact the bisections make a spread. */
+const PRECISION = 1e-8;
 /** The margin above the smallest spread. Perfect balance takes many migrations, and any load change undoes it. */
 const SLACK = 0.005;
 
@@ -45,19 +47,24 @@ export function reachableSpread(
     const highest = mayReceive[node] === true ? Number.POSITIVE_INFINITY : here;
     bounds.push({ capacity: capacity[node] ?? 1, lowest: Math.max(0, here - leaving), highest });
   });
-  const largest = [...demand].sort((left, right) => right - left).slice(0, INDIVISIBLE_UNITS);
-  const spreads = largest.map((amount) => spreadWith(bounds, total, amount));
-  return Math.max(spreadAt(bounds, total), ...spreads) + SLACK;
+  const largest = demand.toSorted().slice(-INDIVISIBLE_UNITS);
+  const divisible = spreadAt(bounds, total);
+  return largest.reduce((known, amount) => spreadWith(bounds, total, amount, known), divisible) + SLACK;
 }
 
-/** Returns the lowest spread if one indivisible unit of the given size is placed on the best node. */
-function spreadWith(bounds: readonly Bounds[], total: number, amount: number): number {
-  const spreads = bounds
-    .map(({ capacity, lowest, highest }) => ({ capacity, lowest: lowest + amount, highest }))
-    .flatMap((lifted, node) =>
-      lifted.lowest > lifted.highest ? [] : [spreadAt(bounds.with(node, lifted), total)],
-    );
-  return spreads.length === 0 ? 0 : Math.min(...spreads);
+/**
+ * Returns the lowest spread if one indivisible unit of the given size is placed on the best node, but at least
+ * the `known` lower bound. The search ends at the first node that reaches that bound, which is usually the first.
+ */
+function spreadWith(bounds: readonly Bounds[], total: number, amount: number, known: number): number {
+  let best: number | undefined;
+  for (const [node, { capacity, lowest, highest }] of bounds.entries()) {
+    if (lowest + amount > highest) continue;
+    const spread = spreadAt(bounds.with(node, { capacity, lowest: lowest + amount, highest }), total);
+    if (spread <= known + PRECISION) return known;
+    best = Math.min(best ?? spread, spread);
+  }
+  return best ?? known;
 }
 
 /**

@@ -60,5 +60,10 @@ export function migrationCostBytes(guest: Guest, index: ClusterIndex): number {
 
 /** Sums a value over the guests of each unit. */
 export function sumsOf(units: readonly Unit[], amountOf: (guest: Guest) => number): Float64Array {
-  return Float64Array.from(units, (unit) => sumBy(unitGuests(unit), amountOf));
+  // This is several times faster than `Float64Array.from`, and each plan needs ten of these sums.
+  const sums = new Float64Array(units.length);
+  units.forEach(({ guest, companions }, unit) => {
+    sums[unit] = amountOf(guest) + (companions.length === 0 ? 0 : sumBy(companions, amountOf));
+  });
+  return sums;
 }

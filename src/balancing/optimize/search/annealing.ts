@@ -7,6 +7,7 @@ import {
   currentAssignment,
   mustLeave,
 } from '../state/assignment.ts';
+import { isOverfilledInSum } from '../state/full-nodes.ts';
 import { totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from '../state/objective.ts';
 import type { GreedyState } from './greedy-move.ts';
@@ -27,6 +28,11 @@ const FINAL_TEMPERATURE = 0.05;
  */
 const CHANGES_PER_PAIR = 2_000;
 const MAX_CHANGES = 500_000;
+/**
+ * Above this many pairs, the budget of a plan that only repairs shrinks in proportion. The greedy search then has
+ * many targets to choose from, and a maintenance makes plans for every node.
+ */
+const FULL_BUDGET_PAIRS = 1_000;
 /** If the budget allows fewer changes per pair than this, only the cool run is made. */
 const MIN_CHANGES_FOR_HOT_RUNS = 200;
 /** The number of random changes between updates of `Walk.temperature` and `Walk.penaltyPrice`. */
@@ -41,9 +47,11 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   const { problem } = best;
   const units = [...problem.units.keys()].filter((unit) => held[unit] !== 1);
   if (units.length === 0 || problem.nodes.length < 2) return;
+  if (problem.isFirstAttempt || (best.unmet === 0 && isOverfilledInSum(best))) return;
   const pairs = units.length * problem.nodes.length;
-  const runs = MAX_CHANGES / pairs < MIN_CHANGES_FOR_HOT_RUNS ? COOL_RUN : RUNS;
-  const changes = Math.min(MAX_CHANGES, CHANGES_PER_PAIR * pairs) / runs.length;
+  const budget = MAX_CHANGES * (problem.onlyRepairs ? Math.min(1, FULL_BUDGET_PAIRS / pairs) : 1);
+  const runs = budget / pairs < MIN_CHANGES_FOR_HOT_RUNS ? COOL_RUN : RUNS;
+  const changes = Math.min(budget, CHANGES_PER_PAIR * pairs) / runs.length;
   const costOf = (unit: number) => at(problem.migrationCost, unit);
   const meanCost = sumBy(units, costOf) / units.length;
   const penaltyPrice = 3 / Math.min(...goal.weight);

@@ -2,11 +2,17 @@ import { type Migration, migratesAll, reachedBy } from '../order/migration-order
 import type { Problem } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { type Assignment, copyAssignment, currentAssignment, isOnDrainedNode } from '../state/assignment.ts';
+import {
+  type Assignment,
+  copyAssignment,
+  currentAssignment,
+  isOnDrainedNode,
+  moveUnit,
+} from '../state/assignment.ts';
 import type { Deadlines } from '../state/deadlines.ts';
 import { findLoadGoal } from '../state/load-goal.ts';
 import { isAvoided } from '../state/may-move.ts';
-import { isBetterIgnoringCost, scoreOf } from '../state/objective.ts';
+import { isBetterIgnoringCost, type Score, scoreOf } from '../state/objective.ts';
 import { ignoresSpreads } from '../state/spread.ts';
 
 /**
@@ -41,15 +47,14 @@ export function withEvenTargets(
     if (unevennessChange(reached, weight, { unit, target, other }) > -EPSILON) return false;
     const source = at(reached.place, unit);
     if (!mayGo(unit, target) || (other !== undefined && !mayGo(other, source))) return false;
+    if (worsensScore(reached, score, { unit, target, other })) return false;
     const changed = migrations.map((each) => {
       if (each.unit === unit) return { ...each, target };
       return each.unit === other ? { ...each, target: source } : each;
     });
     copyAssignment(start, attempt);
     if (!migratesAll(attempt, changed)) return false;
-    const changedScore = scoreOf(attempt);
-    if (isBetterIgnoringCost(score, changedScore)) return false;
-    [migrations, score, reached, attempt] = [changed, changedScore, attempt, reached];
+    [migrations, score, reached, attempt] = [changed, scoreOf(attempt), attempt, reached];
     return true;
   }
 
@@ -64,6 +69,26 @@ export function withEvenTargets(
   return migrations;
 }
 
+/** A new target for a unit. If `other` is set, that unit gets the first one's old target in exchange. */
+interface Change {
+  readonly unit: number;
+  readonly target: number;
+  readonly other: number | undefined;
+}
+
+/** Tries the change on `reached`, and undoes it. That is much cheaper than replaying the migrations. */
+function worsensScore(reached: Assignment, score: Score, { unit, target, other }: Change): boolean {
+  const source = at(reached.place, unit);
+  const place = (ofUnit: number, ofOther: number) => {
+    moveUnit(reached, unit, ofUnit);
+    if (other !== undefined) moveUnit(reached, other, ofOther);
+  };
+  place(target, source);
+  const isWorse = isBetterIgnoringCost(score, scoreOf(reached));
+  place(source, target);
+  return isWorse;
+}
+
 /**
  * Returns how a move or an exchange changes the weighted sum of the nodes' squared utilisations. That sum is
  * lowest if all nodes are equally full.
@@ -71,7 +96,7 @@ export function withEvenTargets(
 function unevennessChange(
   { problem: { demand, capacity }, place, used }: Assignment,
   weight: Float64Array,
-  { unit, target, other }: { unit: number; target: number; other: number | undefined },
+  { unit, target, other }: Change,
 ): number {
   const source = at(place, unit);
   if (source === target) return 0;

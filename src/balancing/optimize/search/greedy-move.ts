@@ -3,6 +3,7 @@ import { at } from '../problem/typed-arrays.ts';
 import { MIGRATION_COST_BYTES } from '../problem/unit.ts';
 import { type Assignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
 import type { Deadlines } from '../state/deadlines.ts';
+import { fullResources } from '../state/full-nodes.ts';
 import { type BalancingState, maxReliefOf, penaltyOf, penaltyWith } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 
@@ -31,13 +32,14 @@ const RELIEF_EPSILON = 1e-9;
 /**
  * Picks the node that is furthest from its desired load range, and makes the highest-scoring move onto or off
  * that node. If no move helps that node, the next furthest node is tried. Returns false if no move helps any
- * node.
+ * node. A plan that only repairs considers only the nodes that it has overfilled.
  */
 export function makeBestMove(state: GreedyState): boolean {
   const { assignment } = state;
   const penalties = Float64Array.from(assignment.problem.nodes, (_, node) => penaltyOf(state, node));
   const worstFirst = [...penalties.keys()]
     .filter((node) => at(penalties, node) > RELIEF_EPSILON)
+    .filter((node) => !assignment.problem.onlyRepairs || fullResources(assignment, node).length > 0)
     .sort(descending((node) => at(penalties, node)));
   for (const node of worstFirst) {
     const best = bestMoveAt(state, penalties, node);

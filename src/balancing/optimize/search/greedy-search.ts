@@ -9,6 +9,7 @@ import {
   unpreferredChange,
 } from '../state/assignment.ts';
 import { countBroken } from '../state/counted-rules.ts';
+import { isOverfilledInSum } from '../state/full-nodes.ts';
 import { reliefOf } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 import { isTolerable, isWithinTargets } from '../state/objective.ts';
@@ -25,6 +26,7 @@ export function searchGreedily(state: GreedyState): void {
   restoreSeparations(state);
   followPreferences(state);
   const { assignment } = state;
+  if (isOverfilledInSum(assignment)) return;
   while (!isWithinTargets(assignment) && !isInterrupted(state)) {
     if (makeBestMove(state)) continue;
     if (isTolerable(assignment) || !makeBestMove({ ...state, mayBreakPreferred: true })) break;

@@ -10,7 +10,7 @@ import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
 import type { Deadlines } from '../state/deadlines.ts';
-import { relievedBy } from '../state/full-nodes.ts';
+import { isOverfilledInSum, relievedBy } from '../state/full-nodes.ts';
 import { findLoadGoal, type LoadGoal, totalPenalty } from '../state/load-goal.ts';
 import { mayMoveUnit } from '../state/may-move.ts';
 import { isBetter, isBetterIgnoringCost, isSatisfied, type Score, scoreOf } from '../state/objective.ts';
@@ -138,7 +138,7 @@ function relieveOne(assignment: Assignment, held: Uint8Array): void {
   const { problem, place } = assignment;
   let bestScore = scoreOf(assignment);
   let best: { readonly unit: number; readonly target: number } | undefined;
-  if (bestScore.overfull === 0) return;
+  if (bestScore.overfull === 0 || isOverfilledInSum(assignment)) return;
   for (const unit of problem.units.keys()) {
     if (held[unit] === 1 || relievedBy(assignment, unit) === 0) continue;
     const source = at(place, unit);

@@ -1,4 +1,3 @@
-import { sum } from '../../../lib/collections.ts';
 import { demandOn, type Problem, takenOn } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -46,14 +45,17 @@ export function currentAssignment(problem: Problem): Assignment {
   };
   return {
     problem,
-    place: Int16Array.from(origin),
-    used: Float64Array.from(problem.used),
-    free: Float64Array.from(memoryBudget.free),
-    uncommittedBytes: Float64Array.from(committedMemory.left),
-    uncommittedCpus: Float64Array.from(committedCpus.left),
+    place: origin.slice(),
+    used: problem.used.slice(),
+    free: memoryBudget.free.slice(),
+    uncommittedBytes: committedMemory.left.slice(),
+    uncommittedCpus: committedCpus.left.slice(),
     rules,
     cost: 0,
-    unmet: sum(misplaced) + totalViolations(rules.separations) + totalViolations(rules.affinities),
+    unmet:
+      misplaced.reduce((sum, count) => sum + count, 0) +
+      totalViolations(rules.separations) +
+      totalViolations(rules.affinities),
   };
 }
 

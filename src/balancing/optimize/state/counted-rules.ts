@@ -15,7 +15,7 @@ export interface CountedRule {
 
 /** Counts each rule's guests by domain. `place` holds the node of each unit. */
 export function countRules({ rules, ofUnit }: RuleGroup, place: Int16Array): CountedRules {
-  const counted = rules.map((rule) => ({ rule, counts: Int16Array.from(rule.fixed) }));
+  const counted = rules.map((rule) => ({ rule, counts: rule.fixed.slice() }));
   for (const { rule, counts } of counted) {
     for (const unit of rule.units) {
       const target = at(rule.domainOf, at(place, unit));

@@ -1,5 +1,6 @@
+import { sumBy } from '../../../lib/collections.ts';
 import type { FullNode } from '../../model/plan.ts';
-import { demandOn, type Problem, slotOf } from '../problem/problem.ts';
+import { demandOn, type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
@@ -47,6 +48,20 @@ export function relievedBy(assignment: Assignment, unit: number): number {
     sum += overfullWith(assignment, slot, 0) - overfullWith(assignment, slot, amount);
   }
   return sum;
+}
+
+/**
+ * Whether a plan that only repairs has moved more memory to the nodes than they have room for together. Moving
+ * further guests can then only shift the excess between them, so the search for such moves is skipped.
+ */
+export function isOverfilledInSum({ problem, used }: Assignment): boolean {
+  const memory = resourceIndex(problem, 'memory');
+  if (!problem.onlyRepairs || memory === -1) return false;
+  const excessOn = (node: number) => {
+    const slot = slotOf(problem, node, memory);
+    return problem.mayReceive[node] === true ? at(used, slot) - at(problem.threshold, slot) : 0;
+  };
+  return sumBy(problem.nodes.keys(), excessOn) > 0;
 }
 
 /** Returns an entry of `Plan.fullNodes` for each resource in which the node is above its threshold. */
