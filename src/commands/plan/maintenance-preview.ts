@@ -10,7 +10,7 @@ import { NO_SHUTDOWN } from '../../maintenance/drain/kubernetes-shutdown.ts';
 import { mayStartGuests } from '../../maintenance/drain/shutdown-consent.ts';
 import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
 import { type PreviewSummary, summarizePreview } from '../../maintenance/preview/summarize-preview.ts';
-import { isAllowedOffline, whyNoNode } from '../../maintenance/state/candidates.ts';
+import { isAllowedOffline, whyNoNode, whyTooMany } from '../../maintenance/state/candidates.ts';
 import type { NodeSurvey } from '../../maintenance/state/obstacles.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
@@ -45,7 +45,13 @@ interface RebootPreview extends ShownMaintenance {
 interface LeftOutMaintenance {
   readonly kind: 'LeftOut';
   readonly name: string;
-  readonly reason: 'Invalid' | 'OtherCluster' | 'ClusterNotFound' | 'NodeNotFound' | 'Suspended';
+  readonly reason:
+    | 'Invalid'
+    | 'OtherCluster'
+    | 'ClusterNotFound'
+    | 'NodeNotFound'
+    | 'TooManyNodes'
+    | 'Suspended';
   /** Whole sentences. */
   readonly message: string;
 }
@@ -90,6 +96,8 @@ async function previewManifest(
   const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));
   const [node] = selected;
   if (missing !== undefined || node === undefined) return leftOut('NodeNotFound', missing?.message ?? '');
+  const tooMany = whyTooMany(selected);
+  if (tooMany !== undefined) return leftOut('TooManyNodes', tooMany.message);
   if (isSuspended(object)) {
     const held = rebootsNodes(spec.action)
       ? ''

@@ -24,6 +24,7 @@ import { inTurnOrder } from '../state/candidates.ts';
 import { movesOf, returningGuests, withPlannedGuests } from '../state/displaced-guests.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
+import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
 export interface PreviewQuestion {
   readonly spec: NodeMaintenanceSpec;
@@ -86,22 +87,35 @@ export async function previewMaintenance(
     displaced: question.displaced,
   };
   let waiting = [...question.surveys.keys()].map((name) => ({ name }));
-  while (waiting.length > 0) {
-    const blocked: NodeTurn[] = [];
-    for (const { name } of inTurnOrder(waiting, state.cluster)) {
-      const { turn, after } = await previewNode(name, state, question, source);
-      if (turn.stuck.some(({ why }) => why?.stalled)) {
-        blocked.push(turn);
-        continue;
-      }
-      turns.push(turn);
-      state = after;
-      break;
+  // These nodes are not tried again before every turn, which would take a plan for each pair of nodes.
+  const blockedForGood = new Set<string>();
+  const blocked = new Map<string, NodeTurn>();
+  for (;;) {
+    const order = inTurnOrder(waiting, state.cluster).map(({ name }) => name);
+    const next = order.find((name) => !blockedForGood.has(name) && !blocked.has(name));
+    if (next === undefined) {
+      for (const name of order)
+        turns.push(blocked.get(name) ?? (await previewNode(name, state, question, source)).turn);
+      return turns;
     }
-    if (blocked.length === waiting.length) return [...turns, ...blocked];
-    waiting = waiting.filter(({ name }) => name !== turns.at(-1)?.node);
+    const { turn, after, staysBlocked } = await previewNode(next, state, question, source);
+    if (staysBlocked) blockedForGood.add(next);
+    if (turn.stuck.some(({ why }) => why?.stalled)) {
+      blocked.set(next, turn);
+      continue;
+    }
+    turns.push(turn);
+    state = after;
+    waiting = waiting.filter(({ name }) => name !== next);
+    blocked.clear();
   }
-  return turns;
+}
+
+interface TurnOutcome {
+  readonly turn: NodeTurn;
+  readonly after: Projection;
+  /** Whether the node would be blocked after the turns of any other nodes too. */
+  readonly staysBlocked: boolean;
 }
 
 async function previewNode(
@@ -109,12 +123,20 @@ async function previewNode(
   before: Projection,
   question: PreviewQuestion,
   source: PreviewSource,
-): Promise<{ readonly turn: NodeTurn; readonly after: Projection }> {
-  const { cluster } = before;
+): Promise<TurnOutcome> {
   const { spec, policy, inventory, surveys } = question;
   const survey = surveys.get(node);
-  if (survey?.kind !== 'Read') return { turn: unreadTurn(node, survey?.detail ?? ''), after: before };
+  if (survey?.kind !== 'Read')
+    return { turn: unreadTurn(node, survey?.detail ?? ''), after: before, staysBlocked: false };
   const { planning } = source;
+  const asked = {
+    node,
+    spec,
+    survey: survey.value,
+    settings: drainSettings(policy, node, spec.action, before.cluster.nodes),
+  };
+  const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
+  const cluster = await withLeaversExamined(asked, before.cluster, examine);
   const planIn = (known: Cluster, settings: PlanSettings, displaced: readonly Displacement[]) =>
     planMigrations(planning, {
       inventory: { ...inventory, cluster: known },
@@ -122,18 +144,15 @@ async function previewNode(
       history: { ...NO_HISTORY, displaced },
       isRequested: false,
     });
-  const decision = await decideDrain(
-    { node, spec, survey: survey.value, settings: drainSettings(policy, node, spec.action, cluster.nodes) },
-    {
-      plan: (settings) => planIn(cluster, settings, before.displaced),
-      examine: (guest) => planning.proxmox.examineGuest(guest, planning.signal),
-      checkShutdown: (bound) =>
-        source.checkShutdown(
-          node,
-          bound.map(({ vmid }) => vmid),
-        ),
-    },
-  );
+  const decision = await decideDrain(asked, {
+    plan: (settings) => planIn(cluster, settings, before.displaced),
+    examine,
+    checkShutdown: (bound) =>
+      source.checkShutdown(
+        node,
+        bound.map(({ vmid }) => vmid),
+      ),
+  });
   const { guests: leaving, shutDown, leftToHa, drain, obstacles } = decision;
   const { migrations } = drain.plan;
   const drained = afterMoves(drain.cluster, targetsOf(migrations));
@@ -172,7 +191,8 @@ async function previewNode(
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  return { turn, after: { cluster: afterMoves(drained, returns), displaced } };
+  const after = { cluster: afterMoves(drained, returns), displaced };
+  return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {

@@ -197,12 +197,12 @@ async function readKernels(
 }
 
 /** Reports the selected nodes that do not fit into the status, and are therefore not maintained. */
-function whyTooMany(selected: readonly string[]): WaitReason | undefined {
+export function whyTooMany(selected: readonly string[]): WaitReason | undefined {
   if (selected.length <= MAX_NODES) return undefined;
   return {
     reason: 'InvalidSpec',
     stalled: true,
-    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.slice(MAX_NODES))}: split spec.nodes over several maintenances.`,
+    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.toSorted(compareNames).slice(MAX_NODES))}: split spec.nodes over several maintenances.`,
   };
 }
 

@@ -170,6 +170,23 @@ describe('cslb plan for a pull request', function () {
       });
     }
 
+    it('refuses a reboot of more nodes than the operator accepts, and fails with --strict', async () => {
+      const nodes = Array.from({ length: 65 }, (_, index) => ({
+        name: `pve${index + 1}`,
+        cpus: 8,
+        memory: '16Gi',
+      }));
+      const { plan, report } = await start({ ...SMALL, nodes });
+      const all = drain({ action: 'Reboot', nodes: ['*'], ...RESTART });
+      const { stdout, stderr, code } = await plan([all], '--strict');
+
+      expect((await report([all])).maintenances[0]).to.include({ leftOut: 'TooManyNodes' });
+      expect(unwrapped(stdout + stderr)).to.include(
+        'A maintenance handles at most 64 nodes, which leaves out pve9: split spec.nodes over several maintenances.',
+      );
+      expect(code).to.equal(4);
+    });
+
     for (const output of ['table', 'json', 'yaml', 'markdown', 'html']) {
       it(`mentions a drain and a reboot in ${output} output`, async () => {
         const { plan } = await start();
