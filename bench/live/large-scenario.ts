@@ -4,8 +4,19 @@ import { createRandom } from '../../src/lib/random.ts';
 import { OPERATOR_TOKEN } from '../../test/support/lab/balance-scenario.ts';
 
 const PRIVILEGES = ['VM.Audit', 'VM.Migrate', 'Sys.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'];
-const MEMORY_GIB = [2, 4, 4, 8, 8, 16, 32];
-const CPUS = [1, 2, 2, 4, 8];
+export const MEMORY_GIB = [2, 4, 4, 8, 8, 16, 32];
+export const CPUS = [1, 2, 2, 4, 8];
+
+/** Returns the user of `OPERATOR_TOKEN`, who may balance and has these further privileges. */
+export function operatorUsers(further: readonly string[] = []) {
+  return [
+    {
+      name: 'balancer@pve',
+      acl: [{ path: '/', privileges: [...PRIVILEGES, ...further] }],
+      tokens: [{ id: 'operator', secret: OPERATOR_TOKEN.secret, privsep: false }],
+    },
+  ];
+}
 
 /** Returns plain VMs on shared storage. Three of every ten nodes have three times as many as the others. */
 export function largeScenario(nodeCount: number, guestCount: number): ScenarioDocument {
@@ -28,13 +39,7 @@ export function largeScenario(nodeCount: number, guestCount: number): ScenarioDo
   });
   return {
     cluster: { name: 'large' },
-    users: [
-      {
-        name: 'balancer@pve',
-        acl: [{ path: '/', privileges: PRIVILEGES }],
-        tokens: [{ id: 'operator', secret: OPERATOR_TOKEN.secret, privsep: false }],
-      },
-    ],
+    users: operatorUsers(),
     nodes: names.map((name) => ({ name, cpus: 96, memory: '768Gi' })),
     storages: [{ name: 'ceph-vm', type: 'rbd', content: 'images,rootdir', shared: true, size: '600Ti' }],
     guests,

@@ -4,14 +4,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { builtMain } from '../../test/support/commands/built-program.ts';
 import { type CslbProgram, checkoutProgram } from '../../test/support/commands/cslb-program.ts';
 import { OPERATOR_TOKEN } from '../../test/support/lab/balance-scenario.ts';
 import { type Lab, openLab } from '../../test/support/lab/lab.ts';
-import { balancePolicy } from '../../test/support/lab/lab-objects.ts';
+import type { ObjectName } from '../../test/support/lab/lab-objects.ts';
 import { imageSettings } from '../operator/image-settings.ts';
-import { largeScenario } from './large-scenario.ts';
 import type { ProcessUsage } from './usage-recorder.ts';
 
 export interface ClusterSize {
@@ -19,35 +18,28 @@ export interface ClusterSize {
   readonly guests: number;
 }
 
-/** The arguments of each measured command. */
-const COMMANDS: Readonly<Record<string, readonly string[]>> = {
-  plan: ['plan', '--policy', 'policy.json'],
-  balance: ['balance', '--dry-run', '--policy', 'policy.json'],
-  check: ['check'],
-  place: ['place', '--memory', '8Gi', '--cpus', '2'],
-  snapshot: ['snapshot', 'snapshot.json'],
-};
-export const SUBJECTS = [...Object.keys(COMMANDS), 'operator'];
+/** What is measured: a command with these arguments, or the operator until `until` has returned. */
+type Program = { readonly args: readonly string[] } | { readonly until: (lab: Lab) => Promise<void> };
 
-const NAME = 'large';
-const POLICY = {
-  mode: 'DryRun',
-  strategy: 'Optimize',
-  tolerance: '20%',
-  weights: { cpu: 0, memory: 1 },
-  maxMigrations: 500,
-  interval: '1h',
-} as const;
+/** A cluster, the manifests that `manifests.yaml` holds, and the programs that run against it by name. */
+export interface Workload {
+  scenario(nodes: number, guests: number): ScenarioDocument;
+  manifests(metadata: ObjectName): readonly object[];
+  readonly programs: Readonly<Record<string, Program>>;
+}
+
+export const NAME = 'large';
 const TIMEOUT_MS = 300_000;
-/** How long the operator runs on after it has stored its plan, so that it also writes its GuestReports. */
-const REPORTS_MS = 5_000;
 const RECORDER = new URL('usage-recorder.ts', import.meta.url).href;
 
-/** Runs each subject once, as a process of its own, against one simulated cluster in this process. */
+/** Runs each of the workload's chosen programs once, as a process of its own, against one simulated cluster in this process. */
 export async function measureLive(
+  workload: Workload,
   { nodes, guests }: ClusterSize,
   subjects: readonly string[],
 ): Promise<ReadonlyMap<string, ProcessUsage>> {
+  const programs = Object.entries(workload.programs).filter(([subject]) => subjects.includes(subject));
+  if (programs.length === 0) return new Map();
   const main = await builtMain();
   const folder = mkdtempSync(join(tmpdir(), 'pve-cslb-bench-'));
   const usageFile = join(folder, 'usage.json');
@@ -61,9 +53,10 @@ export async function measureLive(
     speed: 1,
   });
   try {
-    const { simulator } = await lab.addCluster(NAME, largeScenario(nodes, guests));
+    const { simulator } = await lab.addCluster(NAME, workload.scenario(nodes, guests));
     writeFileSync(join(folder, 'ca.pem'), simulator.caCertificate);
-    writeFileSync(join(folder, 'policy.json'), JSON.stringify(balancePolicy(lab.named(NAME), POLICY)));
+    const documents = workload.manifests(lab.named(NAME)).map((manifest) => JSON.stringify(manifest));
+    writeFileSync(join(folder, 'manifests.yaml'), documents.join('\n---\n'));
     const command = recorded([], [], {
       CSLB_PROXMOX_NODE: simulator.url,
       CSLB_TOKEN_ID: OPERATOR_TOKEN.id,
@@ -72,9 +65,8 @@ export async function measureLive(
       XDG_STATE_HOME: folder,
     });
     const usages = new Map<string, ProcessUsage>();
-    for (const subject of subjects) {
-      const args = COMMANDS[subject];
-      await (args === undefined ? evaluateOnce(lab) : runCommand(command, args, folder));
+    for (const [subject, program] of programs) {
+      await ('args' in program ? runCommand(command, program.args, folder) : runOperator(lab, program.until));
       usages.set(subject, JSON.parse(readFileSync(usageFile, 'utf8')));
       rmSync(usageFile);
     }
@@ -97,11 +89,8 @@ async function runCommand(program: CslbProgram, args: readonly string[], cwd: st
   if (code !== 0 && code !== 3) throw new Error(`cslb ${args.join(' ')} ended with ${code}: ${stderr}`);
 }
 
-/** Starts the operator, and stops it after its first plan. */
-async function evaluateOnce(lab: Lab): Promise<void> {
-  await lab.addPolicy(NAME, POLICY);
+async function runOperator(lab: Lab, until: (lab: Lab) => Promise<void>): Promise<void> {
   const operator = lab.startOperator(['--log-level', 'info']);
-  await lab.policyWhen(NAME, 'has a plan', ({ status }) => (status?.plan?.migrationCount ?? 0) > 0);
-  await sleep(REPORTS_MS);
+  await until(lab);
   await operator.stop();
 }
