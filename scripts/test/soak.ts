@@ -13,8 +13,14 @@
 //   npm run soak -- --reboots [--rounds 10] [--seed N]       the same while a NodeMaintenance reboots the nodes
 //   npm run soak -- --properties [--rounds 10] [--seed N]    the property tests, each round with the next seed
 //
+// Before the storms, each kind of harm is injected once into a small cluster that a policy balances, or with
+// --reboots into one that is drained or rebooted. This does only that, for all three:
+//
+//   npm run soak -- --harm [--rounds 10] [--seed N]
+//
 // A failure report ends with the command that reproduces it.
 import { parseArgs } from 'node:util';
+import { soakHarms } from './soak/harms.ts';
 import { soakLoads } from './soak/loads.ts';
 import { soakProperties } from './soak/properties.ts';
 import { soakReboots } from './soak/reboots.ts';
@@ -26,6 +32,7 @@ const { values } = parseArgs({
     strategy: { type: 'string', default: 'Cslb' },
     release: { type: 'string' },
     reboots: { type: 'boolean', default: false },
+    harm: { type: 'boolean', default: false },
     properties: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '10' },
   },
@@ -42,14 +49,16 @@ function oneOf<T extends string>(name: string, value: string, allowed: readonly 
 }
 
 /** Runs the soak test. Returns the flags that reproduce a failure, or undefined on success. */
-function run(): Promise<string | undefined> {
+async function run(): Promise<string | undefined> {
   if (values.properties) return soakProperties(seed, rounds);
-  if (values.reboots) return soakReboots(seed, rounds);
-  return soakLoads({
+  if (values.harm) return soakHarms(['Balance', 'Drain', 'Reboot'], seed, rounds);
+  if (values.reboots) return (await soakHarms(['Drain', 'Reboot'], seed, 1)) ?? soakReboots(seed, rounds);
+  const options = {
     ...{ hours, seed },
     strategy: oneOf('strategy', values.strategy, ['Cslb', 'Optimize']),
     release: oneOf('release', values.release ?? (seed % 2 === 0 ? '8.4' : '9.1'), ['8.4', '9.1']),
-  });
+  };
+  return (await soakHarms(['Balance'], seed, 1)) ?? soakLoads(options);
 }
 
 const flags = await run();

@@ -1,6 +1,7 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
 import { createRandom } from '../../../src/lib/random.ts';
+import { createHarmWatch } from '../soak/harm-watch.ts';
 import { type SoakWorld, triggerRandomEvent } from '../soak/soak-events.ts';
 import { createSoakObjects } from '../soak/soak-objects.ts';
 import { rebootCluster } from './reboot-cluster.ts';
@@ -90,14 +91,14 @@ export async function soakReboots(seed: number, rounds: number, stormHours = 3):
     }
     weather.calm();
     const end = clock.now() + ENDS_WITHIN_MS;
-    while (clock.now() < end && !(await world.pass(HOUR_MS / 2, isDone))) {
+    while (clock.now() < end && !(await weather.passUntil(HOUR_MS / 2, isDone))) {
       unlock();
       mend();
     }
     if (!isDone()) broken.add(`round ${round} did not end: ${describe(world)}`);
     // Only shutdown violations matter in this test.
     for (const violation of cluster.violations()) if (/shut down/.test(violation)) broken.add(violation);
-    for (const fault of operators.faults()) broken.add(fault);
+    for (const fault of [...operators.faults(), ...weather.harmOracle.broken]) broken.add(fault);
   }
   const tasks = cluster.tasks();
   await world.close();
@@ -141,6 +142,14 @@ function createWeather(world: RebootWorld, random: () => number) {
     wipeStatus: () => undefined,
   };
 
+  const harm = createHarmWatch({ simulator, api, operators, isImpaired: () => soakWorld.impaired });
+
+  const passUntil = (milliseconds: number, done = () => false) =>
+    world.pass(milliseconds, () => {
+      harm.look();
+      return done();
+    });
+
   function endWhatIsDue(now: number): void {
     for (const due of ends.filter(({ at }) => at <= now)) {
       ends.splice(ends.indexOf(due), 1);
@@ -149,11 +158,17 @@ function createWeather(world: RebootWorld, random: () => number) {
   }
 
   return {
-    next: () => triggerRandomEvent(soakWorld, EVENTS),
+    harmOracle: harm.oracle,
+    passUntil,
+    next(): string {
+      const name = triggerRandomEvent(soakWorld, EVENTS);
+      harm.note(name);
+      return name;
+    },
     async pass(until: number): Promise<void> {
       while (clock.now() < until) {
         const next = Math.min(until, ...ends.map(({ at }) => at));
-        await world.pass(Math.max(1, Math.ceil(next - clock.now())));
+        await passUntil(Math.max(1, Math.ceil(next - clock.now())));
         endWhatIsDue(clock.now());
       }
     },

@@ -2,6 +2,7 @@ import type { Control } from '../../../simulator/control.ts';
 import { apiError, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { randomReadFaults } from '../outages/ready-fraction.ts';
 import { API_FAILURE_MODES } from './api-link.ts';
+import { createDice, type Dice } from './dice.ts';
 import { isLoaded, SOAK_NODES, type SoakStrategy } from './soak-cluster.ts';
 import type { SoakObjects } from './soak-objects.ts';
 import type { SoakOperators } from './soak-operators.ts';
@@ -39,13 +40,58 @@ interface SoakEvent {
   happen(world: SoakWorld, draw: Draw): void;
 }
 
-interface Draw {
-  pick<T>(list: readonly T[]): T;
-  between(least: number, most: number): number;
+interface Draw extends Dice {
   loaded(): number;
   /** Picks any node except the first, which serves the API. */
   node(): string;
 }
+
+type OperatorWorld = Pick<SoakWorld, 'api' | 'operators' | 'later'>;
+
+/** What may happen to the operators and their API server. */
+export const OPERATOR_EVENTS: Readonly<
+  Record<string, { readonly weight: number; happen(world: OperatorWorld, draw: Dice): void }>
+> = {
+  'killed operator': { weight: 6, happen: ({ operators }) => operators.leader()?.kill() },
+  'stopped operator': { weight: 2, happen: ({ operators }) => operators.leader()?.stop() },
+  'paused operator': {
+    weight: 4,
+    happen({ operators, later }, { between }) {
+      const leader = operators.leader();
+      leader?.pause();
+      later(between(0.1, 5), () => leader?.resume());
+    },
+  },
+  'refused status': {
+    weight: 6,
+    happen({ api }, { pick }) {
+      const after = pick([true, false]);
+      const error = pick([
+        apiError(503),
+        apiError(409),
+        // The response is lost.
+        apiError(undefined),
+      ]);
+      api.fail('applyStatus', error, { times: pick([1, 2, 5]), after: after && error.code !== 'Conflict' });
+    },
+  },
+  'broken watches': { weight: 2, happen: ({ api }) => api.endWatches() },
+  'expired watches': {
+    weight: 2,
+    happen({ api }) {
+      api.compact();
+      api.endWatches(apiError(410));
+    },
+  },
+  'troubled API server': {
+    weight: 6,
+    happen({ api, operators, later }, { pick, between }) {
+      const end = operators.trouble(pick(API_FAILURE_MODES), pick(['All', 'Leader']));
+      api.endWatches(apiError(undefined));
+      later(between(0.05, 3), end);
+    },
+  },
+};
 
 /** Everything that may happen to the cluster, the API server and the operators. */
 const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
@@ -90,45 +136,7 @@ const SOAK_EVENTS: Readonly<Record<string, SoakEvent>> = {
       control.moveGuest(pick(vmids.filter((vmid) => isLoaded(vmid) && isIdle(vmid))), pick(SOAK_NODES));
     },
   },
-  'killed operator': { weight: 6, happen: ({ operators }) => operators.leader()?.kill() },
-  'stopped operator': { weight: 2, happen: ({ operators }) => operators.leader()?.stop() },
-  'paused operator': {
-    weight: 4,
-    happen({ operators, later }, { between }) {
-      const leader = operators.leader();
-      leader?.pause();
-      later(between(0.1, 5), () => leader?.resume());
-    },
-  },
-  'refused status': {
-    weight: 6,
-    happen({ api }, { pick }) {
-      const after = pick([true, false]);
-      const error = pick([
-        apiError(503),
-        apiError(409),
-        // The response is lost.
-        apiError(undefined),
-      ]);
-      api.fail('applyStatus', error, { times: pick([1, 2, 5]), after: after && error.code !== 'Conflict' });
-    },
-  },
-  'broken watches': { weight: 2, happen: ({ api }) => api.endWatches() },
-  'expired watches': {
-    weight: 2,
-    happen({ api }) {
-      api.compact();
-      api.endWatches(apiError(410));
-    },
-  },
-  'troubled API server': {
-    weight: 6,
-    happen({ api, operators, later }, { pick, between }) {
-      const end = operators.trouble(pick(API_FAILURE_MODES), pick(['All', 'Leader']));
-      api.endWatches(apiError(undefined));
-      later(between(0.05, 3), end);
-    },
-  },
+  ...OPERATOR_EVENTS,
   'spoiled reads': {
     weight: 3,
     happen({ control }) {
@@ -234,14 +242,10 @@ export function triggerRandomEvent(
   });
   const [name, event] = found ?? [];
   if (name === undefined || event === undefined) throw new Error('nothing can happen');
-  const pick = <T>(list: readonly T[]): T => {
-    const picked = list[Math.floor(random() * list.length)];
-    if (picked === undefined) throw new Error('nothing to pick from');
-    return picked;
-  };
+  const { pick, between } = createDice(random);
   event.happen(world, {
     pick,
-    between: (least, most) => least + random() * (most - least),
+    between,
     loaded: () => pick(vmids.filter(isLoaded)),
     node: () => pick(SOAK_NODES.slice(1)),
   });

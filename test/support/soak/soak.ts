@@ -9,6 +9,7 @@ import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { cslbPredictor } from './cslb-outlook.ts';
 import { movedWith } from './ha-oracle.ts';
+import { createHarmWatch } from './harm-watch.ts';
 import { createIdleOracle } from './idle-oracle.ts';
 import { invariantViolations } from './invariants.ts';
 import { momentOf, type RequestedMove, runningMigrations } from './moment.ts';
@@ -91,6 +92,13 @@ export async function soak({
   const lookAhead = strategy === 'Cslb' ? cslbPredictor(document) : optimizePredictor(document);
   const tolerance = createToleranceOracle(lookAhead, COOLDOWN_MS);
   const quiet = createIdleOracle();
+  const harm = createHarmWatch({
+    simulator,
+    api,
+    operators,
+    isImpaired: () => world.impaired,
+    onRepair: changed,
+  });
   const wipes: number[] = [];
   const onward = new Set<string>();
   const ends: { readonly at: number; readonly end: () => void }[] = [];
@@ -214,6 +222,7 @@ export async function soak({
 
   function tend(): boolean {
     operators.tend();
+    harm.look();
     return false;
   }
 
@@ -233,6 +242,7 @@ export async function soak({
     while (clock.now() < until) {
       if (clock.now() >= nextEvent) {
         const name = triggerRandomEvent(world);
+        harm.note(name);
         changed();
         happened.set(name, (happened.get(name) ?? 0) + 1);
         nextEvent = clock.now() + Math.ceil(-Math.log(1 - random()) * MEAN_PAUSE_MS);
@@ -293,7 +303,13 @@ export async function soak({
   }
 
   function collect(): void {
-    const found = [cluster.violations(), operators.faults(), tolerance.broken, quiet.broken];
+    const found = [
+      cluster.violations(),
+      operators.faults(),
+      tolerance.broken,
+      quiet.broken,
+      [...harm.oracle.broken],
+    ];
     for (const what of found.flat()) broken.add(what);
     api.calls.length = 0;
     api.compact();
