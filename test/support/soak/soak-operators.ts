@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { isOperatorError } from '../../../src/lib/errors.ts';
@@ -53,7 +54,10 @@ export function createSoakOperators({ seed, ...options }: SoakOperatorsOptions):
 
   function collect(run: OperatorRun): void {
     for (const { level, message, fields } of run.logger.lines) {
-      if (level === 'error') found.push(`error in the log: ${message} ${JSON.stringify(fields)}`);
+      if (level === 'error')
+        found.push(
+          `error in the log: ${message} ${inspect(fields, { breakLength: Number.POSITIVE_INFINITY })}`,
+        );
     }
     run.logger.lines.length = 0;
     const error = run.ended()?.error;
