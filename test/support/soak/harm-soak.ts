@@ -1,6 +1,6 @@
 import type { GuestView, TaskView } from '../../../simulator/cluster-view.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { API_VERSION } from '../../../src/api/resource.ts';
+import { API_VERSION, RETRY_NODES } from '../../../src/api/resource.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { HA, nodes, ordinaryCluster, vm } from '../maintenance/ordinary-clusters.ts';
@@ -86,8 +86,18 @@ async function playHarmedGuest(stage: Stage, kind: HarmKind): Promise<readonly s
   const problems = exceededLimits(stage, kind);
   control.endHarm();
   const isWell = () => cluster.guests().every((guest) => ailmentOf(guest) === undefined);
-  if (await stage.pass(FINISHES_WITHIN_MINUTES, () => stage.isFinished() && isWell())) return problems;
+  const hasRecovered = ({ reports }: HarmMoment) => {
+    if (reports.some(({ stallReason }) => stallReason === 'NodeDegraded')) retryNodes(stage.world);
+    return stage.isFinished() && isWell();
+  };
+  if (await stage.pass(FINISHES_WITHIN_MINUTES, hasRecovered)) return problems;
   return [...problems, `the work did not finish after the repair: ${describe(stage)}`];
+}
+
+/** Tells the maintenance that the node on which a guest was harmed has been repaired. */
+function retryNodes({ api, clock, maintenance }: RebootWorld): void {
+  const { metadata, ...rest } = maintenance();
+  api.put({ ...rest, metadata: { ...metadata, annotations: { [RETRY_NODES]: String(clock.now()) } } });
 }
 
 async function playBrokenNode(stage: Stage, kind: HarmKind): Promise<readonly string[]> {
