@@ -1,5 +1,6 @@
 import type { GuestView } from '../../../simulator/cluster-view.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
+import { ACCEPT_HARM } from '../../../src/api/resource.ts';
 import { groupByCluster } from '../../../src/presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../src/presentation/cluster-headline.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
@@ -62,12 +63,7 @@ export function createHarmWatch({
   const policies = () => api.all<StoredPolicy>('BalancePolicy');
   const maintenances = () => api.all<StoredMaintenance>('NodeMaintenance');
   const clusters = () => api.all<StoredCluster>('PveCluster');
-  const harmedGuests = () =>
-    clusters().flatMap(
-      ({ status }) =>
-        (status as { harmedGuests?: { vmid: number; harmTime: string; acceptedTime?: string }[] })
-          ?.harmedGuests ?? [],
-    );
+  const harmedGuests = () => clusters().flatMap(({ status }) => status?.harmedGuests ?? []);
 
   function isGreen(): boolean {
     const objects = {
@@ -78,12 +74,21 @@ export function createHarmWatch({
     return groupByCluster(objects).some((facts) => summarizeCluster(facts, clock.now()).indicator === 'Good');
   }
 
-  /** A guest that HA has restarted needs no repair, and stays listed until the admin accepts that. */
-  function accept(vmid: number): void {
-    const harmTime = harmedGuests().find((each) => each.vmid === vmid)?.harmTime;
+  /**
+   * A guest that HA has restarted needs no repair. The admin first accepts the harm, and on the next visit reboots
+   * the guest, which opens its node again.
+   */
+  function dismiss(vmid: number): void {
+    const { harmTime, acceptedTime } = harmedGuests().find((each) => each.vmid === vmid) ?? {};
     if (harmTime === undefined) return;
+    oracle.handOver(vmid);
+    if (acceptedTime !== undefined) {
+      simulator.control.actAsUser(vmid, 'reboot');
+      return;
+    }
+    visits.set(vmid, clock.now() + ADMIN_COMES_AFTER_MS);
     for (const { metadata, ...rest } of clusters()) {
-      const annotations = { ...metadata.annotations, 'pve-cslb.io/accept-harm': harmTime };
+      const annotations = { ...metadata.annotations, [ACCEPT_HARM]: harmTime };
       api.put({ ...rest, metadata: { ...metadata, annotations } });
     }
   }
@@ -94,7 +99,7 @@ export function createHarmWatch({
       visits.delete(vmid);
       if (guest === undefined) continue;
       if (ailmentOf(guest) === undefined) {
-        accept(vmid);
+        dismiss(vmid);
         continue;
       }
       visits.set(vmid, clock.now() + MINUTE_MS);
