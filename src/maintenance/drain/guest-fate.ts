@@ -14,8 +14,6 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { lostTarget } from './failed-targets.ts';
 import { type ConsentScope, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
 
-export { mayShutDown };
-
 /** What becomes of a guest that the drain's plan does not move. */
 export type Fate =
   /** With `ShutDown`, the guest may go down with its node. `stay` then applies if something else forbids that. */

@@ -25,9 +25,9 @@ import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 import { readForeignLock } from '../state/reboot-lock.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
-import { mayShutDown } from './guest-fate.ts';
 import { readKubernetesShutdown } from './kubernetes-shutdown.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
+import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
 
 /**
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
@@ -163,7 +163,7 @@ export async function surveyNode(
   inventory: Inventory,
 ): Promise<NodeSurvey> {
   const { proxmox, record, peers, signal } = context;
-  const { action, qdevice, guestsThatCannotMove } = record.object.spec;
+  const { action, qdevice } = record.object.spec;
   // Skip reading the quorum votes for a node that is only kept empty. That state may last for weeks, and no
   // further step depends on the votes.
   const skipsVotes = state === ACTIONS[action].finalState;
@@ -182,7 +182,7 @@ export async function surveyNode(
       .filter(({ isDegraded, defect }) => isDegraded ?? defect)
       .map(({ name }) => name),
     missingPrivileges: rebootsNodes(action)
-      ? await proxmox.missingPowerPrivileges(signal, guestsThatCannotMove === 'Shutdown')
+      ? await proxmox.missingPowerPrivileges(signal, mayStartGuests(record.object.spec))
       : [],
     othersNodes: heldNodes(peers.maintenances),
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
@@ -209,8 +209,11 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
     const isSearching = kubernetesNodes.get(clusterKeyOf(record.object))?.isComplete === false;
     return (guest.kubernetesNode !== undefined || isSearching) && mayShutDown(guest, spec, impact.haOnReboot);
   };
+  const announced = (record.status.preview?.guests ?? [])
+    .filter((guest) => guest.node === node && guest.outcome === 'Shutdown')
+    .map(({ vmid }) => vmid);
   const decision = await decideDrain(
-    { node, spec, survey, settings: settingsFor(context, entry, inventory.cluster.nodes) },
+    { node, spec, survey, announced, settings: settingsFor(context, entry, inventory.cluster.nodes) },
     {
       plan: (settings) => planFor(context, settings, inventory),
       examine: (guest) => proxmox.examineGuest(guest, signal),
