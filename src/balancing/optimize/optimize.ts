@@ -58,12 +58,16 @@ export function planOptimize(
   const plan = planInStages(index, timeoutTracker);
   const overfill = plan.problems.find(({ kind }) => kind === 'Overfill');
   if (overfill === undefined || !settings.placement.waitsForCapacity) return plan;
-  const waiting = planInStages(index, timeoutTracker, WAITS_FOR_CAPACITY);
+  const waiting = planInStages(index, timeoutTracker, describeWait(plan));
   const reason = `waits, because it ${overfill.reason}`;
   return { ...waiting, problems: [...waiting.problems, { ...overfill, reason }] };
 }
 
-const WAITS_FOR_CAPACITY = 'other nodes would be above relieveAbove with its memory';
+/** Says why a guest of a drained node stays. One of several guests may well fit, so it is not blamed alone. */
+function describeWait({ undrained }: Plan): string {
+  const whose = undrained === 1 ? 'its memory' : 'the memory of all guests that have to leave';
+  return `other nodes would be above relieveAbove with ${whose}`;
+}
 
 interface TimeoutTracker {
   readonly isTimeUp: TimeCheck;

@@ -37,6 +37,16 @@ describe('a drain that fills other nodes', () => {
     expect(drain(20, 58, true).migrations).to.have.length(1);
   });
 
+  it('blames no single guest if it waits because several are too large together', () => {
+    const guests = [vm(101, 'pve1', 30), vm(104, 'pve1', 0.2), vm(102, 'pve2', 63)];
+    const placement = { drainNodes: ['pve1'], waitsForCapacity: true };
+    const { skipped } = makePlan(loaded(NODES, guests), optimize({ ...MARKS, placement }));
+
+    expect(skipped.find(({ vmid }) => vmid === 104)?.reason).to.equal(
+      'other nodes would be above relieveAbove with the memory of all guests that have to leave',
+    );
+  });
+
   it('is not blocked by a CPU shortage, which slows guests but does not kill them', () => {
     const guests = [vm(101, 'pve1', 1, 10), vm(102, 'pve2', 1, 24)];
     const placement = { drainNodes: ['pve1'], waitsForCapacity: true };
