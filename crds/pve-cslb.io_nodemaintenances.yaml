@@ -236,12 +236,12 @@ spec:
                     ignoreTies:
                       description: As in a BalancePolicy.
                       type: array
-                      maxItems: 4
+                      maxItems: 6
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                         maxLength: 12
                     bandwidthLimit:
                       description: As in a BalancePolicy.
@@ -844,12 +844,12 @@ spec:
                       ties:
                         description: The kinds of the broken ties.
                         type: array
-                        maxItems: 4
+                        maxItems: 6
                         x-kubernetes-list-type: atomic
                         items:
                           description: A kind of tie.
                           type: string
-                          enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                           maxLength: 12
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.

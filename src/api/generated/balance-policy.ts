@@ -353,11 +353,11 @@ export interface MigrationSettings {
    */
   readonly replicatedDisks?: boolean;
   /**
-   * Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless bridge or a simple zone. HostResource: it uses other host files or settings.
+   * Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless bridge or a simple zone. HostResource: it uses other host files or settings. OlderRelease: the target runs an older major release of Proxmox VE. CpuVendor: a running VM would move to a CPU of another vendor.
    *
    * Items: A kind of tie.
    */
-  readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+  readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   /**
    * The bytes per second for each migration, from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit.
    */
@@ -596,7 +596,7 @@ export interface BalancePolicyStatus {
      *
      * Items: A kind of tie.
      */
-    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
     /**
      * The UID of the NodeMaintenance, which may be deleted.
      */

@@ -106,7 +106,7 @@ export interface NodeMaintenanceSpec {
      *
      * Items: A kind of tie.
      */
-    readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+    readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
     /**
      * As in a BalancePolicy.
      */
@@ -285,7 +285,7 @@ export interface NodeMaintenanceStatus {
      *
      * Items: A kind of tie.
      */
-    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource')[];
+    readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   }[];
   /**
    * The node that the guests in `away` left.

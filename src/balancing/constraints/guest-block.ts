@@ -1,5 +1,5 @@
 import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
-import { examined, type Guest } from '../model/cluster.ts';
+import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
 import type { GuestExamination } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
@@ -7,8 +7,9 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { followerBlock } from '../rules/ha-placement.ts';
-import { tieBlockEverywhere } from './node-ties.ts';
+import { hasOwnTies, tieBlockEverywhere } from './node-ties.ts';
 import { keptTogether } from './placement-block.ts';
+import { ownTargetBlock } from './target-block.ts';
 import { isLocal, localDisks } from './volumes.ts';
 
 /**
@@ -86,8 +87,21 @@ function setUpBlock(
     counted(keptTogether(guest, index)) ??
     counted(ha && haBlock(ha, status, index)) ??
     counted(examination && examinationBlock(examination, guest, index)) ??
-    counted(tieBlockEverywhere(guest, index))
+    counted(decisiveTieBlock(guest, index))
   );
+}
+
+/**
+ * Returns the tie that rules out every target. A platform tie is not named if the guest could run on no target
+ * anyway, for example because their QEMU is too old. Ignoring the tie would not help then.
+ */
+function decisiveTieBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  const block = tieBlockEverywhere(guest, index);
+  if (block === undefined || hasOwnTies(guest)) return block;
+  const isOnlyObstacle = onlineNodes(index).some(
+    (node) => node.name !== guest.node && ownTargetBlock(guest, node, index)?.kind === 'TiedToNode',
+  );
+  return isOnlyObstacle ? block : undefined;
 }
 
 function haBlock(ha: HaService, status: string, index: ClusterIndex): GuestBlock | undefined {

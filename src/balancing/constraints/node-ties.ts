@@ -7,6 +7,7 @@ import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } fro
 import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
+import { hasMixedPlatforms, isPlatformTie, platformTies } from './platform-ties.ts';
 
 type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
 
@@ -40,8 +41,12 @@ export function tieBlock(guest: Guest, target: string, index: ClusterIndex): Tie
 }
 
 /** Returns a tie that holds although a drain or a Pin rule asks for the move. */
-function unbreakableTie({ status }: Guest, ties: readonly NodeTie[], _mandate: Mandate): NodeTie | undefined {
-  return ties.find(({ harm }) => harm === 'Outage' && status !== 'stopped') ?? ties.find(isUnreadNetwork);
+function unbreakableTie({ status }: Guest, ties: readonly NodeTie[], mandate: Mandate): NodeTie | undefined {
+  return (
+    ties.find(({ harm }) => harm === 'Outage' && status !== 'stopped') ??
+    ties.find(({ kind }) => mandate === 'Preferred' && isPlatformTie(kind)) ??
+    ties.find(isUnreadNetwork)
+  );
 }
 
 function isUnreadNetwork({ kind, harm }: NodeTie): boolean {
@@ -65,7 +70,12 @@ export function tieBlockEverywhere(guest: Guest, index: ClusterIndex) {
 }
 
 /** Whether some migration of the guest may break a tie, or the guest is away from the node that it is tied to. */
-export function mayBeTied(guest: Guest, _cluster: Pick<Cluster, 'nodes'>): boolean {
+export function mayBeTied(guest: Guest, cluster: Pick<Cluster, 'nodes'>): boolean {
+  return hasOwnTies(guest) || hasMixedPlatforms(cluster);
+}
+
+/** Whether the guest has a tie other than those that follow from the nodes' platforms. */
+export function hasOwnTies(guest: Guest): boolean {
   return guest.homeNode !== undefined || examined(guest)?.ties !== undefined;
 }
 
@@ -97,7 +107,7 @@ export function tiesAgainst(
 ): readonly NodeTie[] {
   // A displaced guest's ties are to the node that it is on by mistake.
   if (target === guest.homeNode || !mayBeTied(guest, cluster)) return [];
-  return (examined(guest)?.ties ?? []).filter(
+  return [...(examined(guest)?.ties ?? []), ...platformTies(guest, guest.node, target, cluster)].filter(
     ({ kind, nodes }) => nodes.includes(target) && !settings.ignoredTies?.includes(kind),
   );
 }

@@ -59,7 +59,14 @@ export interface NeededRelease {
   readonly option: string;
 }
 
-export const TIE_KINDS = ['BackupJob', 'Snippet', 'LocalNetwork', 'HostResource'] as const;
+export const TIE_KINDS = [
+  'BackupJob',
+  'Snippet',
+  'LocalNetwork',
+  'HostResource',
+  'OlderRelease',
+  'CpuVendor',
+] as const;
 
 /** A dependency of a guest on its node that Proxmox does not check before a migration. */
 export interface NodeTie {

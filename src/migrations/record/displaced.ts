@@ -1,6 +1,7 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import { isPlatformTie, platformTies } from '../../balancing/constraints/platform-ties.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { unique } from '../../lib/collections.ts';
@@ -12,20 +13,37 @@ import type { Displacement } from './migration-record.ts';
  * trace of that, or even ties them to itself, so only this record knows where they belong.
  */
 
-/** Returns one entry for each guest that is still away from home, and has a tie that is not ignored. */
+/** Returns one entry for each guest that is still away from home, and has a broken tie that is not ignored. */
 export function stillDisplaced<D extends Displacement>(
   entries: readonly D[],
-  { guests, unreadable }: Cluster,
+  cluster: Cluster,
   ignoredTies: BalanceSettings['ignoredTies'] = [],
 ): readonly D[] {
   if (entries.length === 0) return entries;
+  const { guests, unreadable } = cluster;
   const nodeOf = new Map([...guests, ...unreadable].map(({ vmid, node }) => [vmid, node]));
   return entries.filter(
     ({ vmid, home, ties }, position) =>
       (nodeOf.get(vmid) ?? home) !== home &&
-      ties.some((kind) => !ignoredTies.includes(kind)) &&
+      ties.some((kind) => !ignoredTies.includes(kind) && !hasLapsed(kind, { vmid, home }, cluster)) &&
       entries.findIndex((each) => each.vmid === vmid) === position,
   );
+}
+
+/**
+ * Whether a platform tie is no longer broken, for example because the guest's node has been upgraded, or the VM has
+ * been stopped. Other ties leave no trace on the guest's new node, so they never lapse.
+ */
+function hasLapsed(
+  kind: NodeTie['kind'],
+  { vmid, home }: Pick<Displacement, 'vmid' | 'home'>,
+  cluster: Cluster,
+) {
+  const guest = isPlatformTie(kind) ? cluster.guests.find((each) => each.vmid === vmid) : undefined;
+  if (guest === undefined) return false;
+  const isKnown = (node: string) => onlineNodes(cluster).some(({ name }) => name === node);
+  const isBroken = platformTies(guest, home, guest.node, cluster).some((tie) => tie.kind === kind);
+  return isKnown(home) && isKnown(guest.node) && !isBroken;
 }
 
 /** Returns a policy's entries whose maintenance is deleted. A maintenance that exists knows better. */
@@ -60,6 +78,8 @@ const HARMS: Readonly<Record<NodeTie['kind'], string>> = {
   Snippet: 'may not start for lack of a snippet',
   LocalNetwork: 'may be cut off from a network',
   HostResource: 'may not start for lack of a host resource',
+  OlderRelease: 'may fail on an older release',
+  CpuVendor: 'may crash on another CPU vendor',
 };
 
 /** @param isFull Whether the record has reached its limit, and so may have left guests out. */

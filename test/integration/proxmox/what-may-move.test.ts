@@ -186,6 +186,7 @@ describe('what may move in a simulated cluster', () => {
         ],
         { nodes },
       ),
+      { ignoredTies: ['OlderRelease'] },
     );
 
     expect(found).to.deep.equal({ 100: 'pve3', 101: 'pve1 pve3', 102: 'pve2 pve3', 200: 'pve2 pve3' });

@@ -430,13 +430,15 @@ spec:
                         Node ties to ignore. BackupJob: no job backs the guest up on the target. Snippet: the
                         target may lack its `hookscript` or `cicustom` file. LocalNetwork: it uses a portless
                         bridge or a simple zone. HostResource: it uses other host files or settings.
+                        OlderRelease: the target runs an older major release of Proxmox VE. CpuVendor: a running
+                        VM would move to a CPU of another vendor.
                       type: array
-                      maxItems: 4
+                      maxItems: 6
                       x-kubernetes-list-type: atomic
                       items:
                         description: A kind of tie.
                         type: string
-                        enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                        enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                         maxLength: 12
                     bandwidthLimit:
                       description: >-
@@ -1658,12 +1660,12 @@ spec:
                       ties:
                         description: The kinds of the broken ties.
                         type: array
-                        maxItems: 4
+                        maxItems: 6
                         x-kubernetes-list-type: atomic
                         items:
                           description: A kind of tie.
                           type: string
-                          enum: [BackupJob, Snippet, LocalNetwork, HostResource]
+                          enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                           maxLength: 12
                       maintenanceUid:
                         description: The UID of the NodeMaintenance, which may be deleted.

@@ -1,0 +1,63 @@
+import { getOrCreate } from '../../lib/collections.ts';
+import { type Cluster, type Guest, type NodeStats, onlineNodes } from '../model/cluster.ts';
+import type { NodeTie } from '../model/guest-examination.ts';
+
+/**
+ * Finds the ties to a node's platform: its major release of Proxmox VE, and the vendor of its CPU. They follow from
+ * the two nodes alone, so they hold for a guest that has not been examined, and for one that a preview has moved.
+ */
+
+type Nodes = Pick<Cluster, 'nodes'>;
+
+interface Platform {
+  readonly release: number | undefined;
+  readonly vendor: string | undefined;
+}
+
+const PLATFORM_TIE_KINDS: readonly NodeTie['kind'][] = ['OlderRelease', 'CpuVendor'];
+
+export function isPlatformTie(kind: NodeTie['kind']): boolean {
+  return PLATFORM_TIE_KINDS.includes(kind);
+}
+
+const knownPlatforms = new WeakMap<Nodes['nodes'], ReadonlyMap<string, Platform>>();
+
+/** Returns each online node's platform, or no entry at all if they are alike. Every pair of guest and node asks. */
+function differingPlatforms({ nodes }: Nodes): ReadonlyMap<string, Platform> {
+  return getOrCreate(knownPlatforms, nodes, () => {
+    const platforms = onlineNodes({ nodes }).map(({ name, stats }) => [name, platformOf(stats)] as const);
+    const kinds = new Set(platforms.map(([, { release, vendor }]) => `${release} ${vendor}`));
+    return new Map(kinds.size > 1 ? platforms : []);
+  });
+}
+
+function platformOf({ pveVersion, cpuVendor }: NodeStats): Platform {
+  return { release: Number.parseInt(pveVersion, 10) || undefined, vendor: cpuVendor };
+}
+
+export function hasMixedPlatforms(cluster: Nodes): boolean {
+  return differingPlatforms(cluster).size > 0;
+}
+
+/** Returns the platform ties that a guest's migration from `source` to `target` breaks. */
+export function platformTies(
+  { type, status, isRecovered }: Pick<Guest, 'type' | 'status' | 'isRecovered'>,
+  source: string,
+  target: string,
+  cluster: Nodes,
+): readonly NodeTie[] {
+  const platforms = differingPlatforms(cluster);
+  const [from, to] = [platforms.get(source), platforms.get(target)];
+  if (from === undefined || to === undefined || isRecovered) return [];
+  const ties: NodeTie[] = [];
+  if (from.release !== undefined && to.release !== undefined && to.release < from.release) {
+    const detail = `it may fail on an older release, because Proxmox does not support migrations from version ${from.release} to ${to.release}`;
+    ties.push({ kind: 'OlderRelease', harm: 'Possible', detail, nodes: [target] });
+  }
+  const migratesLive = type === 'qemu' && status !== 'stopped';
+  if (migratesLive && from.vendor !== undefined && to.vendor !== undefined && to.vendor !== from.vendor) {
+    const detail = `it may crash or freeze on another CPU vendor, because Proxmox does not guarantee live migrations from ${from.vendor} to ${to.vendor}`;
+    ties.push({ kind: 'CpuVendor', harm: 'Possible', detail, nodes: [target] });
+  }
+  return ties;
+}

@@ -1,0 +1,163 @@
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import { NEW_KERNEL, rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
+import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
+
+type NodeTraits = Partial<ScenarioDocument['nodes'][number]>;
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const REBOOT = { nodes: ['pve1'] };
+const DRAIN = { ...REBOOT, action: 'Drain' };
+const AMD = { cpuFlags: 'fpu aes svm' };
+const V8 = { version: '8.4' } as const;
+const OLD_MACHINE = { config: { machine: 'pc-i440fx-9.0' } };
+
+function vm(vmid: number, traits: Partial<GuestDocument> = {}): GuestDocument {
+  return { vmid, type: 'qemu', node: 'pve1', cpus: 1, memory: '4Gi', demand: { memory: '3Gi' }, ...traits };
+}
+
+function threeNodes(guests: readonly GuestDocument[], traits: readonly NodeTraits[] = [], changes = {}) {
+  const node = { cpus: 8, memory: '32Gi', newKernel: NEW_KERNEL };
+  const nodes = ['pve1', 'pve2', 'pve3'].map((name, at) => ({ name, ...node, ...traits[at] }));
+  return rebootCluster({ nodes, guests, ...changes }, ['Pool.Allocate', 'VM.PowerMgmt']);
+}
+
+describe('a maintenance that could harm a guest', () => {
+  let world: RebootWorld;
+
+  afterEach(async () => {
+    const faults = [...world.simulator.cluster.violations(), ...world.operators.faults()];
+    await world.close();
+    expect(faults).to.deep.equal([]);
+  });
+
+  const guestsOn = (name: string) =>
+    world.simulator.cluster.guests().flatMap(({ vmid, node }) => (node === name ? vmid : []));
+  const condition = (type: 'GuestsDisplaced' | 'Stalled') =>
+    findCondition(world.maintenance().status?.conditions, type);
+  const entry = () => world.maintenance().status?.nodes?.[0];
+  const posts = (end: string) =>
+    world.simulator.requests().filter(({ method, path }) => method === 'POST' && path.endsWith(end));
+
+  async function complete(): Promise<void> {
+    const isComplete = await world.pass(3 * HOUR_MS, world.isComplete);
+    expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
+  }
+
+  it('pauses its drain for a backup job that begins meanwhile and outlasts the timeout, so the job saves every guest', async () => {
+    const spec = { ...DRAIN, timeouts: { drain: '15m' } };
+    world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec });
+    await world.pass(HOUR_MS, () => posts('/migrate').length === 1);
+    const vmids = [100, 101, 102].filter((vmid) => !posts(`/${vmid}/migrate`).length);
+    const upid = world.simulator.control.backupJob('pve1', { vmids, durationMs: 10 * MINUTE_MS });
+    await world.pass(19 * MINUTE_MS);
+    expect(guestsOn('pve1')).to.deep.equal(vmids);
+    expect(JSON.stringify(entry())).to.include('a backup job that may include it runs on its node');
+    await complete();
+    expect(world.simulator.cluster.tasks().find((task) => task.upid === upid)?.exitStatus).to.equal('OK');
+  });
+
+  it('asks the node before each migration, and so sees a backup job that the cluster does not list yet', async () => {
+    world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec: DRAIN });
+    await world.pass(HOUR_MS, () => posts('/migrate').length === 1);
+    const { control } = world.simulator;
+    const effect = { kind: 'answer', status: 200, reason: 'OK', body: '{"data":[]}' } as const;
+    control.addFault({ matches: { path: /^\/cluster\/tasks$/ }, times: Infinity, effect });
+    control.runTask({ node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: HOUR_MS });
+    await world.pass(5 * MINUTE_MS);
+    expect(posts('/migrate')).to.have.length(1);
+  });
+
+  it('names a stopped guest with a left-over lock and does not reboot until it is unlocked', async () => {
+    const guests = [
+      vm(100, { status: 'stopped', lock: 'backup' }),
+      vm(101, { status: 'stopped', lock: 'suspended' }),
+    ];
+    world = await openRebootWorld(threeNodes(guests), { spec: REBOOT });
+    await world.pass(5 * MINUTE_MS);
+    expect(condition('Stalled')?.message).to.include('qm unlock 100').and.not.include('101');
+    expect(posts('/pve1/status')).to.have.length(0);
+    world.simulator.control.unlockGuest(100);
+    await complete();
+    expect(guestsOn('pve1')).to.deep.equal([100, 101]);
+  });
+
+  for (const path of [/\/network\/vmbr0$/, /\/network$/]) {
+    it(`neither moves nor shuts down a guest while ${path.source} fails, and moves it afterwards`, async () => {
+      world = await openRebootWorld(threeNodes([vm(100)]), {
+        spec: { ...REBOOT, guestsThatCannotMove: 'Shutdown' },
+      });
+      const { control } = world.simulator;
+      const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: undefined } as const;
+      const matches = { path: new RegExp(`^/nodes/pve[23]${path.source}`) };
+      control.addFault({ matches, times: Infinity, effect });
+      await world.pass(10 * MINUTE_MS);
+      expect([...posts('/migrate'), ...posts('/pve1/status')]).to.deep.equal([]);
+      expect(JSON.stringify(entry())).to.include('its network vmbr0 could not be read');
+      expect(condition('Stalled')?.status, condition('Stalled')?.message).not.to.equal('True');
+      control.clearFaults();
+      await complete();
+      expect(guestsOn('pve1')).to.deep.equal([]);
+    });
+  }
+
+  it("drains to the node whose network it can read, if only the other one's fails", async () => {
+    world = await openRebootWorld(threeNodes([vm(100), vm(101)]), { spec: DRAIN });
+    const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: undefined } as const;
+    world.simulator.control.addFault({
+      matches: { path: /^\/nodes\/pve2\/network/ },
+      times: Infinity,
+      effect,
+    });
+    await complete();
+    expect(guestsOn('pve3')).to.deep.equal([100, 101]);
+  });
+
+  it('drains to the fuller node if only an unapplied edit gives the emptier one the VLAN', async () => {
+    const tagged = { config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=30' } };
+    const networks = [
+      { name: 'vmbr0', vlans: '30', nodes: ['pve1', 'pve3'] },
+      { name: 'vmbr0', vlans: '10', edited: { vlans: '10 30' }, nodes: ['pve2'] },
+    ];
+    const guests = [vm(100, tagged), vm(300, { node: 'pve3' }), vm(301, { node: 'pve3' })];
+    world = await openRebootWorld(threeNodes(guests, [], { networks }), { spec: DRAIN });
+    await complete();
+    expect(guestsOn('pve3')).to.include(100);
+  });
+
+  for (const [kind, other] of [
+    ['CpuVendor', AMD],
+    ['OlderRelease', V8],
+  ] as const) {
+    it(`breaks the tie ${kind} for a reboot without another target, records it, and brings the VM back`, async () => {
+      const spec = { ...REBOOT, afterwards: 'Stay' };
+      world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec });
+      await world.pass(HOUR_MS, () => guestsOn('pve1').length === 0);
+      expect(world.maintenance().status?.displaced).to.deep.equal([
+        { vmid: 100, home: 'pve1', ties: [kind] },
+      ]);
+      await complete();
+      expect(guestsOn('pve1')).to.deep.equal([100]);
+    });
+  }
+
+  it('reports a VM that it has drained to another CPU vendor only until the VM is shut down', async () => {
+    const scenario = threeNodes([vm(100)], [{}, AMD, AMD], { judge: { mayStop: [100] } });
+    world = await openRebootWorld(scenario, { spec: DRAIN });
+    await complete();
+    expect(condition('GuestsDisplaced')?.message).to.include('may crash on another CPU vendor');
+    world.simulator.control.actAsUser(100, 'shutdown');
+    expect(await world.pass(HOUR_MS, () => condition('GuestsDisplaced') === undefined)).to.equal(true);
+  });
+
+  it('does not return a guest to a node that still runs the older release after its reboot, and says why', async () => {
+    const spec = { ...REBOOT, afterwards: 'Return' };
+    world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [V8]), { spec });
+    await complete();
+    expect(guestsOn('pve1')).to.deep.equal([]);
+    expect(entry()?.message).to.include('from version 9 to 8');
+  });
+});
