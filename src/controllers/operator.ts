@@ -1,8 +1,8 @@
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
+import { withStalledOrphans } from '../kubernetes-maintenance/checkpoint.ts';
+import { createCheckpointStore } from '../kubernetes-maintenance/checkpoint-store.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
-import { withStalledOrphans } from '../maintenance/state/checkpoint.ts';
-import { createCheckpointStore } from '../maintenance/state/checkpoint-store.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,

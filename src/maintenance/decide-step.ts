@@ -1,14 +1,13 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
-import { isKubernetesDrainLate } from './drain/kubernetes-drain.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
 import { whyUndone } from './drain/stuck-drain.ts';
+import { needsHold } from './hold/hold.ts';
+import { holdLock } from './hold/reboot-lock.ts';
 import { whyNotProven } from './state/harm.ts';
-import { needsHold } from './state/hold.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
 import { finalStep, isDisruptive, type NodeStep, needsLock, nextStep } from './state/next-step.ts';
 import type { WaitReason } from './state/obstacles.ts';
-import { holdLock } from './state/reboot-lock.ts';
 
 export interface Decision {
   readonly step: NodeStep;
@@ -38,16 +37,15 @@ export async function decide(
     action: facts.action,
     lock,
     undone: whyUndone(context, node.name, facts.guests),
-    isKubernetesDrainLate: isKubernetesDrainLate(context),
+    isKubernetesDrainLate: context.workloads?.isDrainLate() ?? false,
   });
   return { step, facts, inventory, lockTime: lock?.kind === 'Taken' ? lock.time : undefined };
 }
 
 /** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */
-function claimCluster(context: MaintenanceContext): WaitReason | undefined {
-  const { peers, identity, clusterLocks, record, clock } = context;
+function claimCluster({ peers }: MaintenanceContext): WaitReason | undefined {
   // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
-  const holder = clusterLocks.acquire(identity, record.object, peers.all, clock.now());
+  const holder = peers.acquireCluster();
   return holder === undefined
     ? undefined
     : { reason: 'ClusterHeld', message: `${holder} still migrates guests.` };

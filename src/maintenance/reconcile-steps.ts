@@ -4,23 +4,23 @@ import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
 import { followHarm } from '../migrations/watch/follow-harm.ts';
-import { peerKey } from '../physical-cluster/peers.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type Decision, decide } from './decide-step.ts';
-import { drainKubernetesNodes } from './drain/kubernetes-drain.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
-import { releaseHold } from './drain/release-hold.ts';
 import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
+import { needsHold } from './hold/hold.ts';
+import { acquireHold, releaseHold } from './hold/hold-parts.ts';
+import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
+import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { watchRebootedNodes } from './reboot/watch-nodes.ts';
 import { findCandidates } from './state/candidates.ts';
-import { needsHold } from './state/hold.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -28,12 +28,10 @@ import {
   timeoutOf,
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
-import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './state/maintenance-step.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutWatch } from './state/node-defects.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
-import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './state/reboot-lock.ts';
 import { advance, failNode, report } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
@@ -157,7 +155,7 @@ async function abandonNode(
   context: MaintenanceContext,
   change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
-  context.clusterLocks.release(peerKey(context.record.object));
+  context.host.releaseCluster();
   await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));
   return IMMEDIATE_REQUEUE_MS;
 }
@@ -208,7 +206,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   }));
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
-  let first = unfinished ?? candidates.why ?? whyDefective(record.object);
+  let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
     const { step, facts } = decision;
@@ -316,7 +314,7 @@ async function reboot(
   node: MaintainedNode,
   { facts, inventory, lockTime }: Decision,
 ): Promise<number> {
-  const drainWait = await drainKubernetesNodes(context, facts.targets);
+  const drainWait = await acquireHold(context, facts);
   if (drainWait?.isLate)
     return await failNode(context, node, whyNotEvicted(context, node.name, drainWait.why));
   const postponed = drainWait

@@ -3,14 +3,8 @@ import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import { isSuspended } from '../api/suspension.ts';
 import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import type { HeldNode } from '../maintenance/state/maintenance.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
-
-/** A node that a NodeMaintenance has taken out of balancing. */
-export interface HeldNode {
-  readonly name: string;
-  /** `namespace/name` of the NodeMaintenance. */
-  readonly by: string;
-}
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
   return maintenances.flatMap((maintenance) => {

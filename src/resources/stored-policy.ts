@@ -1,8 +1,8 @@
+import { requestAnnotation } from '../api/request-annotation.ts';
 import { APPROVE, REQUESTED_AT, RETRY_NODES } from '../api/resource.ts';
 import { specInForce } from '../api/suspension.ts';
 import type { Policy } from '../policy/policy.ts';
 import type { StoredPolicy } from './kinds.ts';
-import { requestAnnotation } from './request-annotation.ts';
 
 /**
  * Converts a BalancePolicy object to the `Policy` that `evaluatePolicy` works on. User requests, such as a

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 
 const ENGINE = ['api', 'lib', 'balancing', 'proxmox', 'plan-worker'];
-const OBJECTS = [...ENGINE, 'migrations', 'policy', 'kubernetes', 'resources'];
-const CONTROLLERS = [...OBJECTS, 'physical-cluster', 'kubernetes-nodes', 'maintenance'];
+const OBJECTS = [...ENGINE, 'migrations', 'policy', 'maintenance', 'kubernetes', 'resources'];
+const CONTROLLERS = [...OBJECTS, 'physical-cluster', 'kubernetes-nodes', 'kubernetes-maintenance'];
 
 /** The other parts that each part of src, and the simulator, may import. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -17,10 +17,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'plan-worker': ['lib', 'balancing'],
   migrations: ENGINE,
   policy: [...ENGINE, 'migrations'],
+  maintenance: [...ENGINE, 'migrations', 'policy'],
   resources: ['api', 'lib', 'balancing', 'proxmox', 'kubernetes', 'policy'],
   'physical-cluster': OBJECTS,
   'kubernetes-nodes': [...OBJECTS, 'physical-cluster'],
-  maintenance: [...OBJECTS, 'physical-cluster', 'kubernetes-nodes'],
+  'kubernetes-maintenance': [...OBJECTS, 'physical-cluster', 'kubernetes-nodes'],
   controllers: CONTROLLERS,
   metrics: [...CONTROLLERS, 'controllers'],
   presentation: ['api', 'lib', 'balancing', 'kubernetes', 'migrations', 'policy', 'resources'],
@@ -50,7 +51,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   controllers: '. balance-policy node-maintenance pve-cluster kubernetes-nodes guest-watch shared',
   kubernetes: 'runtime leader events client kubeconfig',
   'kubernetes-nodes': 'drain discovery access model',
-  maintenance: '. preview reboot drain status state',
+  maintenance: '. preview reboot drain status hold state',
   migrations: 'follow-migrations.ts run plan watch outcome . record',
   policy: 'evaluation status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',

@@ -6,11 +6,11 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { inheritedSpec, withOwnSettings } from '../../maintenance/drain/inherited-settings.ts';
-import { NO_SHUTDOWN } from '../../maintenance/drain/kubernetes-shutdown.ts';
 import { mayStartGuests } from '../../maintenance/drain/shutdown-consent.ts';
 import { type NodeTurn, previewMaintenance } from '../../maintenance/preview/preview-maintenance.ts';
 import { type PreviewSummary, summarizePreview } from '../../maintenance/preview/summarize-preview.ts';
 import { isAllowedOffline, whyNoNode, whyTooMany } from '../../maintenance/state/candidates.ts';
+import { shutdownWithoutKubernetes } from '../../maintenance/state/kubernetes-shutdown.ts';
 import type { NodeSurvey } from '../../maintenance/state/obstacles.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { missingPowerPrivileges } from '../../proxmox/access/missing-privileges.ts';
@@ -129,9 +129,7 @@ async function turnsOf(
   nodes: readonly string[],
   { cluster, policy }: MaintenanceScope,
 ): Promise<readonly NodeTurn[]> {
-  // A manifest has no age yet, which matters only among several policies.
-  const metadata = { name: '', namespace: '', uid: '', resourceVersion: '' };
-  const inherited = inheritedSpec(policy === undefined ? [] : [{ ...policy, metadata }]);
+  const inherited = inheritedSpec(policy === undefined ? [] : [policy.spec]);
   const surveys = await Promise.all(
     nodes.map(async (node) => [node, await toReading(surveyOf(node, spec, cluster))] as const),
   );
@@ -146,7 +144,7 @@ async function turnsOf(
     },
     {
       planning: planningFor(cluster),
-      checkShutdown: async (_, vmids) => ({ ...NO_SHUTDOWN, vmids }),
+      checkShutdown: async (_, vmids) => shutdownWithoutKubernetes(vmids),
     },
   );
   // Ceph's ok-to-stop is asked only when a node's turn has come, so only its permanent objections are known.
@@ -182,6 +180,7 @@ async function surveyOf(
     lock: undefined,
     foreignMigrations: [],
     missingPrivileges: [],
+    program: 'kubectl cslb',
   };
 }
 

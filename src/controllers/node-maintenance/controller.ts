@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { adoptOrphan } from '../../kubernetes-maintenance/follow-orphan.ts';
+import { handOverMaintenances } from '../../kubernetes-maintenance/hand-over.ts';
 import { isOperatorError } from '../../lib/errors.ts';
-import { adoptOrphan } from '../../maintenance/follow-orphan.ts';
-import { handOverMaintenances } from '../../maintenance/hand-over.ts';
 import { maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';

@@ -1,22 +1,19 @@
 import { failedConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { handledRequest } from '../../api/request-annotation.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { clusterOfReboot } from '../../kubernetes-maintenance/clean-up.ts';
+import type { ObjectContext } from '../../kubernetes-maintenance/maintenance-services.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
-import { clusterOfReboot } from '../../maintenance/clean-up.ts';
-import { releaseHold } from '../../maintenance/drain/release-hold.ts';
-import {
-  type BaseMaintenanceContext,
-  REBOOT_POLL_MS,
-  timeoutOf,
-} from '../../maintenance/state/maintenance-context.ts';
+import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
+import { REBOOT_POLL_MS, timeoutOf } from '../../maintenance/state/maintenance-context.ts';
 import { activeNode, rebootingNode } from '../../maintenance/state/node-entries.ts';
 import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import { peerKey } from '../../physical-cluster/peers.ts';
-import { handledRequest } from '../../resources/request-annotation.ts';
 import { pluginCommand } from '../../resources/suspension-status.ts';
 import { storeFailure } from '../shared/run-reconcile.ts';
 
@@ -25,10 +22,7 @@ import { storeFailure } from '../shared/run-reconcile.ts';
  * reconciles fail. This function therefore sets `Stalled` if a node is in progress and reconciles have been
  * failing for longer than `timeouts.reboot`.
  */
-export async function storeFailedReconcile(
-  context: BaseMaintenanceContext,
-  error: unknown,
-): Promise<ReconcileResult> {
+export async function storeFailedReconcile(context: ObjectContext, error: unknown): Promise<ReconcileResult> {
   const { record, memory, clock, announce, clusters, graceSignal } = context;
   const { spec, metadata } = record.object;
   const runMemory = context.memories.of(record.object);

@@ -3,22 +3,21 @@ import { isKnownAction } from '../../api/maintenance-actions.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
+import { clusterOfReboot } from '../../kubernetes-maintenance/clean-up.ts';
+import { finishDeletion, forget } from '../../kubernetes-maintenance/delete-maintenance.ts';
+import { followOrphan } from '../../kubernetes-maintenance/follow-orphan.ts';
+import type { MaintenanceObjectMemory } from '../../kubernetes-maintenance/maintenance-memories.ts';
+import type {
+  MaintenanceServices,
+  ObjectContext,
+} from '../../kubernetes-maintenance/maintenance-services.ts';
+import { connectedContext, objectContext } from '../../kubernetes-maintenance/object-context.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
-import { objectContext } from '../../maintenance/base-context.ts';
-import { clusterOfReboot } from '../../maintenance/clean-up.ts';
 import { trackSpecChange } from '../../maintenance/decide-step.ts';
-import { finishDeletion, forget } from '../../maintenance/delete-maintenance.ts';
-import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
-import { followOrphan } from '../../maintenance/follow-orphan.ts';
+import { hasOpenReboot, latestCopy, needsHold } from '../../maintenance/hold/hold.ts';
 import { retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
-import { hasOpenReboot, latestCopy, needsHold } from '../../maintenance/state/hold.ts';
-import {
-  type BaseMaintenanceContext,
-  IMMEDIATE_REQUEUE_MS,
-  type MaintenanceServices,
-} from '../../maintenance/state/maintenance-context.ts';
-import type { MaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
+import { IMMEDIATE_REQUEUE_MS } from '../../maintenance/state/maintenance-context.ts';
 import { rebootingNode } from '../../maintenance/state/node-entries.ts';
 import {
   findCluster,
@@ -77,7 +76,7 @@ export async function reconcileMaintenance(
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       rejectOtherCluster(record.object, cluster.identity);
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
-      const maintenance = createMaintenanceContext(shared, cluster, ended);
+      const maintenance = connectedContext(shared, cluster, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);
       runMemory.announcedFailure = undefined;
@@ -92,7 +91,7 @@ export async function reconcileMaintenance(
  * Finishes a stop whose command could not wait for the confirmation, or is older. Returns whether the spec has
  * changed. A rejection is no failure, because the maintenance stays stopped either way.
  */
-async function clearSuspend({ record, client, logger, signal }: BaseMaintenanceContext): Promise<boolean> {
+async function clearSuspend({ record, client, logger, signal }: ObjectContext): Promise<boolean> {
   const { object } = record;
   if (!mayClearSuspend(object)) return false;
   try {
@@ -123,7 +122,7 @@ async function readMaintenance(
 }
 
 /** Whether a drain was interrupted so recently by a missing permission that it keeps its lock and cordons. */
-function awaitsPermission({ last, forbiddenSince }: MaintenanceMemory, now: number): boolean {
+function awaitsPermission({ last, forbiddenSince }: MaintenanceObjectMemory, now: number): boolean {
   if (!last || forbiddenSince === undefined || now - forbiddenSince >= FORBIDDEN_GRACE_MS) return false;
   return needsHold(last) && !hasOpenReboot(last.status ?? {});
 }

@@ -6,6 +6,7 @@ import {
 } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import type { PveClusterStatus } from '../../api/generated/pve-cluster.ts';
+import { requestAnnotation } from '../../api/request-annotation.ts';
 import { REQUESTED_AT } from '../../api/resource.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
@@ -23,7 +24,6 @@ import type { ClusterState } from '../../physical-cluster/cluster-directory.ts';
 import { MissingPrivilegesError } from '../../proxmox/access/missing-privileges.ts';
 import { readConnection } from '../../resources/credentials.ts';
 import { PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
-import { requestAnnotation } from '../../resources/request-annotation.ts';
 import { createStatusRecord, type StatusRecord } from '../../resources/status-record.ts';
 import { asProgress, mayDependencyArrive } from '../shared/late-dependency.ts';
 import { runReconcile } from '../shared/run-reconcile.ts';

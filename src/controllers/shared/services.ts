@@ -7,12 +7,12 @@ import {
   type WorkQueue,
   type WorkQueueObserver,
 } from '../../kubernetes/runtime/work-queue.ts';
+import type { CheckpointOptions, CheckpointStore } from '../../kubernetes-maintenance/checkpoint-store.ts';
+import type { ProbedCluster } from '../../kubernetes-maintenance/follow-orphan.ts';
+import { createMaintenanceMemories } from '../../kubernetes-maintenance/maintenance-memories.ts';
+import type { MaintenanceServices } from '../../kubernetes-maintenance/maintenance-services.ts';
 import { createNodeAccess, type NodeAccessOptions } from '../../kubernetes-nodes/access/node-access.ts';
 import type { Logger } from '../../lib/logger.ts';
-import type { ProbedCluster } from '../../maintenance/follow-orphan.ts';
-import type { CheckpointOptions, CheckpointStore } from '../../maintenance/state/checkpoint-store.ts';
-import type { MaintenanceServices } from '../../maintenance/state/maintenance-context.ts';
-import { createMaintenanceMemories } from '../../maintenance/state/maintenance-memory.ts';
 import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';

@@ -2,9 +2,9 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { ascending } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type WaitReason } from '../state/obstacles.ts';
-import type { KubernetesShutdown } from './kubernetes-shutdown.ts';
 import { type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 
@@ -21,8 +21,8 @@ export interface DrainDecision
   readonly shutDownReasons: ReadonlyMap<number, string>;
   /** The plan without the guests that are shut down. */
   readonly drain: LivePlan;
-  /** The Kubernetes nodes to drain before the reboot. */
-  readonly targets: KubernetesShutdown['targets'];
+  /** Drains the Kubernetes nodes before the reboot. */
+  readonly evictPods: KubernetesShutdown['evictPods'];
   /** Every reason against taking the node down now, the most severe first. */
   readonly obstacles: readonly WaitReason[];
 }
@@ -61,7 +61,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     proposed,
     leftToHa,
     drain: { ...drain, plan: { ...plan, migrations: plan.migrations.filter(leaves) } },
-    targets: kubernetes.targets,
+    evictPods: kubernetes.evictPods,
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),
     notes: [...kubernetes.notes, ...notes],
   };

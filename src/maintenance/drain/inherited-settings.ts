@@ -9,9 +9,7 @@ import { keepsTogether } from '../../balancing/rules/rule-types.ts';
 import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import { compareAge } from '../../physical-cluster/cluster-locks.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
-import type { StoredPolicy } from '../../resources/kinds.ts';
 
 /** The settings that a maintenance inherits from the BalancePolicies of its cluster. */
 
@@ -29,12 +27,10 @@ const TERMS = {
  * rules. The rules of a newer DryRun policy are ignored unless all policies are DryRun, because an experimental rule may
  * contradict an enforced rule. Merging keeps all restrictions in force even if a backup restore changes which
  * policy is the oldest.
+ *
+ * @param all The specs of the policies, the oldest first.
  */
-export function inheritedSpec(policies: readonly StoredPolicy[]): PolicySpec {
-  const all = policies
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .sort((one, other) => compareAge(one.metadata, other.metadata))
-    .map(({ spec }) => spec);
+export function inheritedSpec(all: readonly PolicySpec[]): PolicySpec {
   const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
   const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
   const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) =>

@@ -1,9 +1,9 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
-import { withKubernetesNodes } from '../../kubernetes-nodes/discovery/guest-roles.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
+import type { MigrationMemory } from '../../migrations/migration-memory.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
@@ -15,14 +15,15 @@ import type { Displacement, MigrationRecord } from '../../migrations/record/migr
 import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
-import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import { migrationsOf, peersOf } from '../../physical-cluster/peers.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
-import type { BaseMaintenanceContext, MaintenanceContext } from '../state/maintenance-context.ts';
+import type {
+  BaseMaintenanceContext,
+  MaintainedCluster,
+  MaintenanceContext,
+} from '../state/maintenance-context.ts';
 import { withDefects } from '../state/node-defects.ts';
 import { activeNode } from '../state/node-entries.ts';
 import { movesAsMany, repeatedTargets, withClosedNodes } from './failed-targets.ts';
@@ -44,21 +45,18 @@ const HISTORY_LIMIT = 50;
 /** Creates the reconcile context for a maintenance and its cluster. */
 export function createMaintenanceContext(
   base: BaseMaintenanceContext,
-  cluster: FoundCluster,
+  cluster: MaintainedCluster & Pick<MigrationContext, 'watch'>,
+  memory: MigrationMemory,
   ended: AbortSignal,
 ): MaintenanceContext {
-  const { record, clusters, memories, clock, kubernetesNodes } = base;
-  const { proxmox, identity } = cluster;
-  const peers = peersOf(record.object, cluster, clusters);
-  const context = { ...base, ...cluster, ended, peers };
-  const watch = base.guestWatches.of(clusterKeyOf(record.object), cluster);
+  const { record, clock } = base;
+  const { proxmox, identity, peers, watch, workloads } = cluster;
+  const context = { ...base, ...cluster, ended };
   const migrations: MigrationContext = {
     ...context,
-    watch,
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
-      const known = kubernetesNodes.get(clusterKeyOf(record.object));
-      return { ...inventory, cluster: withKubernetesNodes(inventory.cluster, known) };
+      return { ...inventory, cluster: workloads?.identify(inventory.cluster) ?? inventory.cluster };
     },
     record: {
       get status() {
@@ -67,14 +65,14 @@ export function createMaintenanceContext(
       store: (change) => record.store(withoutPolicyFields(change)),
       storeWithRetry: (change) => record.storeWithRetry(withoutPolicyFields(change)),
     },
-    memory: memories.of(record.object),
+    memory,
     limits: () =>
       migrationLimits({
         migration: policySpecOf(context).migration,
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
         historyLimit: HISTORY_LIMIT,
       }),
-    others: () => migrationsOf(peers, memories.lastEnd),
+    others: peers.migrations,
     stopReason(run) {
       const specDigest = settingsDigest(context);
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
@@ -146,9 +144,9 @@ async function planWithHistory(
   settings: PlanSettings,
   inventory: Inventory,
 ): Promise<LivePlan> {
-  const { migrations, planner, record } = context;
+  const { migrations, planner, host } = context;
   const history = historyOf(migrations.record.status, migrations.others());
-  return await planMigrations(operatorPlanning(migrations, planner, record.object.metadata.namespace), {
+  return await planMigrations(operatorPlanning(migrations, planner, host.tenant ?? ''), {
     inventory,
     settings,
     history: {

@@ -10,22 +10,24 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { foreignMigrations } from '../../migrations/record/in-flight.ts';
-import { heldNodes } from '../../physical-cluster/held-nodes.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
+import { readForeignLock } from '../hold/reboot-lock.ts';
 import { isDue, isOffline } from '../state/candidates.ts';
 import { describeNetworkChanges, fitnessScope } from '../state/fitness.ts';
 import { whyHarmed } from '../state/harm.ts';
+import {
+  type HostGuests,
+  type KubernetesShutdown,
+  shutdownWithoutKubernetes,
+} from '../state/kubernetes-shutdown.ts';
+import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
-import { readForeignLock } from '../state/reboot-lock.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
-import { readKubernetesShutdown } from './kubernetes-shutdown.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
 import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
 
@@ -33,11 +35,7 @@ import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
  * maintenance window is closed or closes too soon.
  */
-export function whyPaused(
-  maintenance: StoredMaintenance,
-  now: number,
-  milliseconds = 0,
-): WaitReason | undefined {
+export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 0): WaitReason | undefined {
   const { suspend, windows } = specInForce(maintenance);
   const window = windowState(windows, now);
   if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
@@ -61,7 +59,7 @@ const DURATION_SAMPLE_SIZE = 3;
  * take as long as the slowest recently finished node. The estimate is capped at `timeouts.drain` plus
  * `timeouts.reboot`. Every window is at least that long, so one slow node cannot block the remaining nodes.
  */
-function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: MaintainedNode): number {
+function requiredWindowMs({ spec, status }: Maintenance, { state }: MaintainedNode): number {
   if (!rebootsNodes(spec.action)) return 0;
   const rebootMs = timeoutOf(spec, 'reboot');
   if (state !== 'Waiting') return rebootMs;
@@ -79,7 +77,7 @@ function requiredWindowMs({ spec, status }: StoredMaintenance, { state }: Mainta
 }
 
 /** The facts about a node, with its drain plan if one was made. */
-export interface NodeReading extends PreRebootFacts, Pick<DrainDecision, 'targets'> {
+export interface NodeReading extends PreRebootFacts, Pick<DrainDecision, 'evictPods'> {
   readonly drain?: LivePlan;
   /** The notes about network changes that the node's boot activates. */
   readonly networkNotes?: readonly string[];
@@ -102,7 +100,7 @@ export async function readPreRebootFacts(
     pause: isKeptEmpty
       ? undefined
       : (whyHarmed(context) ??
-        whyDefective(object, node.name) ??
+        whyDefective(object, context.host.terms, node.name) ??
         whyPaused(object, context.clock.now(), requiredWindowMs(object, node))),
     drainTimeoutMs: timeoutOf(spec, 'drain'),
     obstacle: undefined,
@@ -110,7 +108,7 @@ export async function readPreRebootFacts(
     isBackupRunning: false,
     guests: [],
     shutDown: [],
-    targets: [],
+    evictPods: undefined,
   } as const;
   if (!matchesAnyGlob(spec.nodes, node.name)) return { ...facts, isWanted: false };
   try {
@@ -171,7 +169,7 @@ export async function surveyNode(
     skipsVotes,
     hasNoQDevice: qdevice === 'None',
   });
-  const entries = [...(record.object.status?.migrations ?? []), ...peers.entries];
+  const entries = [...(record.object.status?.migrations ?? []), ...peers.migrations().entries];
   const scope = fitnessScope(action, state);
   return {
     impact,
@@ -184,7 +182,8 @@ export async function surveyNode(
     missingPrivileges: rebootsNodes(action)
       ? await proxmox.missingPowerPrivileges(signal, mayStartGuests(record.object.spec))
       : [],
-    othersNodes: heldNodes(peers.maintenances),
+    othersNodes: peers.heldNodes,
+    program: context.host.terms.program,
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),
@@ -194,8 +193,18 @@ export async function surveyNode(
   };
 }
 
+/** Says which of a node's guests Kubernetes lets go down. */
+export async function readShutdown(
+  { workloads, signal }: MaintenanceContext,
+  guests: HostGuests,
+): Promise<KubernetesShutdown> {
+  return workloads
+    ? await workloads.readShutdown(guests, signal)
+    : shutdownWithoutKubernetes(guests.bound.map(({ vmid }) => vmid));
+}
+
 async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, inventory: Inventory) {
-  const { proxmox, signal, record, kubernetesNodes } = context;
+  const { proxmox, signal, record, workloads } = context;
   const { spec } = record.object;
   const node = entry.name;
   const survey = await surveyNode(context, entry, inventory);
@@ -206,7 +215,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
     if (entry.state === 'Waiting' || guest.node !== node || guest.status !== 'running') return false;
     // Just after an operator restart, some guests' UUIDs may not have been read yet. Until they have, treat
     // every guest as a possible Kubernetes node.
-    const isSearching = kubernetesNodes.get(clusterKeyOf(record.object))?.isComplete === false;
+    const isSearching = workloads?.isSearching() ?? false;
     return (guest.kubernetesNode !== undefined || isSearching) && mayShutDown(guest, spec, impact.haOnReboot);
   };
   const announced = (record.status.preview?.guests ?? [])
@@ -221,7 +230,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
         const unbound = cluster.guests.filter(
           (guest) => mayBeDrained(guest) && !bound.some(({ vmid }) => vmid === guest.vmid),
         );
-        return readKubernetesShutdown(context, { host: node, cluster, bound, unbound });
+        return readShutdown(context, { host: node, cluster, bound, unbound });
       },
     },
   );

@@ -9,17 +9,17 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { whyHarmed } from '../state/harm.ts';
+import type { Maintenance } from '../state/maintenance.ts';
+import { type MaintenanceContext, timeoutOf, WAITING_POLL_MS } from '../state/maintenance-context.ts';
+import { inState } from '../state/node-entries.ts';
+import { advance, report } from '../status/report.ts';
 import {
   assessDisplacedGuests,
   returningGuests,
   withDisplacedGuests,
   withPlannedGuests,
-} from '../state/displaced-guests.ts';
-import { whyHarmed } from '../state/harm.ts';
-import { type MaintenanceContext, timeoutOf, WAITING_POLL_MS } from '../state/maintenance-context.ts';
-import { inState } from '../state/node-entries.ts';
-import { advance, report } from '../status/report.ts';
+} from './displaced-guests.ts';
 import { planFor, policySpecOf, settingsFor, startMigrations } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
@@ -29,7 +29,7 @@ const MAX_AWAY_MS = 2 * 86_400_000;
 
 /** Notes which of the guests that are about to leave are displaced, and which return after the reboot. */
 export function withLeavingGuests(
-  { spec, status: stored = {} }: StoredMaintenance,
+  { spec, status: stored = {} }: Maintenance,
   { name, state, since }: MaintainedNode,
   { guests, drain }: Pick<NodeReading, 'guests' | 'drain'>,
   now: number,

@@ -17,11 +17,11 @@ import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-in
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { decideDrain } from '../drain/decide-drain.ts';
+import { movesOf, returningGuests, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings } from '../drain/inherited-settings.ts';
-import type { KubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
-import { movesOf, returningGuests, withPlannedGuests } from '../state/displaced-guests.ts';
+import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';

@@ -7,9 +7,8 @@ import { commandPlanning, type Planning } from '../../migrations/plan/plan-migra
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
-import { readKubernetesShutdown } from '../drain/kubernetes-shutdown.ts';
 import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
-import { surveyNode, whyPaused } from '../drain/node-facts.ts';
+import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
 import { whyHarmed } from '../state/harm.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
@@ -77,7 +76,9 @@ async function previewOrFailure(
     );
     return summarizePreview(
       turns,
-      [whyHarmed(context), why, whyDefective(context.record.object)].filter((each) => each !== undefined),
+      [whyHarmed(context), why, whyDefective(context.record.object, context.host.terms)].filter(
+        (each) => each !== undefined,
+      ),
     );
   } catch (error) {
     if (context.signal.aborted || !isOperatorError(error)) throw error;
@@ -107,14 +108,14 @@ async function readTurns(
       planning: previewPlanning(context),
       checkShutdown(host, vmids) {
         const bound = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
-        return readKubernetesShutdown(context, { host, cluster, bound, unbound: [] });
+        return readShutdown(context, { host, cluster, bound, unbound: [] });
       },
     },
   );
 }
 
 /** Returns a way to plan that reads each guest at most once. */
-function previewPlanning({ proxmox, planner, clock, record, signal }: MaintenanceContext): Planning {
+function previewPlanning({ proxmox, planner, clock, host, signal }: MaintenanceContext): Planning {
   const cached = proxmox.cachedExaminations();
   const known = new Map<number, Promise<GuestExamination>>();
   const source: Planning['proxmox'] = {
@@ -129,5 +130,5 @@ function previewPlanning({ proxmox, planner, clock, record, signal }: Maintenanc
     refreshExaminations: () => undefined,
     readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
   };
-  return commandPlanning({ proxmox: source, clock, signal }, planner, record.object.metadata.namespace);
+  return commandPlanning({ proxmox: source, clock, signal }, planner, host.tenant);
 }

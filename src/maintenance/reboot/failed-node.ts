@@ -1,4 +1,5 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { requestAnnotation } from '../../api/request-annotation.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
@@ -6,9 +7,8 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { requestAnnotation } from '../../resources/request-annotation.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
-import { withoutCordons } from '../drain/release-hold.ts';
+import { withoutCordons } from '../hold/hold-parts.ts';
 import { bootedOldKernel } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';

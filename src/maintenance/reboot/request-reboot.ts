@@ -6,15 +6,15 @@ import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { sendOnce } from '../../migrations/send-once.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { drainKubernetesNodes } from '../drain/kubernetes-drain.ts';
 import { readPreRebootFacts } from '../drain/node-facts.ts';
+import { acquireHold } from '../hold/hold-parts.ts';
+import { holdLock, WITHOUT_LOCK } from '../hold/reboot-lock.ts';
 import { whyNotProven } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
 import { withoutDefect, withoutWatch } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-import { holdLock, WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { storeRefusal } from '../status/report.ts';
 import { readBaseline } from './baseline.ts';
 import { nextSlot } from './reboot-slot.ts';
@@ -259,7 +259,7 @@ async function preflight(
   if (!facts.shutDown.every((vmid) => shutDown.includes(vmid))) return changed;
   if (facts.networkNotes?.some((note) => !request.networkNotes.includes(note))) return changed;
   const unproven = await whyNotProven(context, node.name, inventory);
-  return unproven ?? (await drainKubernetesNodes(context, facts.targets))?.why;
+  return unproven ?? (await acquireHold(context, facts))?.why;
 }
 
 /** Describes a reboot, including the guests that it shuts down and those that HA evacuates first. */

@@ -6,6 +6,7 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { FitnessQuestion, NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
+import type { MaintenanceTerms } from './maintenance.ts';
 
 /** An obstacle that lies in the node itself. It has the shape of a `WaitReason`. */
 interface Unfitness {
@@ -28,6 +29,7 @@ export function assessFitness(
   node: string,
   fitness: NodeFitness,
   { action, storagesThatMayBeOff = [] }: NodeMaintenanceSpec,
+  program: MaintenanceTerms['program'],
 ): { readonly obstacles: readonly Unfitness[]; readonly notes: readonly string[] } {
   const [needed, accepted] = partition(
     fitness.servedStorages.filter(({ guests }) => guests.length > 0),
@@ -39,7 +41,7 @@ export function assessFitness(
   const obstacles: readonly (Unfitness | undefined)[] = [
     ...needed.map((storage) => ({
       reason: 'ServesStorage' as const,
-      message: `${describe(storage)} Stop these guests or move their disks, or name ${storage.name} in spec.storagesThatMayBeOff (\`kubectl cslb reboot --storage-may-be-off ${storage.name}\`).`,
+      message: `${describe(storage)} Stop these guests or move their disks, or name ${storage.name} in spec.storagesThatMayBeOff (\`${program} reboot --storage-may-be-off ${storage.name}\`).`,
       stalled: true,
     })),
     whyStranded(

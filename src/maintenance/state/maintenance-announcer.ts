@@ -1,24 +1,17 @@
 import type { ErrorOutcome } from '../../api/error-outcomes.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { pluginCommand } from '../../resources/suspension-status.ts';
+import { createPolicyAnnouncer, type PolicyEvent } from '../../policy/policy-announcer.ts';
 import type { WaitReason } from './obstacles.ts';
 
 export type MaintenanceAnnouncer = ReturnType<typeof createMaintenanceAnnouncer>;
 
 /** Reports a maintenance's progress as Events and log lines. */
-export function createMaintenanceAnnouncer(
-  maintenance: StoredMaintenance,
-  events: EventRecorder,
-  logger: Logger,
-) {
+export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void, logger: Logger) {
   const record = (type: 'Normal' | 'Warning', reason: string, message: string) =>
-    events.record(maintenance, { type, reason, action: 'Maintain', message });
+    onEvent({ type, reason, action: 'Maintain', message });
   return {
-    ...createPolicyAnnouncer((event) => events.record(maintenance, event), logger),
+    ...createPolicyAnnouncer(onEvent, logger),
     /** Reports that a node has reached a state. */
     reached(node: string, state: MaintainedNode['state'], message: string) {
       record(state === 'Failed' ? 'Warning' : 'Normal', `Node${state}`, message);
@@ -29,10 +22,11 @@ export function createMaintenanceAnnouncer(
       record(stalled ? 'Warning' : 'Normal', reason, message);
       logger[stalled ? 'warn' : 'info']({ reason, detail: message }, 'Maintenance is waiting');
     },
-    /** @param isAgain Whether someone has uncordoned the Kubernetes node during its drain. */
-    cordoned(node: string, isAgain: boolean) {
+    /** @param howToStop The command that stops the drain, if someone has uncordoned the node during it. */
+    cordoned(node: string, howToStop: string | undefined) {
+      const isAgain = howToStop !== undefined;
       const message = isAgain
-        ? `The Kubernetes node ${node} was uncordoned during its drain, and is cordoned again. To stop the drain: \`${pluginCommand('suspend', maintenance)}\`.`
+        ? `The Kubernetes node ${node} was uncordoned during its drain, and is cordoned again. To stop the drain: \`${howToStop}\`.`
         : `The Kubernetes node ${node} is cordoned.`;
       record(isAgain ? 'Warning' : 'Normal', 'NodeCordoned', message);
       logger.info({ node, detail: message }, 'Cordoned Kubernetes node');

@@ -1,58 +1,106 @@
+import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import type { EventRecorder } from '../../kubernetes/events/event-recorder.ts';
-import type { NodeAccess } from '../../kubernetes-nodes/access/node-access.ts';
-import type { KnownNodes } from '../../kubernetes-nodes/discovery/find-nodes.ts';
-import type { Logger } from '../../lib/logger.ts';
-import type { Leadership, MigrationContext } from '../../migrations/migration-context.ts';
-import type { ClusterLocks } from '../../physical-cluster/cluster-locks.ts';
-import type { ClusterSource, FoundCluster } from '../../physical-cluster/find-cluster.ts';
-import type { GuestWatches } from '../../physical-cluster/guest-watches.ts';
-import type { ObjectMemories } from '../../physical-cluster/object-memory.ts';
-import type { Peers } from '../../physical-cluster/peers.ts';
+import type { StatusStore, StatusUpdate } from '../../api/status-store.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { OperatorError } from '../../lib/errors.ts';
+import type { MigrationContext, OtherMigrations } from '../../migrations/migration-context.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import { specDuration } from '../../policy/settings.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import type { RecordServices, StatusRecord } from '../../resources/status-record.ts';
-import type { CheckpointStore } from './checkpoint-store.ts';
+import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
+import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import type { HostGuests, KubernetesShutdown } from './kubernetes-shutdown.ts';
+import type { HeldNode, Maintenance, MaintenanceTerms } from './maintenance.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
-import type { MaintenanceMemories, MaintenanceMemory } from './maintenance-memory.ts';
+import type { MaintenanceMemory } from './maintenance-memory.ts';
+import type { WaitReason } from './obstacles.ts';
 
-/** What a maintenance needs from the operator's process. */
-export interface MaintenanceServices extends RecordServices {
-  readonly events: EventRecorder;
-  readonly clusters: ClusterSource;
-  readonly memories: ObjectMemories;
-  readonly clusterLocks: ClusterLocks;
-  readonly guestWatches: GuestWatches;
-  readonly kubernetesNodes: KnownNodes;
-  readonly leadership: Leadership;
-  readonly planner: Planner;
-  readonly maintenanceMemories: MaintenanceMemories;
-  readonly checkpoints: CheckpointStore;
-  /**
-   * Whether the operator's RBAC permissions are namespace-scoped. Such an operator sets no finalizers:
-   * deleting the namespace also deletes its permissions, so it could not remove a finalizer afterwards.
-   */
-  readonly isNamespaced: boolean;
-  readonly nodeAccess: NodeAccess;
+export interface MaintenanceRecord extends StatusStore<NodeMaintenanceStatus> {
+  /** The maintenance as it was last read or written. */
+  readonly object: Maintenance;
+  /** Like `store`, but also updates conditions for the current generation. */
+  storeConditions(
+    conditions: readonly ConditionUpdate[],
+    change?: StatusUpdate<NodeMaintenanceStatus>,
+  ): Promise<void>;
 }
 
-/** The part of the reconcile context that is available without a connection to Proxmox. */
-export interface BaseMaintenanceContext extends MaintenanceServices {
-  readonly record: StatusRecord<StoredMaintenance, NodeMaintenanceStatus>;
+/** What runs a maintenance: the operator, or a command. */
+export interface MaintenanceHost {
+  /** The maintenance's name in the reboot lock, such as `namespace/name`. */
+  readonly key: string;
+  /** The namespace whose turn in the planner the maintenance uses, if any. */
+  readonly tenant?: string;
+  readonly terms: MaintenanceTerms;
+  /** Returns the ID of the connection to the cluster. A successor with the same ID and key inherits the lock. */
+  connectionId(): string | undefined;
+  /** Called before anything is acquired, and after everything is released. The record must last in between. */
+  setHolding(isHolding: boolean): Promise<void>;
+  /** Undoes `OtherOwners.acquireCluster`. */
+  releaseCluster(): void;
+  /** Absent if the host has no access to Kubernetes. */
+  readonly cordons?: Cordons;
+}
+
+/** The cordons of the Kubernetes nodes that a reboot shuts down. */
+export interface Cordons {
+  /**
+   * Removes all cordons of the maintenance. Returns a reason to wait if some remain.
+   *
+   * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
+   */
+  release(isHostOff: boolean, signal: AbortSignal): Promise<WaitReason | undefined>;
+  /** Returns the commands that release the nodes that are known to be held. Sends no request. */
+  howToRelease(): readonly string[];
+}
+
+/** The part of the context that is available without a connection to Proxmox. */
+export interface BaseMaintenanceContext
+  extends Pick<MigrationContext, 'clock' | 'logger' | 'leadership' | 'signal' | 'graceSignal'> {
+  readonly record: MaintenanceRecord;
   readonly memory: MaintenanceMemory;
   readonly announce: MaintenanceAnnouncer;
-  readonly logger: Logger;
-  /** Aborted when the operator stops or the reconcile times out. */
-  readonly signal: AbortSignal;
+  readonly host: MaintenanceHost;
+  readonly planner: Planner;
+  /** Returns a random number in [0, 1). */
+  readonly random: () => number;
+}
+
+/** The policies and the other maintenances on the same physical cluster. */
+export interface OtherOwners {
+  /** The specs from which the maintenance inherits its settings, the oldest first. */
+  readonly policies: readonly BalancePolicySpec[];
+  readonly heldNodes: readonly HeldNode[];
+  migrations(): OtherMigrations;
+  /** Reserves the cluster. Returns the owner that still migrates guests, if any. */
+  acquireCluster(): string | undefined;
+}
+
+/** What Kubernetes runs on the cluster's guests. */
+export interface Workloads {
+  /** Returns the cluster with its Kubernetes nodes marked. */
+  identify(cluster: Cluster): Cluster;
+  /** Whether some guests have not been matched with Kubernetes nodes yet. */
+  isSearching(): boolean;
+  readShutdown(guests: HostGuests, signal: AbortSignal): Promise<KubernetesShutdown>;
+  /** Whether a Kubernetes node has been cordoned for longer than `timeouts.drain`. */
+  isDrainLate(): boolean;
+}
+
+/** What a host knows about the maintenance's physical cluster. */
+export interface MaintainedCluster extends ClusterIdentity {
+  readonly proxmox: ProxmoxCluster;
+  /** If set, in-flight migrations can be tracked, but nothing new may start. */
+  readonly notReady: OperatorError | undefined;
+  readonly peers: OtherOwners;
+  /** Absent if the host has no access to Kubernetes. Guests then shut down without an eviction. */
+  readonly workloads?: Workloads;
 }
 
 /** The context that the steps of one reconcile share. */
-export interface MaintenanceContext extends BaseMaintenanceContext, FoundCluster {
+export interface MaintenanceContext extends BaseMaintenanceContext, MaintainedCluster {
   /** Aborted when this reconcile ends, to signal that the data read from Proxmox is no longer needed. */
   readonly ended: AbortSignal;
-  /** Policies and other maintenances on the same physical cluster. */
-  readonly peers: Peers;
   /** The context for the migrations that drain nodes and return guests. */
   readonly migrations: MigrationContext;
 }

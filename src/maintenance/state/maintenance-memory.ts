@@ -1,15 +1,8 @@
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { getOrCreate } from '../../lib/collections.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
 import type { LeavingGuest } from './next-step.ts';
-import { isRebootUnfinished } from './node-entries.ts';
 
 /** A maintenance's in-memory state between reconciles. It is lost when the operator restarts. */
 export interface MaintenanceMemory {
-  /** The NodeMaintenance as last stored. It is used to restore the status if a user removes the status. */
-  last: StoredMaintenance | undefined;
   /** Whether the Proxmox credentials may take the cluster-wide reboot lock. Undefined until checked. */
   mayLock?: boolean;
   /**
@@ -27,14 +20,6 @@ export interface MaintenanceMemory {
   specChangedAt?: number | undefined;
   /** When releasing the lock or a cordon first failed. */
   releasingSince?: number | undefined;
-  /** When the current series of failed reconciles started. */
-  failingSince?: number | undefined;
-  /** When the API server started to reject reads of the maintenance. */
-  forbiddenSince?: number | undefined;
-  /** When the cleanup of the deleted maintenance got stuck. */
-  stalledSince?: number | undefined;
-  /** Whether that cleanup no longer uses the connection to the cluster. */
-  hasGivenUp?: boolean;
   /** What the maintenance waits for, if anything. */
   wait?: {
     readonly reason: string | undefined;
@@ -58,41 +43,6 @@ export interface MaintenanceMemory {
   readonly kernels: Map<string, { readonly kernels: NodeKernels; readonly readAt: number }>;
 }
 
-export type MaintenanceMemories = ReturnType<typeof createMaintenanceMemories>;
-
-export function createMaintenanceMemories() {
-  const memories = new Map<string, MaintenanceMemory>();
-  return {
-    /**
-     * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
-     * its predecessor's reboot.
-     */
-    of: (key: string) =>
-      getOrCreate(memories, key, () => ({ last: undefined, departures: [], kernels: new Map() })),
-    forget: (key: string) => memories.delete(key),
-    /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
-    list: (): readonly StoredMaintenance[] => [...memories.values()].flatMap(({ last }) => last ?? []),
-
-    /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
-    needCluster(key: string, now: number): boolean {
-      return [...memories.values()].some(
-        ({ last, hasGivenUp }) =>
-          last &&
-          !hasGivenUp &&
-          clusterKeyOf(last) === key &&
-          (last.status?.hold || isRebootUnfinished(last.status ?? {}, now)),
-      );
-    },
-
-    /**
-     * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
-     * may not show that write yet.
-     */
-    known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[] {
-      return listed.map((maintenance) => {
-        const status = memories.get(objectKey(maintenance))?.last?.status;
-        return status ? { ...maintenance, status } : maintenance;
-      });
-    },
-  };
+export function createMaintenanceMemory(): MaintenanceMemory {
+  return { departures: [], kernels: new Map() };
 }

@@ -2,10 +2,9 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/no
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { Maintenance, MaintenanceTerms } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
-import { retryCommand } from './retry-command.ts';
 
 /** Decides what a rebooted node's defect means for the maintenance. `reboot/watch-nodes.ts` finds the defects. */
 
@@ -37,7 +36,8 @@ export function describeKernels({ name, kernelBefore, kernelAfter }: MaintainedN
  * @param next The node that would start. Its own defect does not count, because its reboot may bring the fix.
  */
 export function whyDefective(
-  { spec, metadata, status }: Pick<StoredMaintenance, 'spec' | 'metadata' | 'status'>,
+  { spec, status }: Pick<Maintenance, 'spec' | 'status'>,
+  { retryCommand }: MaintenanceTerms,
   next?: string,
 ): WaitReason | undefined {
   const [first, ...others] = (status?.nodes ?? [])
@@ -50,7 +50,7 @@ export function whyDefective(
     describeKernels(node),
     others.length > 0 &&
       `Other nodes have defects too: ${abbreviateList(others.map((each) => each.node.name))}.`,
-    `Repair ${node.name}, and then run \`${retryCommand(metadata)}\`.`,
+    `Repair ${node.name}, and then run \`${retryCommand}\`.`,
     'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
   ]).join(' ');
   return { reason: 'NodeDegraded', message, stalled: true };

@@ -16,10 +16,10 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { haResetCommands } from '../../migrations/record/harm-messages.ts';
-import type { HeldNode } from '../../physical-cluster/held-nodes.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
+import type { HeldNode, MaintenanceTerms } from './maintenance.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -53,6 +53,8 @@ export interface NodeSurvey {
   readonly seesAllGuests: boolean;
   /** Stopped guests that the reboot would start. */
   readonly wouldStart: readonly Guest[];
+  /** The program that messages recommend. */
+  readonly program: MaintenanceTerms['program'];
 }
 
 /** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
@@ -76,7 +78,7 @@ export function assessObstacles(facts: RebootPreconditions) {
     { ...impact, kubernetes },
   );
   const [quorum, services] = partition(outageObstacles(outage), ({ reason }) => reason === 'QuorumAtRisk');
-  const fitness = assessFitness(node, facts.fitness, spec);
+  const fitness = assessFitness(node, facts.fitness, spec, facts.program);
   const obstacles = [
     obstacle('Forbidden', missingPrivileges(facts)),
     obstacle('ClusterHeld', otherMaintenance(facts)),
@@ -128,9 +130,9 @@ function outageObstacles({ objections }: OutageAssessment): readonly WaitReason[
   });
 }
 
-function missingPrivileges({ missingPrivileges, seesAllGuests }: RebootPreconditions) {
+function missingPrivileges({ missingPrivileges, seesAllGuests, program }: RebootPreconditions) {
   const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
-  const message = `The credentials lack ${missing.join(', ')}: run \`kubectl cslb init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`;
+  const message = `The credentials lack ${missing.join(', ')}: run \`${program} init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`;
   return missing.length > 0 && { message, stalled: true };
 }
 

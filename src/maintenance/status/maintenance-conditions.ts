@@ -7,12 +7,11 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { startCommand } from '../state/foreign-lock.ts';
+import { startCommand } from '../hold/foreign-lock.ts';
+import type { Maintenance, MaintenanceTerms } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-import { retryCommand } from '../state/retry-command.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
@@ -24,7 +23,7 @@ export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow'
  * @param warning A message to append to `Ready` and `Stalled`, whatever their reason.
  */
 export function summarizeStatus(
-  { spec, metadata }: StoredMaintenance,
+  { spec, terms }: Pick<Maintenance, 'spec'> & { readonly terms: MaintenanceTerms },
   status: NodeMaintenanceStatus,
   why: WaitReason | undefined,
   warning: string | undefined,
@@ -36,8 +35,8 @@ export function summarizeStatus(
   const nodes = listed.filter(({ name, state }) => state !== 'Done' || matchesAnyGlob(spec.nodes, name));
   const stalled =
     (why?.reason === 'GuestHarmed' ? why : undefined) ??
-    whyFailed(metadata, status, why) ??
-    whyDefective({ spec, metadata, status }) ??
+    whyFailed(terms, status, why) ??
+    whyDefective({ spec, status }, terms) ??
     (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
   const done = nodes.filter(({ state }) => state === finalState).length;
@@ -67,13 +66,13 @@ export function summarizeStatus(
 }
 
 function whyFailed(
-  metadata: StoredMaintenance['metadata'],
+  { retryCommand }: MaintenanceTerms,
   status: NodeMaintenanceStatus,
   why: WaitReason | undefined,
 ): WaitReason | undefined {
   const failed = nodeIn(status, 'Failed');
   if (!failed) return undefined;
-  const retry = `No other node starts until it has recovered. To retry now: \`${retryCommand(metadata)}\`.`;
+  const retry = `No other node starts until it has recovered. To retry now: \`${retryCommand}\`.`;
   const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
   const sentences = [
     asSentence(failed.message ?? failed.name),

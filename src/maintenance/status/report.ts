@@ -2,11 +2,10 @@ import { findCondition, withConditions } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isRebooting } from '../../api/node-states.ts';
+import { handledRequest } from '../../api/request-annotation.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
-import { peerKey } from '../../physical-cluster/peers.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { handledRequest } from '../../resources/request-annotation.ts';
+import { WITHOUT_LOCK } from '../hold/reboot-lock.ts';
 import { whyHarmed, whyNotFinished } from '../state/harm.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
@@ -15,7 +14,6 @@ import {
 } from '../state/maintenance-context.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
-import { WITHOUT_LOCK } from '../state/reboot-lock.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
 
@@ -39,20 +37,20 @@ export async function report(
   context: MaintenanceContext,
   { node, why: wait, entry, change = (status) => status, event, requeueMs }: Outcome,
 ): Promise<number> {
-  const { record, clock, clusterLocks, announce } = context;
+  const { record, clock, host, announce } = context;
   const { spec, metadata } = record.object;
   const changed = (stored: NodeMaintenanceStatus) => {
     const { node: _, ...rest } = change(entry ? withNode(stored, entry) : stored);
     return { ...rest, ...(node === undefined ? {} : { node }) };
   };
   const stopped = whyHarmed(context) ?? wait;
-  const unfinished = completes(record.object, changed(record.status), stopped)
+  const unfinished = completes(context, changed(record.status), stopped)
     ? await whyNotFinished(context)
     : undefined;
   const why = escalate(context, unfinished ?? stopped);
   const warning = context.memory.mayLock === false && rebootsNodes(spec.action) ? WITHOUT_LOCK : undefined;
   const { generation = 0 } = metadata;
-  if (node === undefined) clusterLocks.release(peerKey(record.object));
+  if (node === undefined) host.releaseCluster();
   const messages = () =>
     (['Ready', 'Stalled'] as const)
       .map((type) => findCondition(record.status.conditions, type)?.message)
@@ -60,7 +58,12 @@ export async function report(
   const before = messages();
   await record.store((stored) => {
     const status = changed(stored);
-    const { progress, conditions: updates } = summarizeStatus(record.object, status, why, warning);
+    const { progress, conditions: updates } = summarizeStatus(
+      { spec: record.object.spec, terms: host.terms },
+      status,
+      why,
+      warning,
+    );
     const conditions = withConditions(status.conditions, updates, generation, clock.now());
     return { ...status, ...handledRequest(metadata), observedGeneration: generation, progress, conditions };
   });
@@ -71,12 +74,12 @@ export async function report(
 
 /** Whether the maintenance would become complete with this status. One that is complete already stays so. */
 function completes(
-  maintenance: StoredMaintenance,
+  { record, host: { terms } }: MaintenanceContext,
   status: NodeMaintenanceStatus,
   why: WaitReason | undefined,
 ): boolean {
   if (findCondition(status.conditions, 'Complete')?.status === 'True') return false;
-  const { conditions } = summarizeStatus(maintenance, status, why, undefined);
+  const { conditions } = summarizeStatus({ spec: record.object.spec, terms }, status, why, undefined);
   return conditions.some(({ type, status }) => type === 'Complete' && status === 'True');
 }
 

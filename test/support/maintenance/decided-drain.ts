@@ -8,7 +8,7 @@ import {
   type PolicySpec,
   withOwnSettings,
 } from '../../../src/maintenance/drain/inherited-settings.ts';
-import { NO_SHUTDOWN } from '../../../src/maintenance/drain/kubernetes-shutdown.ts';
+import { NO_SHUTDOWN } from '../../../src/maintenance/state/kubernetes-shutdown.ts';
 import type { NodeSurvey } from '../../../src/maintenance/state/obstacles.ts';
 import { FIT_NODE } from '../../../src/proxmox/nodes/node-fitness.ts';
 import type { HaOnReboot } from '../../../src/proxmox/nodes/shutdown-impact.ts';
@@ -47,6 +47,7 @@ export async function decidedDrain(
     lock: undefined,
     foreignMigrations: [],
     missingPrivileges: [],
+    program: 'kubectl cslb',
     seesAllGuests: true,
     wouldStart: [],
   };

@@ -5,7 +5,7 @@ import {
   type Services,
 } from '../../../src/controllers/shared/services.ts';
 import type { ObjectEvent } from '../../../src/kubernetes/events/event-object.ts';
-import { createCheckpointStore } from '../../../src/maintenance/state/checkpoint-store.ts';
+import { createCheckpointStore } from '../../../src/kubernetes-maintenance/checkpoint-store.ts';
 import type { FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { cacheOf } from '../kubernetes/instant-cache.ts';
 import { cachingPlanner } from './remembering-planner.ts';

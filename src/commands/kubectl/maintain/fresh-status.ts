@@ -1,8 +1,8 @@
 import { findCondition } from '../../../api/condition-updates.ts';
+import { requestAnnotation } from '../../../api/request-annotation.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { requestAnnotation } from '../../../resources/request-annotation.ts';
 import { annotate } from '../shared/objects.ts';
 import { readOperatorLease } from '../shared/operator-lease.ts';
 import { readMaintenance } from './follow-maintenance.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
 import { MAINTENANCE_LIMITS } from '../../../../src/api/generated/status-limits.ts';
-import { assessDisplacedGuests } from '../../../../src/maintenance/state/displaced-guests.ts';
+import { assessDisplacedGuests } from '../../../../src/maintenance/drain/displaced-guests.ts';
 import { cluster, guest, node } from '../../../support/balancing/cluster-model.ts';
 import { isComplete } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { checkpointOf } from '../../../../src/maintenance/state/checkpoint.ts';
-import { createCheckpointStore } from '../../../../src/maintenance/state/checkpoint-store.ts';
+import { checkpointOf } from '../../../../src/kubernetes-maintenance/checkpoint.ts';
+import { createCheckpointStore } from '../../../../src/kubernetes-maintenance/checkpoint-store.ts';
 import { createOperatorMetrics } from '../../../../src/metrics/operator-metrics.ts';
 import { createRecordingLogger } from '../../../support/commands/recording-logger.ts';
 import { apiError } from '../../../support/kubernetes/fake-api-client.ts';

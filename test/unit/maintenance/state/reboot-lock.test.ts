@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { unlockCommands } from '../../../../src/maintenance/state/foreign-lock.ts';
+import { unlockCommands } from '../../../../src/maintenance/hold/foreign-lock.ts';
 import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
 import { addTenant } from '../../../support/maintenance/recovery-world.ts';
 import {

@@ -4,7 +4,7 @@ import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
-import type { WaitReason } from './obstacles.ts';
+import type { WaitReason } from '../state/obstacles.ts';
 
 /**
  * Evaluates a reboot lock that another maintenance holds, and formats the commands to clean up an abandoned

@@ -1,48 +1,25 @@
-import { findCondition } from '../../api/condition-updates.ts';
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { REBOOT } from '../../api/resource.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
-import type { NodeAccess, NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
-import { type DrainWait, waitAfter } from '../../kubernetes-nodes/drain/drain-node.ts';
+import { findCondition } from '../api/condition-updates.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import { RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
+import type { NodeAccess, NodeSource } from '../kubernetes-nodes/access/node-access.ts';
+import { type DrainWait, waitAfter } from '../kubernetes-nodes/drain/drain-node.ts';
 import {
   describeWithin,
   heldBy,
   nodeCommands,
   releaseAdvice,
   releaseNode,
-} from '../../kubernetes-nodes/drain/release-nodes.ts';
-import {
-  DRAIN_MARK,
-  isObjectName,
-  type KubernetesNode,
-} from '../../kubernetes-nodes/model/kubernetes-node.ts';
-import { SKIP_REMEDIATION, skipRemediationFor } from '../../kubernetes-nodes/model/machine.ts';
-import { sumBy, unique } from '../../lib/collections.ts';
-import { isOperatorError } from '../../lib/errors.ts';
-import { present } from '../../lib/text/listing.ts';
-import { asSentence } from '../../lib/text/sentence.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { REBOOT_POOL } from '../../proxmox/nodes/reboot-lock.ts';
-import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
-import { isAllowedOffline } from '../state/candidates.ts';
-import { unlockCommands } from '../state/foreign-lock.ts';
-import type { BaseMaintenanceContext } from '../state/maintenance-context.ts';
-import type { WaitReason } from '../state/obstacles.ts';
-import { ownLockId } from '../state/reboot-lock.ts';
-import { retryCommand } from '../state/retry-command.ts';
-import { stalledFirst, toWaitReason } from './kubernetes-shutdown.ts';
-import { allowsShutdown } from './shutdown-consent.ts';
-
-/**
- * Releases what a maintenance holds while it works on a node: the Proxmox cluster's reboot lock, and the
- * cordons of Kubernetes nodes.
- */
-
-/** How long a release may keep failing before it sets `Stalled`. */
-const RELEASE_TIMEOUT_MS = 10 * 60_000;
+} from '../kubernetes-nodes/drain/release-nodes.ts';
+import { DRAIN_MARK, isObjectName, type KubernetesNode } from '../kubernetes-nodes/model/kubernetes-node.ts';
+import { SKIP_REMEDIATION, skipRemediationFor } from '../kubernetes-nodes/model/machine.ts';
+import { sumBy, unique } from '../lib/collections.ts';
+import { present } from '../lib/text/listing.ts';
+import { allowsShutdown } from '../maintenance/drain/shutdown-consent.ts';
+import type { WaitReason } from '../maintenance/state/obstacles.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
+import { stalledFirst, toWaitReason } from './drain-waits.ts';
+import { retryCommand } from './retry-command.ts';
 
 /**
  * The maximum length of the message about nodes that are not released. The rest of a condition's message is
@@ -52,76 +29,6 @@ const MAX_RELEASE_MESSAGE_LENGTH = 560;
 
 const UNKNOWN_CORDONS = `Nodes with the annotation ${DRAIN_MARK} may still be cordoned: check with \`kubectl get nodes\`, and see docs/guides/kubernetes-nodes.md.`;
 
-export interface ReleaseFailure extends WaitReason {
-  /** Whether all cordons are released, and only the lock is left. */
-  readonly isLockOnly: boolean;
-}
-
-/**
- * Releases the cordons and the reboot lock, then removes `status.hold` and the finalizer. If something cannot
- * be released, returns the reason and the commands for a manual release.
- *
- * @param proxmox Undefined if there is no connection to the cluster.
- * @param inventory Used to find a lock that the status does not record.
- */
-export async function releaseHold(
-  context: BaseMaintenanceContext,
-  proxmox: ProxmoxCluster | undefined,
-  inventory?: Inventory,
-): Promise<ReleaseFailure | undefined> {
-  const { record } = context;
-  const { hold } = record.status;
-  const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
-  const cordons = await releaseCordons(context, isHostOff);
-  if (!cordons && hold?.cordoned) await record.store(withoutCordons);
-  const failures = [cordons, await releaseLock(context, proxmox, inventory)].filter(
-    (why) => why !== undefined,
-  );
-  const [first] = failures;
-  if (first) {
-    const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
-    const message = failures.map((why) => why.message).join(' ');
-    return { reason: first.reason, message, stalled, isLockOnly: !cordons };
-  }
-  context.memory.releasingSince = undefined;
-  await record.store(({ hold: _, ...status }) => status);
-  if (record.object.metadata.deletionTimestamp === undefined) await record.setFinalizer(REBOOT, false);
-  return undefined;
-}
-
-/** Whether the release has kept failing for too long. The first call starts the timeout. */
-export function isReleaseOverdue({ memory, clock }: BaseMaintenanceContext): boolean {
-  memory.releasingSince ??= clock.monotonic();
-  return clock.monotonic() - memory.releasingSince >= RELEASE_TIMEOUT_MS;
-}
-
-/** Removes the lock if this maintenance holds it. Returns the reason if that fails. */
-async function releaseLock(
-  context: BaseMaintenanceContext,
-  proxmox: ProxmoxCluster | undefined,
-  inventory?: Inventory,
-): Promise<WaitReason | undefined> {
-  const { record, signal } = context;
-  if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
-  const failed = (cause: string): WaitReason => ({
-    reason: 'ClusterHeld',
-    message: `${howToUnlock(inventory)} ${asSentence(cause)}`,
-  });
-  if (!proxmox) return failed('The operator has no connection to the cluster');
-  try {
-    const id = ownLockId(context, (await proxmox.readRebootLock(signal)) ?? '');
-    if (id === undefined || (await proxmox.releaseRebootLock(id, signal))) return undefined;
-    return failed('Proxmox did not let the operator delete it');
-  } catch (error) {
-    if (!isOperatorError(error)) throw error;
-    return failed(error.message);
-  }
-}
-
-function howToUnlock(inventory?: Inventory): string {
-  return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
-}
-
 /**
  * Removes every cordon and annotation that the maintenance has set, even if its PveCluster is deleted.
  * Returns a reason to wait if some of them remain. Sends no request if the maintenance cannot have changed
@@ -129,9 +36,11 @@ function howToUnlock(inventory?: Inventory): string {
  *
  * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
  */
-async function releaseCordons(
-  { nodeAccess, record: { object: maintenance }, signal }: BaseMaintenanceContext,
-  isHostOff = false,
+export async function releaseCordons(
+  nodeAccess: NodeAccess,
+  maintenance: StoredMaintenance,
+  isHostOff: boolean,
+  signal: AbortSignal,
 ): Promise<WaitReason | undefined> {
   // Do not wait for Ready if the host is off or the maintenance is being deleted. A node that never becomes
   // Ready would otherwise block the remaining hosts or the deletion.
@@ -147,15 +56,15 @@ async function releaseCordons(
   return why && { ...why, reason: 'NodeUnavailable' };
 }
 
-/** Returns the commands that release the lock, and the nodes that are known to be held. Sends no request. */
-export function howToRelease(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly string[] {
+/** Returns the commands that release the nodes that are known to be held. Sends no request. */
+export function howToUncordon(nodeAccess: NodeAccess, maintenance: StoredMaintenance): readonly string[] {
   const sources = sourcesFor(nodeAccess, maintenance);
   const reachable = sources.flatMap((source) => {
     const held = heldBy(source, objectKey(maintenance));
     return held.length > 0 ? releaseAdvice(source, held) : [];
   });
   const unreachable = unreachableCordons(maintenance, sources).map(({ message }) => message);
-  return [howToUnlock(), ...unreachable, ...reachable];
+  return [...unreachable, ...reachable];
 }
 
 /** Why a Node or Machine is not released. */
@@ -229,12 +138,6 @@ export function mayHold(source: NodeSource, maintenance: StoredMaintenance): boo
     (status?.nodes ?? []).some(({ state, drainTime }) => state !== 'Waiting' || drainTime);
   const isComplete = findCondition(status?.conditions, 'Complete')?.status === 'True';
   return mayWrite && hasStarted && !isComplete && allowsShutdown(spec);
-}
-
-export function withoutCordons(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
-  if (!status.hold) return status;
-  const { cordoned: _, ...hold } = status.hold;
-  return { ...status, hold };
 }
 
 /** Reports the Nodes in `status.hold.cordoned` that are out of reach, with the commands to uncordon them. */

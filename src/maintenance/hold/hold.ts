@@ -3,8 +3,8 @@ import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { isBeforeReboot, isRebooting } from '../../api/node-states.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { activeNode, failedWithGuests, inState, rebootingNode, withNode } from './node-entries.ts';
+import type { Maintenance } from '../state/maintenance.ts';
+import { activeNode, failedWithGuests, inState, rebootingNode, withNode } from '../state/node-entries.ts';
 
 /**
  * What a maintenance holds: a node, the reboot lock, cordons, and a reboot with the guests that it shuts down.
@@ -16,7 +16,7 @@ import { activeNode, failedWithGuests, inState, rebootingNode, withNode } from '
  * Whether the maintenance still needs the reboot lock and its cordons. A paused or complete drain gives them
  * up, so that it does not block other operators.
  */
-export function needsHold({ spec, status = {} }: StoredMaintenance): boolean {
+export function needsHold({ spec, status = {} }: Maintenance): boolean {
   const node = activeNode(status);
   if (!node || node.state === ACTIONS[spec.action].finalState) return false;
   return node.reason !== 'Suspended' && node.reason !== 'OutsideWindow';
@@ -44,10 +44,10 @@ interface LockCopy {
   readonly readAt: number;
 }
 
-interface HoldCopies {
+interface HoldCopies<T = Maintenance> {
   /** The maintenance as this process last stored it. Its UID differs if the object was recreated. */
-  readonly remembered?: StoredMaintenance | undefined;
-  readonly checkpoint?: StoredMaintenance | undefined;
+  readonly remembered?: T | undefined;
+  readonly checkpoint?: T | undefined;
   /** Undefined if the lock was not read. */
   readonly lock?: LockCopy | undefined;
 }
@@ -59,7 +59,7 @@ interface HoldCopies {
  * 3. The lock adds a reboot that none of them knows, as after a restore from a backup.
  */
 export function recoverHold(
-  { metadata: { uid }, status = {} }: Pick<StoredMaintenance, 'metadata' | 'status'>,
+  { metadata: { uid }, status = {} }: Pick<Maintenance, 'metadata' | 'status'>,
   copies: HoldCopies,
 ): NodeMaintenanceStatus {
   const copy = status.nodes === undefined ? latestCopy(uid, copies) : undefined;
@@ -72,10 +72,10 @@ export function recoverHold(
  *
  * @param uid The UID of the object that exists now, if any.
  */
-export function latestCopy(
+export function latestCopy<T extends Maintenance>(
   uid: string | undefined,
-  { remembered, checkpoint }: HoldCopies,
-): StoredMaintenance | undefined {
+  { remembered, checkpoint }: HoldCopies<T>,
+): T | undefined {
   return remembered ?? (checkpoint?.metadata.uid === uid ? undefined : checkpoint);
 }
 
@@ -84,8 +84,7 @@ function withCopy(
   { nodes = [], hold, reboot, displaced, lastHandledRetry }: NodeMaintenanceStatus,
   isRecreated: boolean,
 ): NodeMaintenanceStatus {
-  // Cordons in other Kubernetes clusters must still be reported if the operator has lost its access to them.
-  const status = { ...(hold?.cordoned && { hold }), ...(displaced && { displaced }), ...empty };
+  const status = { ...(hold && recordsParts(hold) && { hold }), ...(displaced && { displaced }), ...empty };
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (!node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
@@ -93,6 +92,18 @@ function withCopy(
   if (node.state !== 'Failed' || (isRecreated && !reboot.guests?.length)) return status;
   // Without `lastHandledRetry`, an old retry annotation would look like a new request.
   return withNode({ ...status, ...(lastHandledRetry !== undefined && { lastHandledRetry }), reboot }, node);
+}
+
+/**
+ * Whether a part other than the lock has a field in the hold. Such a part may be impossible to find again, like
+ * the cordons in a Kubernetes cluster to which the operator has lost its access.
+ */
+function recordsParts({
+  node: _,
+  lockId: __,
+  ...parts
+}: NonNullable<NodeMaintenanceStatus['hold']>): boolean {
+  return Object.keys(parts).length > 0;
 }
 
 function withLock(

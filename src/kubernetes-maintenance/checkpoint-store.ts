@@ -1,16 +1,16 @@
 import { hash } from 'node:crypto';
-import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import {
   type KubernetesObject,
   type NamespacedName,
   objectKey,
   parseKey,
-} from '../../kubernetes/client/kubernetes-object.ts';
-import { isOperatorError } from '../../lib/errors.ts';
-import { type Fields, fieldsOf } from '../../lib/fields.ts';
-import type { Logger } from '../../lib/logger.ts';
-import { shellQuote } from '../../lib/text/shell-quote.ts';
-import { CONFIG_MAPS, type StoredMaintenance } from '../../resources/kinds.ts';
+} from '../kubernetes/client/kubernetes-object.ts';
+import { isOperatorError } from '../lib/errors.ts';
+import { type Fields, fieldsOf } from '../lib/fields.ts';
+import type { Logger } from '../lib/logger.ts';
+import { shellQuote } from '../lib/text/shell-quote.ts';
+import { CONFIG_MAPS, type StoredMaintenance } from '../resources/kinds.ts';
 import { type Checkpoint, parseCheckpoint } from './checkpoint.ts';
 
 /**

@@ -3,29 +3,28 @@ import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { asSentence } from '../lib/text/sentence.ts';
+import { hasOpenReboot } from '../maintenance/hold/hold.ts';
+import { howToRelease, type ReleaseFailure, releaseHold } from '../maintenance/hold/hold-parts.ts';
+import { recoverFromLock } from '../maintenance/hold/reboot-lock.ts';
+import { FAILED_POLL_MS, recoveryOf } from '../maintenance/reboot/failed-node.ts';
+import { followReboot } from '../maintenance/reboot/follow-reboot.ts';
+import { isOffline } from '../maintenance/state/candidates.ts';
+import {
+  IMMEDIATE_REQUEUE_MS,
+  REBOOT_POLL_MS,
+  timeoutOf,
+  WAITING_POLL_MS,
+} from '../maintenance/state/maintenance-context.ts';
+import { failedWithGuests, isRebootUnfinished, rebootingNode } from '../maintenance/state/node-entries.ts';
+import type { WaitReason } from '../maintenance/state/obstacles.ts';
+import { howToStart } from '../maintenance/status/maintenance-conditions.ts';
 import type { ClusterSource, FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
 import { NO_CLUSTER } from '../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
-import { createMaintenanceContext } from './drain/maintenance-migrations.ts';
-import { howToRelease, type ReleaseFailure, releaseHold } from './drain/release-hold.ts';
-import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
-import { followReboot } from './reboot/follow-reboot.ts';
-import { isOffline } from './state/candidates.ts';
-import { hasOpenReboot } from './state/hold.ts';
-import {
-  type BaseMaintenanceContext,
-  IMMEDIATE_REQUEUE_MS,
-  type MaintenanceContext,
-  REBOOT_POLL_MS,
-  timeoutOf,
-  WAITING_POLL_MS,
-} from './state/maintenance-context.ts';
-import { failedWithGuests, isRebootUnfinished, rebootingNode } from './state/node-entries.ts';
-import type { WaitReason } from './state/obstacles.ts';
-import { recoverFromLock } from './state/reboot-lock.ts';
-import { howToStart } from './status/maintenance-conditions.ts';
+import type { ConnectedObjectContext, ObjectContext } from './maintenance-services.ts';
+import { connectedContext } from './object-context.ts';
 
 /** Gives back what a maintenance holds when its object goes away. Callers only report the result. */
 
@@ -52,7 +51,7 @@ export type Cleanup =
     };
 
 /** Takes the next step of a cleanup. */
-export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): Promise<Cleanup> {
+export async function cleanUp(context: ObjectContext, ending: Ending): Promise<Cleanup> {
   const { record, memory, clusters, clock } = context;
   const awaitsReboot = () =>
     ending === 'Deleting' ? rebootingNode(record.status) : hasOpenReboot(record.status);
@@ -77,7 +76,7 @@ export async function cleanUp(context: BaseMaintenanceContext, ending: Ending): 
   }
   const ended = new AbortController();
   try {
-    const step = await takeStep(createMaintenanceContext(context, cluster, ended.signal), ending);
+    const step = await takeStep(connectedContext(context, cluster, ended.signal), ending);
     memory.failingSince = undefined;
     return step;
   } catch (error) {
@@ -96,7 +95,7 @@ export function requeueOf(step: Exclude<Cleanup, { kind: 'Finished' }>): Reconci
     : { kind: 'RequeueAfter', milliseconds: step.requeueMs };
 }
 
-async function takeStep(context: MaintenanceContext, ending: Ending): Promise<Cleanup> {
+async function takeStep(context: ConnectedObjectContext, ending: Ending): Promise<Cleanup> {
   const { record, proxmox, clock } = context;
   if (record.status.hold) await recoverFromLock(context);
   if (ending === 'HandedOver' && hasOpenReboot(record.status)) return await handOverReboot(context);
@@ -110,7 +109,7 @@ async function takeStep(context: MaintenanceContext, ending: Ending): Promise<Cl
 }
 
 /** Marks the reboot's lock as ownerless, so that the next operator finishes the reboot. */
-async function handOverReboot(context: MaintenanceContext): Promise<Cleanup> {
+async function handOverReboot(context: ConnectedObjectContext): Promise<Cleanup> {
   const { record, proxmox, signal, leadership } = context;
   const { hold, reboot } = record.status;
   if (!reboot) return blocked(context, undefined);
@@ -124,7 +123,7 @@ async function handOverReboot(context: MaintenanceContext): Promise<Cleanup> {
 }
 
 /** Waits for the guests of a node that failed during its reboot. Returns undefined if no wait is needed. */
-async function awaitFailedNode(context: MaintenanceContext): Promise<Cleanup | undefined> {
+async function awaitFailedNode(context: ConnectedObjectContext): Promise<Cleanup | undefined> {
   const { record, proxmox, signal, clock } = context;
   const { reboot } = record.status;
   const node = failedWithGuests(record.status);
@@ -151,7 +150,7 @@ async function awaitFailedNode(context: MaintenanceContext): Promise<Cleanup | u
 }
 
 function blocked(
-  context: BaseMaintenanceContext,
+  context: ObjectContext,
   release: ReleaseFailure | undefined,
   cause?: string,
   needsUser = false,
@@ -163,11 +162,9 @@ function blocked(
 }
 
 /** Returns the commands that clean up everything that the maintenance may have left behind. */
-export function describeLeftovers(
-  { record: { object, status }, nodeAccess }: BaseMaintenanceContext,
-  release?: ReleaseFailure,
-): string {
-  const holds = status.hold ? howToRelease(nodeAccess, object) : [];
+export function describeLeftovers(context: ObjectContext, release?: ReleaseFailure): string {
+  const { status } = context.record;
+  const holds = status.hold ? howToRelease(context) : [];
   const guests = hasOpenReboot(status) && howToStart(status.reboot);
   return present([guests, ...(release ? [release.message] : holds)]).join(' ');
 }

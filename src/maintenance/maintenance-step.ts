@@ -1,13 +1,13 @@
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
-import { isRebooting } from '../../api/node-states.ts';
-import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import { notQuorate } from '../../migrations/quorum.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { isAllowedOffline } from './candidates.ts';
-import { needsHold } from './hold.ts';
-import { activeNode, awaitsGuests, nodeIn } from './node-entries.ts';
-import type { WaitReason } from './obstacles.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { isRebooting } from '../api/node-states.ts';
+import { matchesAnyGlob } from '../lib/text/glob.ts';
+import { notQuorate } from '../migrations/quorum.ts';
+import type { Inventory } from '../proxmox/inventory/inventory.ts';
+import { needsHold } from './hold/hold.ts';
+import { isAllowedOffline } from './state/candidates.ts';
+import type { Maintenance } from './state/maintenance.ts';
+import { activeNode, awaitsGuests, nodeIn } from './state/node-entries.ts';
+import type { WaitReason } from './state/obstacles.ts';
 
 /** The state machine of a whole maintenance. It is pure, and leaves one node's states to `next-step.ts`. */
 
@@ -52,7 +52,7 @@ export type MaintenanceStep =
   | { readonly kind: 'ReturnGuests'; readonly node: MaintainedNode; readonly inventory: Inventory };
 
 export function nextMaintenanceStep(
-  maintenance: StoredMaintenance,
+  maintenance: Maintenance,
   { notReady, migrations, inventory, release }: Observations,
 ): MaintenanceStep | Observation {
   const { spec, status = {} } = maintenance;

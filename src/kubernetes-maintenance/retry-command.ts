@@ -1,5 +1,5 @@
-import { RETRY_NODES } from '../../api/resource.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { RETRY_NODES } from '../api/resource.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 
 /** Returns the command with which a user has a maintenance try its failed and defective nodes again. */
 export function retryCommand({ namespace, name }: StoredMaintenance['metadata']): string {

@@ -1,9 +1,9 @@
-import { findCondition, withConditions } from '../../api/condition-updates.ts';
-import { readStatus, validateManifest } from '../../api/validation/validate-manifest.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { fieldsOf, parseFields } from '../../lib/fields.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { hasOpenReboot, needsCleanup } from './hold.ts';
+import { findCondition, withConditions } from '../api/condition-updates.ts';
+import { readStatus, validateManifest } from '../api/validation/validate-manifest.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import { fieldsOf, parseFields } from '../lib/fields.ts';
+import { hasOpenReboot, needsCleanup } from '../maintenance/hold/hold.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 
 /**
  * A checkpoint is the part of a NodeMaintenance that the operator needs to clean up after the object is

@@ -9,8 +9,8 @@ import { unique } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { displacedCondition, stillDisplaced } from '../../migrations/record/displaced.ts';
 import type { Displacement } from '../../migrations/record/migration-record.ts';
-import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { activeNode } from './node-entries.ts';
+import type { Maintenance } from '../state/maintenance.ts';
+import { activeNode } from '../state/node-entries.ts';
 
 /** Keeps `status.displaced`, the guests that a drain moves despite a tie. This module does no I/O. */
 
@@ -75,7 +75,7 @@ export function withDisplacedGuests(
  * leave. The condition names the others, except those that return after the reboot that is under way.
  */
 export function assessDisplacedGuests(
-  { spec, status = {} }: StoredMaintenance,
+  { spec, status = {} }: Maintenance,
   cluster: Cluster,
   ignoredTies: BalanceSettings['ignoredTies'],
 ): { readonly entries: readonly Displacement[]; readonly condition: ConditionUpdate } {

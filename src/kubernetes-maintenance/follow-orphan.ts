@@ -3,20 +3,17 @@ import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { present } from '../lib/text/listing.ts';
+import { needsCleanup, recoverHold } from '../maintenance/hold/hold.ts';
+import { IMMEDIATE_REQUEUE_MS } from '../maintenance/state/maintenance-context.ts';
+import { isRebootUnfinished, MAX_FAILED_NODE_WAIT_MS } from '../maintenance/state/node-entries.ts';
 import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
 import { NO_CLUSTER, parseLock } from '../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
-import { orphanContext } from './base-context.ts';
+import { checkpointOf, parseCheckpoint } from './checkpoint.ts';
 import { cleanUp, clusterOfReboot, describeLeftovers, requeueOf } from './clean-up.ts';
-import { checkpointOf, parseCheckpoint } from './state/checkpoint.ts';
-import { needsCleanup, recoverHold } from './state/hold.ts';
-import {
-  type BaseMaintenanceContext,
-  IMMEDIATE_REQUEUE_MS,
-  type MaintenanceServices,
-} from './state/maintenance-context.ts';
-import { isRebootUnfinished, MAX_FAILED_NODE_WAIT_MS } from './state/node-entries.ts';
+import type { MaintenanceServices, ObjectContext } from './maintenance-services.ts';
+import { orphanContext } from './object-context.ts';
 
 /**
  * Cleans up after an orphan: a NodeMaintenance that was deleted, or that the operator may no longer read.
@@ -76,7 +73,7 @@ export async function followOrphan(
  * PveCluster must not be used indefinitely, so only guests that are down justify waiting, for up to a day.
  */
 function hasGivenUp(
-  { memory: { stalledSince }, record, clusters, clock }: BaseMaintenanceContext,
+  { memory: { stalledSince }, record, clusters, clock }: ObjectContext,
   isStalled: boolean,
 ): boolean {
   if (stalledSince === undefined) return false;

@@ -4,21 +4,17 @@ import { isRebooting } from '../api/node-states.ts';
 import { REBOOT } from '../api/resource.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
+import { hasOpenReboot, needsCleanup } from '../maintenance/hold/hold.ts';
+import { isReleaseOverdue, type ReleaseFailure } from '../maintenance/hold/hold-parts.ts';
+import { IMMEDIATE_REQUEUE_MS, WAITING_POLL_MS } from '../maintenance/state/maintenance-context.ts';
+import { activeNode, inState, withNode } from '../maintenance/state/node-entries.ts';
 import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
 import { cleanUp, clusterOfReboot, requeueOf } from './clean-up.ts';
-import { isReleaseOverdue, type ReleaseFailure } from './drain/release-hold.ts';
-import { hasOpenReboot, needsCleanup } from './state/hold.ts';
-import {
-  type BaseMaintenanceContext,
-  IMMEDIATE_REQUEUE_MS,
-  type MaintenanceServices,
-  WAITING_POLL_MS,
-} from './state/maintenance-context.ts';
-import { activeNode, inState, withNode } from './state/node-entries.ts';
+import type { MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 
 /** Cleans up after a maintenance that its finalizer keeps, and then removes the finalizer. */
-export async function finishDeletion(context: BaseMaintenanceContext): Promise<ReconcileResult> {
+export async function finishDeletion(context: ObjectContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
   const step = await cleanUp(context, 'Deleting');
@@ -60,7 +56,7 @@ function withoutWork(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
  * Whether only the lock is left, and can never be released, because the PveCluster is gone or points to
  * another cluster. Waiting for it would make a deletion together with the PveCluster hang.
  */
-function givesUpLock(context: BaseMaintenanceContext, release: ReleaseFailure | undefined): boolean {
+function givesUpLock(context: ObjectContext, release: ReleaseFailure | undefined): boolean {
   const { record, clusters } = context;
   if (release?.isLockOnly === false) return false;
   const key = clusterKeyOf(record.object);

@@ -4,11 +4,11 @@ import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
 import type { Logger } from '../lib/logger.ts';
+import { needsCleanup } from '../maintenance/hold/hold.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
-import { orphanContext } from './base-context.ts';
 import { cleanUp } from './clean-up.ts';
-import { needsCleanup } from './state/hold.ts';
-import type { MaintenanceServices } from './state/maintenance-context.ts';
+import type { MaintenanceServices } from './maintenance-services.ts';
+import { orphanContext } from './object-context.ts';
 
 /**
  * Prepares the deletion of the operator's own namespace. Kubernetes 1.33 and newer delete a namespace's pods

@@ -1,71 +1,38 @@
-import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
-import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
-import type { Reading } from '../../balancing/outage/outage.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
-import type { NodeSource } from '../../kubernetes-nodes/access/node-access.ts';
+import { rebootsNodes } from '../api/maintenance-actions.ts';
+import type { Cluster } from '../balancing/model/cluster.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import { orFailure, RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
+import type { NodeSource } from '../kubernetes-nodes/access/node-access.ts';
 import {
   checkStart,
   type DrainTarget,
-  type DrainWait,
   drainNode,
   type TargetWithPods,
-} from '../../kubernetes-nodes/drain/drain-node.ts';
-import { readKubernetesClusters } from '../../kubernetes-nodes/drain/outage-facts.ts';
+} from '../kubernetes-nodes/drain/drain-node.ts';
+import { readKubernetesClusters } from '../kubernetes-nodes/drain/outage-facts.ts';
 import {
   decideShutdown,
   hostKubelets,
   type KubernetesView,
   mayListHosts,
-} from '../../kubernetes-nodes/drain/shutdown-targets.ts';
-import { describeNode } from '../../kubernetes-nodes/model/kubernetes-node.ts';
-import { descending } from '../../lib/collections.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
-import { entryOf } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+} from '../kubernetes-nodes/drain/shutdown-targets.ts';
+import { describeNode } from '../kubernetes-nodes/model/kubernetes-node.ts';
+import {
+  type HostGuests,
+  type KubernetesShutdown,
+  NO_SHUTDOWN,
+} from '../maintenance/state/kubernetes-shutdown.ts';
+import { entryOf } from '../maintenance/state/node-entries.ts';
+import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
+import { toWaitReason } from './drain-waits.ts';
+import { drainKubernetesNodes } from './kubernetes-drain.ts';
+import type { ObjectContext } from './maintenance-services.ts';
 
-/** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
-export interface KubernetesShutdown {
-  /** The guests that the reboot may shut down, by VMID. */
-  readonly vmids: readonly number[];
-  /**
-   * The guests that the operator must not shut down. Maps each VMID to the reason, as a sentence fragment.
-   */
-  readonly kept: ReadonlyMap<number, string>;
-  /** The Nodes to drain first. */
-  readonly targets: readonly DrainTarget[];
-  /** The affected Kubernetes clusters, used to assess whether they can tolerate the shutdown. */
-  readonly clusters: Reading<readonly KubernetesCluster[]>;
-  /** Why the drain would get stuck, and therefore must not start. */
-  readonly obstacle: WaitReason | undefined;
-  readonly notes: readonly string[];
-}
-
-export const NO_SHUTDOWN: KubernetesShutdown = {
-  vmids: [],
-  kept: new Map(),
-  targets: [],
-  clusters: { kind: 'Read', value: [] },
-  obstacle: undefined,
-  notes: [],
-};
-
-interface HostGuests {
-  readonly host: string;
-  readonly cluster: Cluster;
-  /** The guests that cannot migrate. */
-  readonly bound: readonly Guest[];
-  /**
-   * The guests that can migrate, but may be Kubernetes nodes that are already drained. Such a node is shut down
-   * instead. The drain has detached its local CSI volumes, so a migration would leave them behind.
-   */
-  readonly unbound: readonly Guest[];
-}
+type ShutdownContext = ObjectContext & { readonly proxmox: ProxmoxCluster };
 
 export async function readKubernetesShutdown(
-  context: MaintenanceContext,
+  context: ShutdownContext,
   guests: HostGuests,
 ): Promise<KubernetesShutdown> {
   const { host, bound, unbound } = guests;
@@ -85,7 +52,7 @@ export async function readKubernetesShutdown(
  * Returns the cached Nodes whose kubelet runs directly on the Proxmox host. The list is empty if
  * `spec.action` does not reboot hosts.
  */
-function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host: string) {
+function kubeletsOn({ nodeAccess, record: { object } }: ShutdownContext, host: string) {
   if (!rebootsNodes(object.spec.action)) return [];
   return nodeAccess
     .sourcesOf(clusterKeyOf(object))
@@ -96,7 +63,7 @@ function kubeletsOn({ nodeAccess, record: { object } }: MaintenanceContext, host
  * Whether a host that reboots may run a kubelet: one is known, or the Nodes have never been listed. A 401 or
  * 403 does not count, because a reboot needs no access to Nodes.
  */
-function mayRunKubelet(context: MaintenanceContext, host: string): boolean {
+function mayRunKubelet(context: ShutdownContext, host: string): boolean {
   const { object } = context.record;
   const isMissing = (source: NodeSource) =>
     mayListHosts(source) && !source.store.latest() && source.store.failure()?.isDenied === false;
@@ -105,7 +72,7 @@ function mayRunKubelet(context: MaintenanceContext, host: string): boolean {
   return sources.some(isMissing) || kubeletsOn(context, host).length > 0;
 }
 
-async function examine(context: MaintenanceContext, guests: HostGuests): Promise<KubernetesShutdown> {
+async function examine(context: ShutdownContext, guests: HostGuests): Promise<KubernetesShutdown> {
   const { proxmox, signal, record, nodeAccess } = context;
   const { host, bound, unbound } = guests;
   const view = await readView(context, guests.cluster);
@@ -151,7 +118,7 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
   return {
     vmids,
     kept,
-    targets,
+    evictPods: () => drainKubernetesNodes(context, targets),
     clusters: { kind: 'Read', value },
     obstacle,
     notes: [...unprotected, ...undrained],
@@ -163,7 +130,7 @@ async function examine(context: MaintenanceContext, guests: HostGuests): Promise
  * `RequestFailure` if any list is unreadable, because any guest could be a node in the missing list.
  */
 async function readView(
-  { nodeAccess, kubernetesNodes, record, signal }: MaintenanceContext,
+  { nodeAccess, kubernetesNodes, record, signal }: ShutdownContext,
   cluster: Cluster,
 ): Promise<KubernetesView> {
   const key = clusterKeyOf(record.object);
@@ -184,17 +151,4 @@ async function withPodsAndMachine(target: DrainTarget, signal: AbortSignal): Pro
   if (target.machine || !node.machine) return { ...target, pods };
   const machine = await authority.machines.get(node.machine, signal);
   return { ...target, pods, machine: machine && { node: machine, store, authority: authority.machines } };
-}
-
-/** Puts the waits that need user action first, because the end of a long message is truncated. */
-export function stalledFirst<T extends DrainWait>(waits: readonly T[]): readonly T[] {
-  return waits.toSorted(descending(({ stalled }) => Number(stalled)));
-}
-
-/** Combines the waits of several nodes into one. */
-export function toWaitReason(waits: readonly (DrainWait | undefined)[]): WaitReason | undefined {
-  const sorted = stalledFirst(waits.flatMap((wait) => wait ?? []));
-  const [first] = sorted;
-  const message = sorted.map((wait) => wait.message).join(' ');
-  return first && { reason: 'GuestsLeft', message, ...(first.stalled && { stalled: true }) };
 }

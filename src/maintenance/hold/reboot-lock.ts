@@ -1,16 +1,17 @@
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
-import { REBOOT } from '../../api/resource.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isLockOf, parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
+import {
+  type BaseMaintenanceContext,
+  type MaintenanceContext,
+  timeoutOf,
+} from '../state/maintenance-context.ts';
+import type { LockResult } from '../state/next-step.ts';
+import { rebootingNode } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { recoverHold } from './hold.ts';
-import { type BaseMaintenanceContext, type MaintenanceContext, timeoutOf } from './maintenance-context.ts';
-import type { LockResult } from './next-step.ts';
-import { rebootingNode } from './node-entries.ts';
-import type { WaitReason } from './obstacles.ts';
 
 /**
  * The reboot lock ensures that only one maintenance at a time drains and reboots nodes of a Proxmox cluster.
@@ -32,7 +33,7 @@ export const WITHOUT_LOCK =
  *
  * The name alone is not enough, because another Kubernetes cluster may use the same name.
  */
-export function ownLockId({ record, clusters }: BaseMaintenanceContext, comment: string): string | undefined {
+export function ownLockId({ record, host }: BaseMaintenanceContext, comment: string): string | undefined {
   const { object } = record;
   const { hold, reboot } = record.status;
   if (isLockOf(object.metadata.uid, comment)) return object.metadata.uid;
@@ -40,10 +41,8 @@ export function ownLockId({ record, clusters }: BaseMaintenanceContext, comment:
   if (!holder) return undefined;
   const isRestored = holder.id === hold?.lockId && holder.node === hold.node;
   const isSameReboot = holder.node === reboot?.node && holder.time === reboot.intentTime;
-  const isRecreated = holder.cluster === clusters.directory.get(clusterKeyOf(object))?.uid;
-  return isRestored || (holder.name === objectKey(object) && (isSameReboot || isRecreated))
-    ? holder.id
-    : undefined;
+  const isRecreated = holder.cluster === host.connectionId();
+  return isRestored || (holder.name === host.key && (isSameReboot || isRecreated)) ? holder.id : undefined;
 }
 
 /**
@@ -80,7 +79,7 @@ export async function holdLock(
   inventory: Inventory,
   reboot?: RebootIntent,
 ): Promise<LockResult> {
-  const { proxmox, signal, record, clusters, leadership, memory, clock } = context;
+  const { proxmox, signal, record, host, leadership, memory, clock } = context;
   const { proxmoxTime } = inventory;
   const heldBy = (by: string) => ({ kind: 'Held', why: assess(context, by, inventory) }) as const;
   const comment = await proxmox.readRebootLock(signal);
@@ -91,7 +90,7 @@ export async function holdLock(
     await proxmox.releaseRebootLock(found.id, signal);
   }
   const id = ownId ?? record.object.metadata.uid;
-  if (!context.isNamespaced) await record.setFinalizer(REBOOT, true);
+  await host.setHolding(true);
   await record.store((status) => ({ ...status, hold: { ...status.hold, node, lockId: id } }));
   memory.lockCheckedAt = clock.monotonic();
   if (!reboot && found?.isLease && found.id === id && found.node === node) {
@@ -100,8 +99,8 @@ export async function holdLock(
   }
   const holder: RebootHolder = {
     id,
-    name: objectKey(record.object),
-    cluster: clusters.directory.get(clusterKeyOf(record.object))?.uid ?? '-',
+    name: host.key,
+    cluster: host.connectionId() ?? '-',
     node,
     time: reboot?.intentTime ?? formatTime(await proxmox.readTime(signal)),
     guests: reboot?.guests ?? [],
@@ -151,7 +150,7 @@ export async function whyUnfinished(
 ): Promise<WaitReason | undefined> {
   const lock = await readForeignLock(context, inventory);
   if (!lock?.holder || lock.holder.isLease) return undefined;
-  return lock.why.stalled || lock.holder.name === objectKey(context.record.object) ? lock.why : undefined;
+  return lock.why.stalled || lock.holder.name === context.host.key ? lock.why : undefined;
 }
 
 function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): WaitReason {

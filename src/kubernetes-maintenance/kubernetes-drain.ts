@@ -1,7 +1,7 @@
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
-import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
-import { orFailure, RequestFailure } from '../../kubernetes-nodes/access/api-server.ts';
+import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../api/generated/status-limits.ts';
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import { orFailure, RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
 import {
   cordonNode,
   type DrainTarget,
@@ -10,17 +10,19 @@ import {
   type TargetWithPods,
   waitAfter,
   wasScheduledDespiteCordon,
-} from '../../kubernetes-nodes/drain/drain-node.ts';
-import { findOwnPod } from '../../kubernetes-nodes/drain/outage-facts.ts';
-import { heldBy } from '../../kubernetes-nodes/drain/release-nodes.ts';
-import { describeNode, ownsCordon } from '../../kubernetes-nodes/model/kubernetes-node.ts';
-import { formatTime } from '../../lib/timestamp.ts';
-import { clusterKeyOf } from '../../resources/kinds.ts';
-import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { nodeIn } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
-import { toWaitReason } from './kubernetes-shutdown.ts';
-import { mayHold, sourcesFor } from './release-hold.ts';
+} from '../kubernetes-nodes/drain/drain-node.ts';
+import { findOwnPod } from '../kubernetes-nodes/drain/outage-facts.ts';
+import { heldBy } from '../kubernetes-nodes/drain/release-nodes.ts';
+import { describeNode, ownsCordon } from '../kubernetes-nodes/model/kubernetes-node.ts';
+import { formatTime } from '../lib/timestamp.ts';
+import type { HoldWait } from '../maintenance/state/kubernetes-shutdown.ts';
+import { timeoutOf } from '../maintenance/state/maintenance-context.ts';
+import { nodeIn } from '../maintenance/state/node-entries.ts';
+import { clusterKeyOf } from '../resources/kinds.ts';
+import { pluginCommand } from '../resources/suspension-status.ts';
+import { toWaitReason } from './drain-waits.ts';
+import type { ObjectContext } from './maintenance-services.ts';
+import { mayHold, sourcesFor } from './release-cordons.ts';
 
 /** Drains the Kubernetes nodes that a Proxmox host's reboot shuts down. */
 
@@ -29,9 +31,9 @@ import { mayHold, sourcesFor } from './release-hold.ts';
  * is returned as a wait reason, so that it shows in the status and counts towards `timeouts.drain`.
  */
 export async function drainKubernetesNodes(
-  context: MaintenanceContext,
+  context: ObjectContext,
   targets: readonly DrainTarget[],
-): Promise<{ readonly why: WaitReason; readonly isLate: boolean } | undefined> {
+): Promise<HoldWait | undefined> {
   const result = await orFailure(drainAll(context, targets));
   const hasFailed = result instanceof RequestFailure;
   const why = toWaitReason(hasFailed ? [waitAfter(result)] : result);
@@ -45,7 +47,7 @@ export async function drainKubernetesNodes(
 }
 
 /** Whether a Kubernetes node has been cordoned for longer than `timeouts.drain`, for whatever reason. */
-export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
+export function isKubernetesDrainLate(context: ObjectContext): boolean {
   const { object } = context.record;
   const by = objectKey(object);
   return sourcesFor(context.nodeAccess, object).some((source) => {
@@ -55,15 +57,15 @@ export function isKubernetesDrainLate(context: MaintenanceContext): boolean {
   });
 }
 
-function isHostLate(context: MaintenanceContext): boolean {
+function isHostLate(context: ObjectContext): boolean {
   return isOverdue(context, nodeIn(context.record.status, 'Drained')?.since);
 }
 
-function isOverdue({ clock, record }: MaintenanceContext, since: string | undefined): boolean {
+function isOverdue({ clock, record }: ObjectContext, since: string | undefined): boolean {
   return since !== undefined && clock.now() - Date.parse(since) > timeoutOf(record.object.spec, 'drain');
 }
 
-async function drainAll(context: MaintenanceContext, targets: readonly DrainTarget[]) {
+async function drainAll(context: ObjectContext, targets: readonly DrainTarget[]) {
   const { record, signal, nodeAccess, clusters, clock, announce } = context;
   const by = objectKey(record.object);
   await record.store((status) => withCordons(status, targets));
@@ -73,7 +75,11 @@ async function drainAll(context: MaintenanceContext, targets: readonly DrainTarg
     const { node, authority } = target;
     const owner = clusters.cluster(clusterKeyOf(record.object))?.metadata.uid;
     const mark = await cordonNode(target, { by, owner, since: formatTime(clock.now()) }, signal);
-    if (!node.isCordoned) announce.cordoned(describeNode(node), node.drainMark?.by === by);
+    if (!node.isCordoned)
+      announce.cordoned(
+        describeNode(node),
+        node.drainMark?.by === by ? pluginCommand('suspend', record.object) : undefined,
+      );
     cordoned.push({ ...target, mark, pods: await authority.listPods(node.name, signal) });
   }
   const own = findOwnPod(cordoned, nodeAccess.ownPod);

@@ -1,0 +1,58 @@
+import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
+import { getOrCreate } from '../lib/collections.ts';
+import { createMaintenanceMemory, type MaintenanceMemory } from '../maintenance/state/maintenance-memory.ts';
+import { isRebootUnfinished } from '../maintenance/state/node-entries.ts';
+import { clusterKeyOf, type StoredMaintenance } from '../resources/kinds.ts';
+
+/** The in-memory state of a NodeMaintenance. Its numeric times use the monotonic clock. */
+export interface MaintenanceObjectMemory extends MaintenanceMemory {
+  /** The NodeMaintenance as last stored. It is used to restore the status if a user removes the status. */
+  last: StoredMaintenance | undefined;
+  /** When the current series of failed reconciles started. */
+  failingSince?: number | undefined;
+  /** When the API server started to reject reads of the maintenance. */
+  forbiddenSince?: number | undefined;
+  /** When the cleanup of the deleted maintenance got stuck. */
+  stalledSince?: number | undefined;
+  /** Whether that cleanup no longer uses the connection to the cluster. */
+  hasGivenUp?: boolean;
+}
+
+export type MaintenanceMemories = ReturnType<typeof createMaintenanceMemories>;
+
+export function createMaintenanceMemories() {
+  const memories = new Map<string, MaintenanceObjectMemory>();
+  return {
+    /**
+     * Returns the state for `namespace/name`. The key has no UID, so a recreated maintenance still knows about
+     * its predecessor's reboot.
+     */
+    of: (key: string) =>
+      getOrCreate(memories, key, () => ({ ...createMaintenanceMemory(), last: undefined })),
+    forget: (key: string) => memories.delete(key),
+    /** Returns each maintenance as last stored, including deleted ones that are still being cleaned up. */
+    list: (): readonly StoredMaintenance[] => [...memories.values()].flatMap(({ last }) => last ?? []),
+
+    /** Whether this PveCluster's connection is still needed to release a lock or to start guests. */
+    needCluster(key: string, now: number): boolean {
+      return [...memories.values()].some(
+        ({ last, hasGivenUp }) =>
+          last &&
+          !hasGivenUp &&
+          clusterKeyOf(last) === key &&
+          (last.status?.hold || isRebootUnfinished(last.status ?? {}, now)),
+      );
+    },
+
+    /**
+     * Replaces each cached maintenance's status with the status that this process last stored. The watch cache
+     * may not show that write yet.
+     */
+    known(listed: readonly StoredMaintenance[]): readonly StoredMaintenance[] {
+      return listed.map((maintenance) => {
+        const status = memories.get(objectKey(maintenance))?.last?.status;
+        return status ? { ...maintenance, status } : maintenance;
+      });
+    },
+  };
+}
