@@ -7,7 +7,8 @@ import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput, isOperatorError, OperatorError } from '../../../lib/errors.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { createMaintenance, type MaintenanceSession, type NewSpec } from './session.ts';
+import type { NewSpec } from '../../maintain/maintenance-home.ts';
+import { createMaintenance, type PluginSession } from './session.ts';
 
 /**
  * Gets previews from the operator, which alone has the credentials and knows the Kubernetes nodes
@@ -19,7 +20,7 @@ const POLL_MS = 250;
 const ABANDONED_AFTER_MS = 3_600_000;
 
 /** Creates a draft, waits for its preview, and deletes it again. */
-export async function previewOf(session: MaintenanceSession, spec: NewSpec): Promise<PreviewStatus> {
+export async function previewOf(session: PluginSession, spec: NewSpec): Promise<PreviewStatus> {
   const draft = draftFields(spec.nodes);
   const metadata = {
     name: `draft-${randomBytes(4).toString('hex')}`,
@@ -34,7 +35,7 @@ export async function previewOf(session: MaintenanceSession, spec: NewSpec): Pro
 }
 
 export async function deleteAbandonedDrafts(
-  session: MaintenanceSession,
+  session: PluginSession,
   all: readonly StoredMaintenance[],
 ): Promise<void> {
   const isOld = ({ metadata }: StoredMaintenance) =>
@@ -44,7 +45,7 @@ export async function deleteAbandonedDrafts(
 }
 
 /** A failure is only reported, because a draft never starts. */
-async function deleteDraft({ client, namespace, io }: MaintenanceSession, name: string): Promise<void> {
+async function deleteDraft({ client, namespace, io }: PluginSession, name: string): Promise<void> {
   try {
     await client.delete(NODE_MAINTENANCES, { namespace, name }, NEVER_ABORTED);
   } catch (error) {
@@ -55,7 +56,7 @@ async function deleteDraft({ client, namespace, io }: MaintenanceSession, name: 
 }
 
 async function awaitPreview(
-  { client, namespace, io, stop }: MaintenanceSession,
+  { client, namespace, io, stop }: PluginSession,
   name: string,
 ): Promise<PreviewStatus> {
   const endsAt = io.clock.monotonic() + PREVIEW_TIMEOUT_MS;

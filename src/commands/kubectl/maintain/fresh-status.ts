@@ -3,18 +3,11 @@ import { requestAnnotation } from '../../../api/request-annotation.ts';
 import { REQUESTED_AT } from '../../../api/resource.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
 import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import type { Freshness } from '../../maintain/maintenance-home.ts';
 import { annotate } from '../shared/objects.ts';
 import { readOperatorLease } from '../shared/operator-lease.ts';
-import { readMaintenance } from './follow-maintenance.ts';
-import type { MaintenanceSession } from './session.ts';
-
-/**
- * Whether a maintenance's conditions are younger than the command.
- * - `Fresh`: the operator has confirmed or withdrawn them.
- * - `Likely`: an operator runs and has had the time to change them, but it or its CRDs are too old to confirm.
- * - `Unknown`: no operator is known to have looked.
- */
-type Freshness = 'Fresh' | 'Likely' | 'Unknown';
+import type { PluginSession } from './session.ts';
+import { readMaintenance } from './session.ts';
 
 const POLL_MS = 500;
 /** Longer than the interval at which the operator checks a waiting maintenance by itself. */
@@ -25,7 +18,7 @@ const TIMEOUT_MS = 90_000;
  * have removed the cause of the stall, and a guest may have returned to a drained node.
  */
 export async function awaitFreshStatus(
-  session: MaintenanceSession,
+  session: PluginSession,
   maintenance: StoredMaintenance,
 ): Promise<Freshness | 'Interrupted'> {
   if (!hasEnded(maintenance)) return 'Fresh';
@@ -38,7 +31,7 @@ export async function awaitFreshStatus(
   }
 }
 
-async function awaitCheck(session: MaintenanceSession, maintenance: StoredMaintenance): Promise<Freshness> {
+async function awaitCheck(session: PluginSession, maintenance: StoredMaintenance): Promise<Freshness> {
   const { client, io, stop } = session;
   const isRequested = await requestCheck(session, maintenance);
   const endsAt = io.clock.monotonic() + TIMEOUT_MS;
@@ -59,7 +52,7 @@ function hasEnded({ status }: StoredMaintenance): boolean {
 
 /** Returns false if the request could not be stored, for example because the user may only watch. */
 async function requestCheck(
-  { client, io }: MaintenanceSession,
+  { client, io }: PluginSession,
   { metadata }: StoredMaintenance,
 ): Promise<boolean> {
   try {

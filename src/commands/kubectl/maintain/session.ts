@@ -1,25 +1,22 @@
-import type { NodeMaintenanceSpec } from '../../../api/generated/node-maintenance.ts';
 import { API_VERSION } from '../../../api/resource.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
-import { NODE_MAINTENANCES } from '../../../resources/kinds.ts';
+import { isOperatorError } from '../../../lib/errors.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import type { NewSpec } from '../../maintain/maintenance-home.ts';
 import type { KubernetesSession } from '../shared/kubernetes-options.ts';
 
 /** What the steps of `kubectl cslb drain` and `reboot` share. */
-export interface MaintenanceSession extends KubernetesSession {
+export interface PluginSession extends KubernetesSession {
   /** Aborted by Ctrl-C. */
   readonly stop: AbortSignal;
 }
-
-/** A spec without the fields that have defaults. */
-export type NewSpec = Partial<NodeMaintenanceSpec> &
-  Pick<NodeMaintenanceSpec, 'clusterRef' | 'nodes' | 'action'>;
 
 interface NewMetadata {
   readonly name: string;
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-export function manifestOf({ namespace }: MaintenanceSession, metadata: NewMetadata, spec: NewSpec) {
+export function manifestOf({ namespace }: PluginSession, metadata: NewMetadata, spec: NewSpec) {
   return {
     apiVersion: API_VERSION,
     kind: NODE_MAINTENANCES.kind,
@@ -30,9 +27,19 @@ export function manifestOf({ namespace }: MaintenanceSession, metadata: NewMetad
 
 /** Ctrl-C does not abort the request, so that the command knows whether the object exists. */
 export async function createMaintenance(
-  session: MaintenanceSession,
+  session: PluginSession,
   metadata: NewMetadata,
   spec: NewSpec,
 ): Promise<void> {
   await session.client.create(NODE_MAINTENANCES, manifestOf(session, metadata, spec), NEVER_ABORTED);
+}
+
+/** The API server may well run on the node that reboots, so its absence does not end the command. */
+export async function readMaintenance({ client, namespace, stop }: PluginSession, name: string) {
+  try {
+    return await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop);
+  } catch (error) {
+    if (isOperatorError(error, 'ApiServerUnavailable')) return 'Unreachable';
+    throw error;
+  }
 }

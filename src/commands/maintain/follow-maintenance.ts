@@ -1,12 +1,11 @@
-import { findCondition } from '../../../api/condition-updates.ts';
-import type { HistoryEntry } from '../../../api/generated/balance-policy.ts';
-import { isOperatorError } from '../../../lib/errors.ts';
-import { present } from '../../../lib/text/listing.ts';
-import { viewMaintenance } from '../../../presentation/view-maintenance.ts';
-import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
-import { canRedraw, createLiveScreen } from '../../terminal/live-screen.ts';
-import { printable, wrapWithPrefix } from '../../terminal/table.ts';
-import type { MaintenanceSession } from './session.ts';
+import { findCondition } from '../../api/condition-updates.ts';
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { present } from '../../lib/text/listing.ts';
+import { viewMaintenance } from '../../presentation/view-maintenance.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { canRedraw, createLiveScreen } from '../terminal/live-screen.ts';
+import { printable, wrapWithPrefix } from '../terminal/table.ts';
+import type { MaintenanceSession } from './maintenance-home.ts';
 
 /** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
 export type WatchEnd =
@@ -32,7 +31,7 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
   };
   try {
     for (;;) {
-      const object = await readMaintenance(session, name);
+      const object = await session.home.read(name);
       print('server', object === 'Unreachable' ? 'Kubernetes does not answer. Trying again.' : '');
       if (object === undefined) return { kind: 'Deleted' };
       if (object !== 'Unreachable') {
@@ -48,16 +47,6 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
     throw error;
   } finally {
     screen?.end(() => []);
-  }
-}
-
-/** The API server may well run on the node that reboots, so its absence does not end the command. */
-export async function readMaintenance({ client, namespace, stop }: MaintenanceSession, name: string) {
-  try {
-    return await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, stop);
-  } catch (error) {
-    if (isOperatorError(error, 'ApiServerUnavailable')) return 'Unreachable';
-    throw error;
   }
 }
 

@@ -2,13 +2,13 @@ import type {
   NodeMaintenanceSpec,
   PreviewedGuest,
   PreviewStatus,
-} from '../../../api/generated/node-maintenance.ts';
-import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import { needsPerson } from '../../../api/remedies.ts';
-import { isPermission, type MovePermission, PERMISSIONS } from '../../../balancing/model/permissions.ts';
-import { minBy, unique } from '../../../lib/collections.ts';
-import { countOf } from '../../../lib/text/listing.ts';
-import type { NewSpec } from './session.ts';
+} from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { needsPerson } from '../../api/remedies.ts';
+import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
+import { minBy, unique } from '../../lib/collections.ts';
+import { countOf } from '../../lib/text/listing.ts';
+import type { NewSpec } from './maintenance-home.ts';
 
 /** The fields with which a NodeMaintenance gets past guests that cannot leave. */
 type RemedySettings = Pick<

@@ -1,31 +1,20 @@
-import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { findCondition } from '../../../api/condition-updates.ts';
-import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import { needsPerson } from '../../../api/remedies.ts';
-import { isDraft } from '../../../api/suspension.ts';
-import { orAborted } from '../../../lib/abort.ts';
-import { usageError } from '../../../lib/errors.ts';
-import { present } from '../../../lib/text/listing.ts';
-import { formatTime } from '../../../lib/timestamp.ts';
-import { viewPreview } from '../../../presentation/view-preview.ts';
-import { MAX_NODE_CLOCK_SKEW_MS } from '../../../proxmox/proxmox-cluster.ts';
-import {
-  BALANCE_POLICIES,
-  NODE_MAINTENANCES,
-  type StoredMaintenance,
-  type StoredPolicy,
-} from '../../../resources/kinds.ts';
-import type { ExitCode, TextSink } from '../../command.ts';
-import { confirm } from '../../init/progress.ts';
-import { previewLines } from '../../terminal/preview-lines.ts';
-import { type Style, styleFor } from '../../terminal/style.ts';
-import { noteLines, paragraphs, wrapText } from '../../terminal/table.ts';
-import { inContext } from '../shared/kubernetes-options.ts';
-import { listIfPermitted, listObjects } from '../shared/objects.ts';
-import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { needsPerson } from '../../api/remedies.ts';
+import { orAborted } from '../../lib/abort.ts';
+import { usageError } from '../../lib/errors.ts';
+import { present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { viewPreview } from '../../presentation/view-preview.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { ExitCode, TextSink } from '../command.ts';
+import { confirm } from '../init/progress.ts';
+import { previewLines } from '../terminal/preview-lines.ts';
+import { type Style, styleFor } from '../terminal/style.ts';
+import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
 import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
-import { awaitFreshStatus } from './fresh-status.ts';
+import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import {
   describeCost,
   describeUnusedFlags,
@@ -35,7 +24,6 @@ import {
   SETTINGS,
   type SettingRemedy,
 } from './proposal.ts';
-import { createMaintenance, type MaintenanceSession, manifestOf, type NewSpec } from './session.ts';
 
 export interface MaintenanceOrder {
   readonly spec: NewSpec;
@@ -57,23 +45,21 @@ export async function runMaintenance(
   session: MaintenanceSession,
   order: MaintenanceOrder,
 ): Promise<ExitCode> {
-  const { io, client, namespace } = session;
+  const { io, home } = session;
   const { spec, goal } = order;
   const reboots = rebootsNodes(spec.action);
-  const all = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
-  const begun = all.find((each) => isUnderWay(each, spec));
+  const begun = await home.findUnderWay(spec);
   if (begun && (goal === 'Start' || goal === 'Watch')) {
-    const { name } = begun.metadata;
-    write(io.stdout, [noteLines([`The NodeMaintenance ${name} already does this, and keeps its settings.`])]);
+    write(io.stdout, [noteLines([home.wordingFor(begun.metadata.name).resumed])]);
     return await watchAgain(session, begun, order);
   }
-  await deleteAbandonedDrafts(session, all);
-  io.stderr.write('Asking the operator for a preview…\n');
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
-  const wish = { spec, accepted: order.accepted, mayInheritRestarts: await mayInheritRestarts(session) };
-  const proposal = await propose(wish, (each) => previewOf(session, { ...each, ...everyNode }));
+  const wish = { spec, accepted: order.accepted, ...(await home.beginPreviews()) };
+  const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
+  const name = nameOf(spec, preview.time);
+  const wording = home.wordingFor(name);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
   const style = styleFor({
     env: io.env,
@@ -87,20 +73,19 @@ export async function runMaintenance(
     noteLines([subject]),
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
+    noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
     noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, order)]),
     isBlocked ? noteLines([BLOCKED]) : [],
   ]);
-  const name = nameOf(spec, preview.time);
   const once = reboots ? oneRound(preview.time) : {};
   const complete = { ...spec, ...once, ...proposal.settings };
-  if (goal === 'Export')
-    io.stdout.write(stringify(manifestOf(session, { name }, complete), { version: '1.1' }));
+  if (goal === 'Export') io.stdout.write(stringify(home.manifestOf(name, complete), { version: '1.1' }));
   if (isBlocked) return 3;
   if (goal === 'Preview' || goal === 'Export') return 0;
   await obtainConsent(session, proposal, order);
-  await createMaintenance(session, { name }, complete);
-  write(io.stdout, [noteLines([`Created the NodeMaintenance ${name}.`])]);
+  await home.create(name, complete);
+  write(io.stdout, [noteLines([wording.created])]);
   return finish(session, name, order, goal === 'Watch' ? await followMaintenance(session, name) : STARTED);
 }
 
@@ -112,32 +97,13 @@ async function watchAgain(
 ): Promise<ExitCode> {
   const { name } = maintenance.metadata;
   if (order.goal !== 'Watch') return finish(session, name, order, STARTED);
-  const freshness = await awaitFreshStatus(session, maintenance);
+  const freshness = await session.home.resume(maintenance);
   if (freshness === 'Interrupted') return finish(session, name, order, { kind: 'Interrupted' });
   if (freshness !== 'Fresh') write(session.io.stdout, [noteLines([UNCONFIRMED])]);
   const end = await followMaintenance(session, name);
   // Success may be taken as the signal to power off the node.
   const isDoubtful = end.kind === 'Complete' && freshness === 'Unknown';
   return finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
-}
-
-/** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
-async function mayInheritRestarts({ client, namespace }: MaintenanceSession): Promise<boolean> {
-  const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
-  return policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true;
-}
-
-/** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
-function isUnderWay(maintenance: StoredMaintenance, { clusterRef, action, nodes }: NewSpec): boolean {
-  const { spec, status, metadata } = maintenance;
-  const isSame =
-    spec.clusterRef.name === clusterRef.name &&
-    spec.action === action &&
-    isDeepStrictEqual(spec.nodes.toSorted(), nodes.toSorted());
-  if (!isSame || isDraft(maintenance) || metadata.deletionTimestamp !== undefined) return false;
-  if (!rebootsNodes(action)) return true;
-  const isOneRound = spec.onlyIf === 'BootedBefore' && spec.windows.length === 0;
-  return isOneRound && findCondition(status?.conditions, 'Complete')?.status !== 'True';
 }
 
 /**
@@ -167,6 +133,11 @@ function settingLines(proposal: MaintenanceProposal, style: Style): readonly str
       ...wrapText(describeCost(setting, proposal), 79, '      '),
     ]),
   ];
+}
+
+function mayShutGuestsDown({ preview, settings }: MaintenanceProposal): boolean {
+  const setting = settings.guestsThatCannotMove ?? settings.haGuestsThatCannotMove;
+  return setting === 'Shutdown' || preview.guests.some(({ outcome }) => outcome === 'Shutdown');
 }
 
 /** A preview cannot see past a passing obstacle, such as a backup's lock. */
@@ -225,11 +196,11 @@ function finish(
   { spec }: MaintenanceOrder,
   end: WatchEnd | { readonly kind: 'Started' | 'Unconfirmed' },
 ): ExitCode {
-  const { io, namespace } = session;
+  const { io, home } = session;
   const reboots = rebootsNodes(spec.action);
   const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
-  const deletion = inContext(session, `kubectl delete nmaint ${name} -n ${namespace}`);
-  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${deletion}`]]);
+  const wording = home.wordingFor(name);
+  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${wording.endCommand}`]]);
   const ending = reboots
     ? 'To end it after the node that is rebooting:'
     : 'To end the drain, so that guests may return:';
@@ -241,7 +212,8 @@ function finish(
           : `Complete: ${spec.nodes.join(', ')} is drained, and is kept empty.`,
       );
       if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);
-      howToEnd(reboots ? 'The object starts nothing more. To remove it:' : ending);
+      if (!reboots) howToEnd(ending);
+      else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
       return 0;
     case 'Started':
       howToEnd(ending);
@@ -255,11 +227,11 @@ function finish(
       say('The maintenance was deleted before it was complete.');
       return 1;
     case 'Interrupted':
-      say('Stopped watching. The maintenance continues: run this command again to watch it.');
+      say(wording.interrupted);
       howToEnd(ending);
       return 1;
     case 'Stalled':
-      say(`Stalled: ${end.message}`, 'It continues once that is fixed: run this command again to watch it.');
+      say(`Stalled: ${end.message}`, wording.afterStall);
       howToEnd(ending);
       return 3;
   }

@@ -1,0 +1,62 @@
+import { findCondition } from '../../../api/condition-updates.ts';
+import { rebootsNodes } from '../../../api/maintenance-actions.ts';
+import { isDraft } from '../../../api/suspension.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../resources/kinds.ts';
+import { isSameWork, type MaintenanceHome, type NewSpec } from '../../maintain/maintenance-home.ts';
+import { inContext } from '../shared/kubernetes-options.ts';
+import { annotate, listIfPermitted, listObjects } from '../shared/objects.ts';
+import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
+import { awaitFreshStatus } from './fresh-status.ts';
+import { createMaintenance, manifestOf, type PluginSession, readMaintenance } from './session.ts';
+
+/** Returns the home of a maintenance that is a NodeMaintenance, and that the operator runs. */
+export function kubernetesHome(session: PluginSession): MaintenanceHome {
+  const { client, namespace, io } = session;
+  let listed: readonly StoredMaintenance[] = [];
+  return {
+    async findUnderWay(spec) {
+      listed = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
+      return listed.find((each) => isUnderWay(each, spec));
+    },
+    async beginPreviews() {
+      await deleteAbandonedDrafts(session, listed);
+      io.stderr.write('Asking the operator for a preview…\n');
+      return { mayInheritRestarts: await mayInheritRestarts(session) };
+    },
+    previewOf: (spec) => previewOf(session, spec),
+    manifestOf: (name, spec) => manifestOf(session, { name }, spec),
+    create: (name, spec) => createMaintenance(session, { name }, spec),
+    resume: (maintenance) => awaitFreshStatus(session, maintenance),
+    read: (name) => readMaintenance(session, name),
+    request: (name, annotations) => annotate(client, NODE_MAINTENANCES, { namespace, name }, annotations),
+    wordingFor: (name) => ({
+      created: `Created the NodeMaintenance ${name}.`,
+      resumed: `The NodeMaintenance ${name} already does this, and keeps its settings.`,
+      interrupted: 'Stopped watching. The maintenance continues: run this command again to watch it.',
+      afterStall: 'It continues once that is fixed: run this command again to watch it.',
+      endCommand: inContext(session, `kubectl delete nmaint ${name} -n ${namespace}`),
+      keepsCompleteReboot: true,
+    }),
+  };
+}
+
+/** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
+async function mayInheritRestarts({ client, namespace }: PluginSession): Promise<boolean> {
+  const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
+  return policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true;
+}
+
+/** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
+function isUnderWay(maintenance: StoredMaintenance, wanted: NewSpec): boolean {
+  const { spec, status, metadata } = maintenance;
+  const isSame = spec.clusterRef.name === wanted.clusterRef.name && isSameWork(spec, wanted);
+  if (!isSame || isDraft(maintenance) || metadata.deletionTimestamp !== undefined) return false;
+  if (!rebootsNodes(spec.action)) return true;
+  const isOneRound = spec.onlyIf === 'BootedBefore' && spec.windows.length === 0;
+  return isOneRound && findCondition(status?.conditions, 'Complete')?.status !== 'True';
+}

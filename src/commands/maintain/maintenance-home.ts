@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { NodeMaintenanceSpec, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { CommandIo } from '../command.ts';
+
+/** What the steps of `drain` and `reboot` share, in `kubectl cslb` and in `cslb`. */
+export interface MaintenanceSession {
+  readonly io: CommandIo;
+  /** Aborted by Ctrl-C. */
+  readonly stop: AbortSignal;
+  readonly home: MaintenanceHome;
+}
+
+/** A spec without the fields that have defaults. */
+export type NewSpec = Partial<NodeMaintenanceSpec> &
+  Pick<NodeMaintenanceSpec, 'clusterRef' | 'nodes' | 'action'>;
+
+/**
+ * Whether a maintenance's conditions are younger than the command.
+ * - `Fresh`: the operator has confirmed or withdrawn them.
+ * - `Likely`: an operator runs and has had the time to change them, but it or its CRDs are too old to confirm.
+ * - `Unknown`: no operator is known to have looked.
+ */
+export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
+
+/** Where a maintenance is stored and runs: in Kubernetes with the operator, or in a file with this process. */
+export interface MaintenanceHome {
+  /** Returns the maintenance that an earlier command created for the same work, if it is still under way. */
+  findUnderWay(spec: NewSpec): Promise<StoredMaintenance | undefined>;
+  /** Called once before the first preview. Returns whether a policy may pass on `containers: Restart`. */
+  beginPreviews(): Promise<{ readonly mayInheritRestarts: boolean }>;
+  previewOf(spec: NewSpec): Promise<PreviewStatus>;
+  /** Returns the manifest for `--export`. */
+  manifestOf(name: string, spec: NewSpec): object;
+  /** Stores the maintenance, which then starts. */
+  create(name: string, spec: NewSpec): Promise<void>;
+  /** Has an earlier command's maintenance checked again. From then on, `read` shows the result. */
+  resume(maintenance: StoredMaintenance): Promise<Freshness | 'Interrupted'>;
+  /** Returns the maintenance as it is now, or undefined if it has been deleted. */
+  read(name: string): Promise<StoredMaintenance | 'Unreachable' | undefined>;
+  /** Sends requests such as `pve-cslb.io/retry-nodes`, by setting the maintenance's annotations. */
+  request(name: string, annotations: Readonly<Record<string, string>>): Promise<void>;
+  wordingFor(name: string): HomeWording;
+}
+
+/** What the commands say about a maintenance, where that depends on its home. All but the command are sentences. */
+export interface HomeWording {
+  readonly created: string;
+  readonly resumed: string;
+  /** What becomes of the maintenance after Ctrl-C. */
+  readonly interrupted: string;
+  /** How a stalled maintenance goes on. */
+  readonly afterStall: string;
+  /** A warning for a preview in which guests may be shut down. */
+  readonly beforeShutdown?: string;
+  /** The command that ends the maintenance and releases everything. */
+  readonly endCommand: string;
+  /** Whether a complete reboot stays until `endCommand` removes it. */
+  readonly keepsCompleteReboot: boolean;
+}
+
+/** Whether two specs ask for the same action on the same nodes. */
+export function isSameWork(one: NewSpec, other: NewSpec): boolean {
+  return one.action === other.action && isDeepStrictEqual(one.nodes.toSorted(), other.nodes.toSorted());
+}
