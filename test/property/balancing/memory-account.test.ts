@@ -22,31 +22,41 @@ const guest = fc.record({
   config: fc.constantFrom<Readonly<Record<string, string | number>>>(
     {},
     { balloon: 0 },
-    { balloon: 0 },
+    { ostype: 'win11', balloon: 0 },
     { ostype: 'win11' },
     { ostype: 'win11', balloon: 2048 },
   ),
   allowsKsm: fc.boolean(),
 });
 
-const node = (fills: readonly number[]) =>
+const node = (fills: readonly number[], ksmShares: readonly number[] = [0, 0.2, 0.4, 0.6]) =>
   fc.record({
-    ksmShare: fc.constantFrom(0, 0.2, 0.4, 0.6),
+    ksmShare: fc.constantFrom(...ksmShares),
     cacheGib: fc.constantFrom(0, 8, 32),
     /** How much of the node's memory its guests may be configured with. */
     fill: fc.constantFrom(...fills),
     guests: fc.array(guest, { minLength: 12, maxLength: 12 }),
   });
 
+// The first node is full, and the others have about as much room as its guests need.
 const mixes = fc.record({
   version: fc.constantFrom('8.4' as const, '9.2' as const),
-  nodes: fc.tuple(node([0.93]), node([0.2, 0.5, 0.8]), node([0.3, 0.6, 0.93])),
+  nodes: fc.tuple(node([0.93], [0, 0.4, 0.6, 0.7]), node([0.3, 0.5, 0.6]), node([0.5, 0.7, 0.93])),
   /** Whether some VMs take no part in KSM, so that nothing shows whose pages are merged. */
   isUneven: fc.boolean(),
   task: fc.constantFrom('Balance', 'Drain', 'Overfill'),
   parallel: fc.constantFrom(1, 3),
 });
 type Mix = typeof mixes extends fc.Arbitrary<infer T> ? T : never;
+
+/** A drain of full VMs whose merged pages no balloon driver shows, to nodes without room for all of them. */
+function hiddenPages(version: Mix['version'], cacheGib: 0 | 32): [Mix] {
+  const vm = { type: 'qemu', gib: 8, usedFraction: 1, config: { balloon: 0 }, allowsKsm: true } as const;
+  const guests = Array.from({ length: 7 }, () => vm);
+  const target = { ksmShare: 0, cacheGib, fill: 0.5, guests };
+  const source = { ksmShare: 0.6, cacheGib, fill: 0.93, guests };
+  return [{ version, nodes: [source, target, target], isUneven: false, task: 'Drain', parallel: 1 }];
+}
 
 function scenarioOf({ version, nodes, isUneven }: Mix): Partial<ScenarioDocument> {
   return {
@@ -127,7 +137,8 @@ describe('cslb balance, with any mix of KSM, ZFS cache and balloon drivers on Pr
       expect(cluster.violations()).to.deep.equal([]);
       fills.push(...found);
     });
-    await fc.assert(property, { numRuns: 15, endOnFailure: true });
+    const examples = [hiddenPages('9.2', 0), hiddenPages('9.2', 32), hiddenPages('8.4', 32)];
+    await fc.assert(property, { examples, numRuns: 12, endOnFailure: true, unbiased: true });
     expect(fills.filter((fill) => fill > 0.75)).to.have.length.above(3);
   });
 });
