@@ -4,6 +4,7 @@ import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { FULL_HOME_LAB, FULL_WITH_DATABASE } from '../../support/maintenance/full-clusters.ts';
+import { MAINTENANCE_PRIVILEGES, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
 
 const HOUR_MS = 3_600_000;
@@ -57,6 +58,41 @@ describe('a maintenance on three nodes that are too full to empty', function () 
     expect(text)
       .to.match(/fills memory pve\d to 9\d\.\d%/)
       .and.not.include('Blocked');
+  });
+
+  it('shuts down the announced VM, although a container would do after the load has dropped during the drain', async () => {
+    const build = vm(150, 'pve2', 4, {
+      demand: { cpu: 0.1, memory: '2560Mi' },
+      disks: [{ storage: 'local-lvm', size: '8Gi' }],
+      config: { usb0: 'host=1a6e:089a' },
+    });
+    const guests = [...(FULL_WITH_DATABASE.guests ?? []), build];
+    const scenario = { ...FULL_WITH_DATABASE, guests, judge: { mayStop: [106, 150, 206] } };
+    world = await openRebootWorld(scenario, {
+      spec: { ...REBOOT, nodes: ['pve3'], migration: { ...MOVES.migration, concurrency: { total: 1 } } },
+    });
+    await world.pass(HOUR_MS, () => tasksOf('vzmigrate').length > 0);
+    const announced = world
+      .maintenance()
+      .status?.preview?.guests.filter(({ outcome }) => outcome === 'Shutdown');
+    expect(announced?.map(({ vmid }) => vmid)).to.deep.equal([106]);
+
+    world.operators.leader()?.kill();
+    world.simulator.control.setGuestStatus(150, 'stopped');
+    expect(await world.pass(HOUR_MS, world.isComplete)).to.equal(true);
+    expect(
+      tasksOf('qmshutdown', 'vzshutdown')
+        .filter(({ node }) => node === 'pve3')
+        .map(({ vmid }) => vmid),
+    ).to.deep.equal([106]);
+  });
+
+  it('asks for VM.PowerMgmt before it starts, if it names guests that may shut down', async () => {
+    const privileges = MAINTENANCE_PRIVILEGES.filter((name) => name !== 'VM.PowerMgmt');
+    const spec = { nodes: ['pve1'], onlyIf: 'Always', guestsThatMayShutDown: [100] };
+    world = await openRebootWorld(ordinaryCluster([vm(100, 'pve1', 4)], {}, privileges), { spec });
+    await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);
+    expect(world.maintenance().status?.preview?.blockers[0]?.message).to.include('VM.PowerMgmt');
   });
 
   for (const [title, scenario, nodes] of [
