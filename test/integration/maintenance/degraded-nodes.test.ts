@@ -130,7 +130,7 @@ describe('a rebooted node that is worse than before', function () {
   });
 
   it('stalls the maintenance if it resets itself after it was done, until the user retries', async () => {
-    const world = await open(outdatedCluster(GUESTS));
+    const world = await open(outdatedCluster([]));
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '8m' });
     await world.pass(20 * MINUTE_MS, () => world.entry('pve1')?.state === 'Done');
     await world.pass(20 * MINUTE_MS);
