@@ -23,12 +23,12 @@ export const REASONS = {
   GuestsStayDown:
     'Nothing restarts the guests of a lost node: HA is disarmed, the node serves their storage, or no guest can start elsewhere.',
   SearchCutShort: 'The search timed out without a result.',
-  OutsideWindow: 'Nothing starts because no window is open.',
+  OutsideWindow: 'Nothing starts because no window is open, or it closes too soon for an exchange of guests.',
   AwaitingApproval: 'A plan is waiting for approval.',
   Stabilizing:
     'The imbalance has not lasted for `stabilization.window` or, if sudden, for a third of `load.window`. Or the load history is still too short to compare nodes, or to recognize a CPU burst, and `Balanced` is Unknown.',
   DailyLimitReached:
-    '`spec.maxMigrationsPerDay` is used up. Guests still migrate for rules, drains and relief.',
+    '`spec.maxMigrationsPerDay` is used up. Guests still migrate for rules, drains and overloaded nodes.',
   CoolingDown: 'The guests that could help are in cooldown.',
   CooldownsFull: '`status.cooldowns` is full, so nothing migrates.',
   MigrationsFailing: 'The policy is backing off after consecutive failures.',

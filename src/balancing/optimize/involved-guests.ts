@@ -9,7 +9,7 @@ import { scoreOf } from './state/objective.ts';
 /**
  * A maintenance makes a few plans for every node, so each must be cheap in a large cluster. It first tries a
  * greedy plan for the guests that a drain or a rule concerns, and searches among all guests only if that falls
- * short (docs/development/decisions/large-drains.md).
+ * short (docs/development/decisions/optimize-search.md).
  */
 
 /** The cluster size (nodes × guests) up to which a search among all guests is cheap enough. */

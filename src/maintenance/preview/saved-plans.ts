@@ -8,7 +8,7 @@ import { type DrainQuestion, guestsOn } from '../drain/leaving-guests.ts';
 import { mayShutDown } from '../drain/shutdown-consent.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 
-/** Saves a preview the plans that cannot change its result (docs/development/decisions/large-drains.md). */
+/** Saves a preview the plans that cannot change its result (docs/development/decisions/optimize-search.md). */
 
 /**
  * Examines the guests that seem free to leave the node. The drain would read them all anyway, but only after a

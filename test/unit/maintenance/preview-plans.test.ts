@@ -5,7 +5,7 @@ import { createPolicyWorld, type PolicyWorld } from '../../support/policies/poli
 const MINUTE = 60_000;
 
 /** Previews a reboot of all nodes, and returns the drained node of each plan that this took. */
-async function preview(world: PolicyWorld): Promise<readonly string[]> {
+async function preview(world: PolicyWorld, spec: object = {}): Promise<readonly string[]> {
   const planned: string[] = [];
   const { planner } = world;
   world.planner = {
@@ -14,7 +14,7 @@ async function preview(world: PolicyWorld): Promise<readonly string[]> {
       return planner.makePlan(cluster, settings, turn);
     },
   };
-  world.maintain({ onlyIf: 'Always', suspend: true });
+  world.maintain({ onlyIf: 'Always', suspend: true, ...spec });
   expect(await world.run(MINUTE, () => world.maintenance().status?.preview !== undefined)).to.equal(true);
   return planned;
 }
@@ -34,14 +34,15 @@ describe('the preview of a rolling reboot', () => {
     expect(turnOrder(world)?.at(-1)).to.equal('pve1');
   });
 
-  it('tries a node that lacks room again after the turn of another node has made room', async () => {
-    const world = createPolicyWorld(3, 0);
-    // Each node has room for 87 GiB. The guest of pve1 fits only on an empty node.
+  it('tries a node that only lacks room again after each turn, which might have made room', async () => {
+    const world = createPolicyWorld(4, 0);
     world.proxmox.addGuest(100, 'pve1', { memoryBytes: gib(50) });
-    for (const vmid of [200, 201]) world.proxmox.addGuest(vmid, 'pve2', { memoryBytes: gib(28) });
-    world.proxmox.addGuest(300, 'pve3', { type: 'lxc', memoryBytes: gib(57) });
-    await preview(world);
+    for (const node of [2, 3, 4])
+      world.proxmox.addGuest(100 + node, `pve${node}`, { type: 'lxc', memoryBytes: gib(60) });
+    const planned = await preview(world, { guestsThatCannotMove: 'Shutdown' });
+    const turns = planned.filter((node, position) => node !== planned[position - 1]);
 
-    expect(turnOrder(world)).to.deep.equal(['pve2', 'pve1', 'pve3']);
+    expect(turns).to.deep.equal(['pve1', 'pve2', 'pve1', 'pve3', 'pve1', 'pve4', 'pve1']);
+    expect(turnOrder(world)).to.deep.equal(['pve2', 'pve3', 'pve4', 'pve1']);
   });
 });
