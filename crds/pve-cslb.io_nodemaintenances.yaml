@@ -90,6 +90,8 @@ spec:
                 - rule: self.action != 'Drain' || !has(self.stoppedGuestsWithOnboot)
                   message: >-
                     must have `stoppedGuestsWithOnboot` only with the action Reboot, such as {action: Reboot, stoppedGuestsWithOnboot: Wait}
+                - rule: self.action != 'Drain' || !has(self.gates)
+                  message: "must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}"
                 - rule: self.action != 'Drain' || !has(self.maxUptime)
                   message: "must have `maxUptime` only with the action Reboot, such as {action: Reboot, maxUptime: 60d}"
                 - rule: "!has(self.onlyIf) || self.onlyIf != 'EachWindow' || has(self.windows) && size(self.windows) > 0"
@@ -290,6 +292,19 @@ spec:
                   type: string
                   enum: [Stay, Return]
                   maxLength: 16
+                gates:
+                  description: >-
+                    Where each node waits for a step of your own, until the `pve-cslb.io/pass-gate` annotation
+                    names `status.gate.id`. BeforeReboot: once it is drained and may reboot. AfterReboot: once
+                    it is back, before guests return and the next node starts.
+                  type: array
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A gate.
+                    type: string
+                    enum: [BeforeReboot, AfterReboot]
+                    maxLength: 16
                 nodesThatMayBeOff:
                   # No `default`, as in the fields above: older versions of this CRD know none of these.
                   description: >-
@@ -411,6 +426,15 @@ spec:
                             self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
                             && duration(self) >= duration('5m') && duration(self) <= duration('24h')
                           message: must be a duration such as '20m' or '1h30m', at least 5m and at most 24h
+                    gate:
+                      description: How long a node waits at each of `gates`, from 1m to 168h. Defaults to 2h.
+                      type: string
+                      maxLength: 20
+                      x-kubernetes-validations:
+                        - rule: >-
+                            self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
+                            && duration(self) >= duration('1m') && duration(self) <= duration('168h')
+                          message: must be a duration such as '2h' or '1h30m', at least 1m and at most 168h
                 suspend:
                   description: If true, no migration or reboot starts. Those in flight finish.
                   type: boolean
@@ -469,7 +493,7 @@ spec:
                   type: string
                   maxLength: 16
                 conditions:
-                  description: The conditions Ready, Reconciling, Stalled, Complete and GuestsDisplaced.
+                  description: The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced and AtGate.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -532,7 +556,7 @@ spec:
                         enum: [Waiting, Draining, Drained, Rebooting, Settling, Returning, Done, Failed]
                         maxLength: 16
                       since:
-                        description: When the node entered this state.
+                        description: When the node entered this state, or passed a gate in it.
                         type: string
                         format: date-time
                         maxLength: 20
@@ -653,6 +677,16 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                    gates:
+                      description: The gates at which each node will wait. An operator that knows no gates omits them.
+                      type: array
+                      maxItems: 8
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A gate.
+                        type: string
+                        enum: [BeforeReboot, AfterReboot]
+                        maxLength: 16
                     nodes:
                       description: The nodes, in the expected order.
                       type: array
@@ -777,6 +811,40 @@ spec:
                             description: The effect.
                             type: string
                             maxLength: 300
+                gate:
+                  description: The last of `spec.gates` that the node in progress has reached.
+                  type: object
+                  required: [name, node, id, state, since]
+                  properties:
+                    name:
+                      description: Which gate it is.
+                      type: string
+                      enum: [BeforeReboot, AfterReboot]
+                      maxLength: 16
+                    node:
+                      description: The node's name.
+                      type: string
+                      maxLength: 63
+                    address:
+                      description: The node's IP address in the cluster. Absent if Proxmox reports no valid one.
+                      type: string
+                      maxLength: 64
+                    id:
+                      description: >-
+                        The value for the `pve-cslb.io/pass-gate` or `pve-cslb.io/fail-gate` annotation. Each wait
+                        has a new one.
+                      type: string
+                      maxLength: 80
+                    state:
+                      description: With Failed and TimedOut, the node has failed until a user retries it.
+                      type: string
+                      enum: [Waiting, Passed, Failed, TimedOut]
+                      maxLength: 8
+                    since:
+                      description: When the node reached the gate.
+                      type: string
+                      format: date-time
+                      maxLength: 20
                 hold:
                   description: >-
                     Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.

@@ -15,11 +15,17 @@ export type ConditionUpdate =
       readonly message: string;
     }
   /**
-   * Removes a condition. `Reconciling`, `Stalled` and `GuestsDisplaced` exist only while True. `Drained` and
-   * `SurvivesNodeLoss` exist only while the spec enables them.
+   * Removes a condition. `Reconciling`, `Stalled`, `GuestsDisplaced` and `AtGate` exist only while True.
+   * `Drained` and `SurvivesNodeLoss` exist only while the spec enables them.
    */
   | {
-      readonly type: 'Reconciling' | 'Stalled' | 'GuestsDisplaced' | 'Drained' | 'SurvivesNodeLoss';
+      readonly type:
+        | 'Reconciling'
+        | 'Stalled'
+        | 'GuestsDisplaced'
+        | 'AtGate'
+        | 'Drained'
+        | 'SurvivesNodeLoss';
       readonly status: 'Absent';
     };
 

@@ -1,7 +1,7 @@
 /**
  * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
- * Reconciling, Stalled and GuestsDisplaced are present only while True. Drained is present only if a policy sets
- * `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
+ * Reconciling, Stalled, GuestsDisplaced and AtGate are present only while True. Drained is present only if a policy
+ * sets `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
 export const CONDITION_TYPES = [
   'Ready',
@@ -20,6 +20,7 @@ export const CONDITION_TYPES = [
   // NodeMaintenance
   'Complete',
   'GuestsDisplaced',
+  'AtGate',
 ] as const;
 
 export type ConditionType = (typeof CONDITION_TYPES)[number];
@@ -119,5 +120,6 @@ export const CONDITION_MEANINGS: Readonly<
       Unknown: 'The nodes have not been read.',
     },
     GuestsDisplaced: { True: 'Guests stay away from the node that they are tied to.' },
+    AtGate: { True: 'A node waits at the gate that the reason names, and `status.gate` describes.' },
   },
 };

@@ -1,7 +1,10 @@
 import { type Fields, fieldsOf, listOf } from '../lib/fields.ts';
-import { DRAFT, DRAFT_NODES } from './resource.ts';
+import { DRAFT, DRAFT_NODES, GATED_NODES } from './resource.ts';
 
-/** How the drafts of `kubectl cslb` are stored (docs/development/decisions/maintenance-preview.md). */
+/**
+ * How `kubectl cslb` stores what an older operator must not start: drafts, and maintenances with gates
+ * (docs/development/decisions/maintenance-preview.md).
+ */
 
 /** The value of `pve-cslb.io/draft` on a draft that `kubectl cslb` needs for only one preview. */
 const DISPOSABLE = 'kubectl cslb';
@@ -23,6 +26,11 @@ export function draftFields(nodes: readonly string[]) {
   };
 }
 
+/** Returns the fields with which a maintenance selects its nodes only if the operator and the CRD know its gates. */
+export function gatedFields(nodes: readonly string[]) {
+  return { metadata: { annotations: { [GATED_NODES]: JSON.stringify(nodes) } }, spec: { nodes: [NO_NODE] } };
+}
+
 /** Whether `kubectl cslb` has created the draft. A draft that a user has written is kept. */
 export function isDisposableDraft({
   metadata,
@@ -32,13 +40,18 @@ export function isDisposableDraft({
   return metadata.annotations?.[DRAFT] === DISPOSABLE;
 }
 
-/** Returns a maintenance from the API server with the nodes to preview in `spec.nodes`, if it is a draft. */
-export function withDraftNodes(maintenance: Fields): Fields {
-  const annotations = fieldsOf(fieldsOf(maintenance.metadata).annotations);
-  const nodes = annotations[DRAFT] === undefined ? [] : parseNodes(annotations[DRAFT_NODES]);
-  return nodes.length === 0
-    ? maintenance
-    : { ...maintenance, spec: { ...fieldsOf(maintenance.spec), nodes } };
+/** Returns a maintenance from the API server with the nodes of its annotation in `spec.nodes`, if they apply. */
+export function withAnnotatedNodes(maintenance: Fields): Fields {
+  const spec = fieldsOf(maintenance.spec);
+  const nodes = annotatedNodes(fieldsOf(fieldsOf(maintenance.metadata).annotations), spec);
+  return nodes.length === 0 ? maintenance : { ...maintenance, spec: { ...spec, nodes } };
+}
+
+function annotatedNodes(annotations: Fields, { gates, nodes }: Fields): readonly unknown[] {
+  if (annotations[DRAFT] !== undefined) return parseNodes(annotations[DRAFT_NODES]);
+  // A CRD that knows no gates drops them from the spec.
+  const isGated = listOf(gates).length > 0 && listOf(nodes).includes(NO_NODE);
+  return isGated ? parseNodes(annotations[GATED_NODES]) : [];
 }
 
 /** The API server does not validate an annotation, so anything but a short list of names selects no node. */

@@ -76,6 +76,10 @@ export const REASONS = {
 export const MAINTENANCE_REASONS = {
   NodeMaintenance: 'Policies wait while a NodeMaintenance works on a node.',
   Maintaining: 'A node is being drained or rebooted.',
+  AtGate: 'A node waits at one of `spec.gates`. The message has the command that passes the gate.',
+  BeforeReboot: 'A drained node waits at the gate before its reboot.',
+  AfterReboot: 'A node is back, and waits at the gate after its reboot.',
+  GateFailed: 'A gate was failed, or nobody passed it in time. The node stays as it is until you retry it.',
   Complete: 'Every node is done.',
   TieBroken: 'A drain has moved guests despite their ties.',
   NodesLeft: 'Some nodes still need a reboot.',

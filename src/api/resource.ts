@@ -35,6 +35,12 @@ export const STOPPED = `${GROUP}/stopped`;
 export const DRAFT = `${GROUP}/draft`;
 /** The nodes that a draft previews instead of `spec.nodes`, as a JSON list. */
 export const DRAFT_NODES = `${GROUP}/draft-nodes`;
+/** Setting this annotation on a NodeMaintenance to `status.gate.id` lets the node go on. */
+export const PASS_GATE = `${GROUP}/pass-gate`;
+/** Setting this annotation on a NodeMaintenance to `status.gate.id` fails the node. */
+export const FAIL_GATE = `${GROUP}/fail-gate`;
+/** The nodes of a maintenance with gates that `kubectl cslb` has created, as a JSON list. */
+export const GATED_NODES = `${GROUP}/gated-nodes`;
 /** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */

@@ -22,7 +22,7 @@ import { isKubernetesDrainLate } from './kubernetes-drain.ts';
 import type { ConnectedObjectContext, MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 import { readKubernetesShutdown } from './read-shutdown.ts';
 import { howToUncordon, releaseCordons } from './release-cordons.ts';
-import { retryCommand } from './retry-command.ts';
+import { passCommand, retryCommand } from './retry-command.ts';
 
 /** Returns the context of an object. Its record restores what a user removed, and checkpoints each write. */
 export function objectContext(
@@ -98,7 +98,11 @@ function hostOf(
   return {
     key: objectKey(record.object),
     tenant: metadata.namespace,
-    terms: { program: 'kubectl cslb', retryCommand: retryCommand(metadata) },
+    terms: {
+      program: 'kubectl cslb',
+      retryCommand: retryCommand(metadata),
+      passCommand: (id) => passCommand(metadata, id),
+    },
     connectionId: () => clusters.directory.get(clusterKeyOf(record.object))?.uid,
     async setHolding(isHolding) {
       // `finishDeletion` removes the finalizer of a deleted object.

@@ -1,5 +1,6 @@
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
-import { isRebooting } from '../api/node-states.ts';
+import { type GateName, isGateAhead, waitingGate } from '../api/gates.ts';
+import type { GateStatus, MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { isBeforeReboot, isRebooting } from '../api/node-states.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
@@ -49,6 +50,18 @@ export type MaintenanceStep =
   | { readonly kind: 'Forget'; readonly node: MaintainedNode }
   | { readonly kind: 'StartNextNode'; readonly inventory: Inventory }
   | { readonly kind: 'ContinueNode'; readonly node: MaintainedNode; readonly inventory: Inventory }
+  | {
+      readonly kind: 'ReachGate';
+      readonly name: GateName;
+      readonly node: MaintainedNode;
+      readonly inventory: Inventory;
+    }
+  | {
+      readonly kind: 'FollowGate';
+      readonly gate: GateStatus;
+      readonly node: MaintainedNode;
+      readonly inventory: Inventory;
+    }
   | { readonly kind: 'ReturnGuests'; readonly node: MaintainedNode; readonly inventory: Inventory };
 
 export function nextMaintenanceStep(
@@ -83,5 +96,19 @@ export function nextMaintenanceStep(
   if (failed && isMember(failed))
     return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
   if (!isMember(started)) return { kind: 'Forget', node: started };
-  return { kind: started.state === 'Returning' ? 'ReturnGuests' : 'ContinueNode', node: started, inventory };
+  return stepOfActiveNode(maintenance, started, inventory);
+}
+
+function stepOfActiveNode(
+  maintenance: Maintenance,
+  node: MaintainedNode,
+  inventory: Inventory,
+): MaintenanceStep {
+  const gate = waitingGate(maintenance);
+  const isDropped = isBeforeReboot(node) && !matchesAnyGlob(maintenance.spec.nodes, node.name);
+  if (gate && !isDropped) return { kind: 'FollowGate', gate, node, inventory };
+  if (node.state !== 'Returning') return { kind: 'ContinueNode', node, inventory };
+  return isGateAhead(maintenance, 'AfterReboot', node.name)
+    ? { kind: 'ReachGate', name: 'AfterReboot', node, inventory }
+    : { kind: 'ReturnGuests', node, inventory };
 }

@@ -1,3 +1,4 @@
+import { isGateAhead } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
@@ -11,6 +12,8 @@ import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
+import { followGate, reachGate } from './gates/follow-gate.ts';
+import { withoutGate } from './gates/gate-outcome.ts';
 import { needsHold } from './hold/hold.ts';
 import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
@@ -121,6 +124,10 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       return await startNextNode(context, step.inventory);
     case 'ContinueNode':
       return await executeStep(context, step.node, await decide(context, step.node, step.inventory));
+    case 'ReachGate':
+      return await reachGate(context, step.name, step.node, step.inventory);
+    case 'FollowGate':
+      return await followGate(context, step.gate, step.node, step.inventory);
     case 'ReturnGuests':
       // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
       await holdLock(context, step.node.name, step.inventory);
@@ -201,7 +208,8 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   const candidates = await findCandidates(context, inventory);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
   await record.store((status) => ({
-    ...status,
+    // A passed gate counts only for the turn that has ended.
+    ...withoutGate(status),
     nodes: isOver ? candidates.nodes.map(withoutWatch) : candidates.nodes,
   }));
   await refreshPreview(context, candidates, inventory);
@@ -300,7 +308,9 @@ async function executeStep(
     case 'Drained':
       return await advance(context, inState(node, 'Drained', now), `No more guests have to leave ${name}.`);
     case 'Reboot':
-      return await reboot(context, node, decision);
+      return isGateAhead(record.object, 'BeforeReboot', name)
+        ? await reachGate(context, 'BeforeReboot', node, inventory)
+        : await reboot(context, node, decision);
     case 'Fail':
       return await failNode(context, node, step.why);
     case 'Release':

@@ -1,4 +1,5 @@
 import { findCondition } from '../api/condition-updates.ts';
+import { GATES, waitingGate } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInProgress } from '../api/node-states.ts';
@@ -16,6 +17,7 @@ import { viewPreview } from './view-preview.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
   const { metadata, spec, status = {} } = maintenance;
+  const gate = waitingGate(maintenance);
   return {
     namespace: metadata.namespace,
     name: metadata.name,
@@ -25,6 +27,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     message: withSuspensionNote(readyOf(maintenance, 'this maintenance').message, maintenance),
     nodes: (status.nodes ?? []).map((node) => ({
       ...viewNode(node, spec),
+      ...(gate?.node === node.name && { state: `waits at ${GATES[gate.name].phrase}`, isActive: false }),
       ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
     })),
     ...previewOf(maintenance),

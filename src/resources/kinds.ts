@@ -1,6 +1,6 @@
 import { findCondition } from '../api/condition-updates.ts';
 import { CONDITION_TYPES } from '../api/conditions.ts';
-import { withDraftNodes } from '../api/draft.ts';
+import { withAnnotatedNodes } from '../api/draft.ts';
 import type { BalancePolicy } from '../api/generated/balance-policy.ts';
 import type { GuestReport } from '../api/generated/guest-report.ts';
 import type { NodeMaintenance } from '../api/generated/node-maintenance.ts';
@@ -55,14 +55,14 @@ export type StoredReport = GuestReport & KubernetesObject;
 
 /**
  * Returns a function that normalizes objects from the API server. It fills in defaults that an older CRD
- * lacks, notes what deployment tools own, gives a draft its nodes, and removes placement rules without a field manager.
+ * lacks, notes what deployment tools own, gives a maintenance the nodes of its annotation, and removes placement rules without a field manager.
  */
 function readStored(kind: Kind): (object: Fields) => Fields {
   return (object) => {
     const schema = kindSchema(kind).properties?.spec;
     if (schema === undefined || !isRecord(object.spec)) return object;
     const complete = { ...object, spec: withDefaults(schema, object.spec), ...toolOwnership(object) };
-    if (kind === 'NodeMaintenance') return withDraftNodes(complete);
+    if (kind === 'NodeMaintenance') return withAnnotatedNodes(complete);
     return kind === 'BalancePolicy' ? withoutOwnerlessRules(complete) : complete;
   };
 }

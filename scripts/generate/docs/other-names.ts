@@ -3,6 +3,9 @@ import {
   APPROVE,
   DRAFT,
   DRAFT_NODES,
+  FAIL_GATE,
+  GATED_NODES,
+  PASS_GATE,
   REQUESTED_AT,
   RETRY_NODES,
   STOPPED,
@@ -20,6 +23,10 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [DRAFT]:
     'A NodeMaintenance with it is only previewed, and cannot be resumed. `kubectl cslb` creates such drafts briefly, with the value `kubectl cslb`. The operator deletes those after two minutes.',
   [DRAFT_NODES]: 'The nodes that a draft previews instead of `spec.nodes`, as a JSON list.',
+  [PASS_GATE]: 'Passes the gate of a NodeMaintenance that has this `status.gate.id`.',
+  [FAIL_GATE]: 'Fails the gate that has this `status.gate.id`, and with it the node. It wins over a pass.',
+  [GATED_NODES]:
+    'The nodes of a NodeMaintenance with gates that `kubectl cslb` has created, as a JSON list. Its `spec.nodes` is `[_none_]`, so that an operator or CRD without gates reboots nothing.',
   [STOPPED]:
     '[Stops](../guides/gitops.md#emergency-stop) a BalancePolicy or NodeMaintenance, whatever `suspend` says, until it is removed. The value should be the time, such as `2026-01-08T03:00:00Z`.',
 };

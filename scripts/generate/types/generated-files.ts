@@ -57,6 +57,7 @@ const KINDS: readonly Kind[] = [
       'status.preview': 'PreviewStatus',
       'status.preview.guests[]': 'PreviewedGuest',
       'status.nodes[].guests[]': 'GuestLeft',
+      'status.gate': 'GateStatus',
       'status.reboot': 'RebootIntent',
     },
     sharedLists: {

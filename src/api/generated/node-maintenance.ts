@@ -133,6 +133,12 @@ export interface NodeMaintenanceSpec {
    */
   readonly afterwards?: 'Stay' | 'Return';
   /**
+   * Where each node waits for a step of your own, until the `pve-cslb.io/pass-gate` annotation names `status.gate.id`. BeforeReboot: once it is drained and may reboot. AfterReboot: once it is back, before guests return and the next node starts.
+   *
+   * Items: A gate.
+   */
+  readonly gates?: readonly ('BeforeReboot' | 'AfterReboot')[];
+  /**
    * Names or patterns of nodes that may be offline or in maintenance mode while others reboot. Quorum must still hold. These nodes get their turn when they return.
    *
    * Items: A node name or pattern.
@@ -172,6 +178,10 @@ export interface NodeMaintenanceSpec {
      * The time from the reboot until the node is usable, from 5m to 24h. Guests that were shut down get the same time again to start.
      */
     readonly reboot: string;
+    /**
+     * How long a node waits at each of `gates`, from 1m to 168h. Defaults to 2h.
+     */
+    readonly gate?: string;
   };
   /**
    * If true, no migration or reboot starts. Those in flight finish.
@@ -220,7 +230,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly progress?: string;
   /**
-   * The conditions Ready, Reconciling, Stalled, Complete and GuestsDisplaced.
+   * The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced and AtGate.
    */
   readonly conditions?: readonly Condition[];
   /**
@@ -228,6 +238,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly nodes?: readonly MaintainedNode[];
   readonly preview?: PreviewStatus;
+  readonly gate?: GateStatus;
   /**
    * Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
    */
@@ -341,7 +352,7 @@ export interface MaintainedNode {
    */
   readonly state: 'Waiting' | 'Draining' | 'Drained' | 'Rebooting' | 'Settling' | 'Returning' | 'Done' | 'Failed';
   /**
-   * When the node entered this state.
+   * When the node entered this state, or passed a gate in it.
    */
   readonly since: string;
   /**
@@ -439,6 +450,12 @@ export interface PreviewStatus {
    * When the cluster was read.
    */
   readonly time: string;
+  /**
+   * The gates at which each node will wait. An operator that knows no gates omits them.
+   *
+   * Items: A gate.
+   */
+  readonly gates?: readonly ('BeforeReboot' | 'AfterReboot')[];
   /**
    * The nodes, in the expected order.
    *
@@ -542,6 +559,35 @@ export interface PreviewedGuest {
    * Why the guest is shut down instead of moved.
    */
   readonly reason?: string;
+}
+/**
+ * The last of `spec.gates` that the node in progress has reached.
+ */
+export interface GateStatus {
+  /**
+   * Which gate it is.
+   */
+  readonly name: 'BeforeReboot' | 'AfterReboot';
+  /**
+   * The node's name.
+   */
+  readonly node: string;
+  /**
+   * The node's IP address in the cluster. Absent if Proxmox reports no valid one.
+   */
+  readonly address?: string;
+  /**
+   * The value for the `pve-cslb.io/pass-gate` or `pve-cslb.io/fail-gate` annotation. Each wait has a new one.
+   */
+  readonly id: string;
+  /**
+   * With Failed and TimedOut, the node has failed until a user retries it.
+   */
+  readonly state: 'Waiting' | 'Passed' | 'Failed' | 'TimedOut';
+  /**
+   * When the node reached the gate.
+   */
+  readonly since: string;
 }
 /**
  * The current reboot, until the node is usable again.

@@ -1,4 +1,13 @@
-import { ACCEPT_HARM, APPROVE, DRAFT, REQUESTED_AT, RETRY_NODES, STOPPED } from '../../api/resource.ts';
+import {
+  ACCEPT_HARM,
+  APPROVE,
+  DRAFT,
+  FAIL_GATE,
+  PASS_GATE,
+  REQUESTED_AT,
+  RETRY_NODES,
+  STOPPED,
+} from '../../api/resource.ts';
 import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ObjectChange } from '../../kubernetes/runtime/reflector.ts';
 import type { WorkQueue } from '../../kubernetes/runtime/work-queue.ts';
@@ -8,7 +17,16 @@ import { mayClearSuspend } from '../../resources/suspension-status.ts';
 import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
-export const ANNOTATIONS = [REQUESTED_AT, APPROVE, RETRY_NODES, STOPPED, DRAFT, ACCEPT_HARM];
+export const ANNOTATIONS = [
+  REQUESTED_AT,
+  APPROVE,
+  RETRY_NODES,
+  STOPPED,
+  DRAFT,
+  ACCEPT_HARM,
+  PASS_GATE,
+  FAIL_GATE,
+];
 
 /** Whether a watch event triggers a reconcile. Status updates are ignored, unless they remove the status or confirm a stop. */
 function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMaintenance>): boolean {

@@ -137,7 +137,7 @@ function howToUnlock(inventory?: Inventory): string {
   return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
 }
 
-async function releaseCordons(
+export async function releaseCordons(
   { record, host, signal }: BaseMaintenanceContext,
   _: ProxmoxCluster | undefined,
   inventory: Inventory | undefined,

@@ -81,17 +81,22 @@ export function latestCopy<T extends Maintenance>(
 
 function withCopy(
   empty: NodeMaintenanceStatus,
-  { nodes = [], hold, reboot, displaced, lastHandledRetry }: NodeMaintenanceStatus,
+  { nodes = [], hold, reboot, gate, displaced, lastHandledRetry }: NodeMaintenanceStatus,
   isRecreated: boolean,
 ): NodeMaintenanceStatus {
   const status = { ...(hold && recordsParts(hold) && { hold }), ...(displaced && { displaced }), ...empty };
+  // Without `lastHandledRetry`, an old retry annotation would look like a new request.
+  const retried = { ...status, ...(lastHandledRetry !== undefined && { lastHandledRetry }) };
+  const gated = nodes.find(({ name }) => name === gate?.node);
+  // A node that is back needs no reboot any more, so the next one would start without the answer.
+  if (gate && gated && gate.state !== 'Passed' && !reboot && !isRecreated)
+    return withNode({ ...retried, gate }, gated);
   const node = nodes.find(({ name }) => name === reboot?.node);
   if (!node || !reboot) return status;
   if (isRebooting(node)) return withNode({ ...status, node: node.name, reboot }, node);
   // A recreated object inherits a failed node only if guests may still be down.
   if (node.state !== 'Failed' || (isRecreated && !reboot.guests?.length)) return status;
-  // Without `lastHandledRetry`, an old retry annotation would look like a new request.
-  return withNode({ ...status, ...(lastHandledRetry !== undefined && { lastHandledRetry }), reboot }, node);
+  return withNode({ ...retried, reboot }, node);
 }
 
 /**

@@ -37,9 +37,11 @@ export async function refreshPreview(
   if (isCurrent(context, digest, waiting)) return;
   const summary = await previewOrFailure(context, waiting, inventory, why);
   memory.preview = { digest, madeAt: clock.monotonic() };
+  const { gates } = record.object.spec;
   const preview: PreviewStatus = {
     observedGeneration: generation,
     time: formatTime(inventory.proxmoxTime),
+    ...(gates && { gates }),
     ...fitPreview(summary),
   };
   await record.store((status) => ({ ...status, preview }));

@@ -1,3 +1,4 @@
+import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { requestAnnotation } from '../../api/request-annotation.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
@@ -8,6 +9,7 @@ import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
+import { RETRIED_GATE, withGateRetried } from '../gates/gate-outcome.ts';
 import { withoutCordons } from '../hold/hold-parts.ts';
 import { bootedOldKernel } from '../state/candidates.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
@@ -32,6 +34,8 @@ export async function recoveryOf(
   failed: MaintainedNode,
   inventory: Inventory,
 ): Promise<StatusUpdate<NodeMaintenanceStatus> | undefined> {
+  // Only the user knows whether their own step can succeed now.
+  if (failedGate(context.record.status)) return undefined;
   const { reboot } = context.record.status;
   const now = context.clock.now();
   const waiting = inState(failed, 'Waiting', now);
@@ -91,8 +95,11 @@ function isRetryDue({ record, clock }: MaintenanceContext, { since }: Maintained
 export async function retryIfRequested({ record, clock, migrations }: MaintenanceContext): Promise<void> {
   const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
-  await migrations.watch.store(withoutAcceptedHarm);
   const now = clock.now();
+  // The retry of a gate accepts no defect, because the user has only been told of the gate.
+  const retried = withGateRetried(record.status, now);
+  if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
+  await migrations.watch.store(withoutAcceptedHarm);
   await record.store((status) => {
     const failed = nodeIn(status, 'Failed');
     const handled = {

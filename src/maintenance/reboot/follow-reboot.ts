@@ -1,3 +1,4 @@
+import { isGateAhead } from '../../api/gates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -111,7 +112,8 @@ async function executeStep(
         done.isDegraded &&
           'It has lost CPU flags, or something that spec.nodesThatMayBeDegraded accepts, so some guests may be unable to migrate to it.',
       ]);
-      const state = record.status.away?.length ? 'Returning' : 'Done';
+      const hasMoreSteps = record.status.away?.length || isGateAhead(record.object, 'AfterReboot', name);
+      const state = hasMoreSteps ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
       const finished = inState(done, state, now, { notes });
       return await advance(

@@ -17,6 +17,8 @@ export interface MaintenanceTerms {
   readonly program: 'kubectl cslb' | 'cslb';
   /** The command with which a user has the maintenance try its failed and defective nodes again. */
   readonly retryCommand: string;
+  /** Returns the command that passes the gate with this ID. Absent if the program itself takes the user's steps. */
+  passCommand?(id: string): string;
 }
 
 /** A node that a maintenance has taken out of balancing. */

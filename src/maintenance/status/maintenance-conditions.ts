@@ -1,4 +1,5 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
+import { failedGate } from '../../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -7,6 +8,7 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { gateCondition } from '../gates/gate-outcome.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import type { Maintenance, MaintenanceTerms } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
@@ -14,7 +16,13 @@ import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
-export const EXPECTED_REASONS: readonly Reason[] = ['Suspended', 'OutsideWindow', 'Drained', 'Maintaining'];
+export const EXPECTED_REASONS: readonly Reason[] = [
+  'Suspended',
+  'OutsideWindow',
+  'Drained',
+  'Maintaining',
+  'AtGate',
+];
 
 /**
  * Returns a status's conditions, and its progress, such as `2/5`.
@@ -61,6 +69,7 @@ export function summarizeStatus(
     isComplete
       ? { type: 'Complete', status: 'True', reason: completeReason, message }
       : { type: 'Complete', status: 'False', reason: 'NodesLeft', message },
+    gateCondition({ spec, status }),
   ];
   return { progress: `${done}/${nodes.length}`, conditions };
 }
@@ -72,7 +81,9 @@ function whyFailed(
 ): WaitReason | undefined {
   const failed = nodeIn(status, 'Failed');
   if (!failed) return undefined;
-  const retry = `No other node starts until it has recovered. To retry now: \`${retryCommand}\`.`;
+  const retry = failedGate(status)
+    ? `It stays as it is, and no other node starts. To wait at that gate again: \`${retryCommand}\`.`
+    : `No other node starts until it has recovered. To retry now: \`${retryCommand}\`.`;
   const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
   const sentences = [
     asSentence(failed.message ?? failed.name),

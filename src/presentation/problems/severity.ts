@@ -18,6 +18,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   Unauthorized: 'Critical',
   Forbidden: 'Critical',
   NodeFailed: 'Critical',
+  GateFailed: 'Critical',
   GuestHarmed: 'Critical',
 
   ProgressingWithRetry: 'Warning',
@@ -75,6 +76,9 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   ClusterHeld: 'None',
   NodeMaintenance: 'None',
   Maintaining: 'None',
+  AtGate: 'None',
+  BeforeReboot: 'None',
+  AfterReboot: 'None',
   Complete: 'None',
   NodesLeft: 'None',
   HaBusy: 'None',

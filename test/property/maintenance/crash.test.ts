@@ -1,6 +1,7 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
+import { answerGate } from '../../support/maintenance/gate-answers.ts';
 import { expectNoHarm, isComplete, rebooted } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
 
@@ -10,12 +11,12 @@ const NODES = ['pve3', 'pve5'];
 /** A guest that cannot leave its node, and that Proxmox does not start with it. */
 const BOUND = 900;
 
-function begin(): PolicyWorld {
+function begin(spec: object = {}): PolicyWorld {
   const world = createPolicyWorld();
   world.proxmox.addGuest(BOUND, 'pve3');
   world.proxmox.withLocalDisks.add(BOUND);
   world.proxmox.power.mayStop.set(BOUND, 'ByHand');
-  world.maintain({ nodes: NODES, onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' });
+  world.maintain({ nodes: NODES, onlyIf: 'Always', guestsThatCannotMove: 'Shutdown', ...spec });
   return world;
 }
 
@@ -37,6 +38,62 @@ describe('an operator that is killed while it reboots nodes', () => {
         expect(rebooted(world).toSorted(), `rebooted after ${at}`).to.deep.equal(NODES);
         expect(world.proxmox.power.starts, `started after ${at}`).to.deep.equal([BOUND]);
         expect(world.proxmox.guests.get(BOUND)?.status).to.equal('running');
+        expectNoHarm(world);
+      }
+    });
+  }
+});
+
+describe('an operator that is killed while nodes pass gates', () => {
+  const GATED = { gates: ['BeforeReboot', 'AfterReboot'] };
+
+  /** Passes each gate. Returns the gates, each with the number of reboots that were requested until then. */
+  async function passGates(world: PolicyWorld): Promise<readonly string[]> {
+    const passed: string[] = [];
+    await world.run(6 * HOUR, () => {
+      const gate = answerGate(world, 'Pass');
+      if (gate) passed.push(`${gate.name} ${gate.node} ${world.proxmox.power.requests.length}`);
+      return isComplete(world);
+    });
+    return passed;
+  }
+
+  it('asks once at each gate and reboots each node between its gates, whichever call it was killed at', async () => {
+    const undisturbed = begin(GATED);
+    await passGates(undisturbed);
+    for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+      const world = begin(GATED);
+      world.crashAt({ at, when: at % 7 === 0 ? 'Late' : 'After' });
+      const passed = await passGates(world);
+      expect(isComplete(world), `complete after ${at}`).to.equal(true);
+      expect(rebooted(world).toSorted(), `rebooted after ${at}`).to.deep.equal(NODES);
+      expect(passed, `gates after ${at}`).to.deep.equal(
+        rebooted(world).flatMap((node, before) => [
+          `BeforeReboot ${node} ${before}`,
+          `AfterReboot ${node} ${before + 1}`,
+        ]),
+      );
+      expectNoHarm(world);
+    }
+  });
+
+  for (const outcome of ['Failed', 'TimedOut'] as const) {
+    it(`reboots no node if the first gate ends as ${outcome}, whichever call it was killed at`, async () => {
+      async function reachOutcome(world: PolicyWorld): Promise<boolean> {
+        return await world.run(HOUR, () => {
+          if (outcome === 'Failed') answerGate(world, 'Fail');
+          return world.maintenance().status?.gate?.state === outcome;
+        });
+      }
+      const spec = { ...GATED, timeouts: { gate: '3m' } };
+      const undisturbed = begin(spec);
+      await reachOutcome(undisturbed);
+      for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+        const world = begin(spec);
+        world.crashAt({ at, when: 'After' });
+        expect(await reachOutcome(world), `${outcome} after ${at}`).to.equal(true);
+        await world.run(HOUR / 2);
+        expect(world.proxmox.power.requests, `requests after ${at}`).to.deep.equal([]);
         expectNoHarm(world);
       }
     });

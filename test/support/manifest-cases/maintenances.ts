@@ -28,6 +28,24 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     refusedWith: "spec.maxUptime must be a number of days such as '60d', at least 1d and at most 3650d",
   },
   {
+    title: 'a maintenance with both gates',
+    manifest: maintenance(
+      'nodes: ["*"], action: Reboot, gates: [BeforeReboot, AfterReboot], timeouts: {gate: 45m}',
+    ),
+  },
+  {
+    title: 'a maintenance whose gates time out at once',
+    manifest: maintenance('nodes: ["*"], action: Reboot, gates: [BeforeReboot], timeouts: {gate: 1s}'),
+    refusedWith:
+      "spec.timeouts.gate must be a duration such as '2h' or '1h30m', at least 1m and at most 168h",
+  },
+  {
+    title: 'a maintenance that keeps a node empty and has a gate',
+    manifest: maintenance('nodes: [pve3], action: Drain, gates: [BeforeReboot]'),
+    refusedWith:
+      'spec must have `gates` only with the action Reboot, such as {action: Reboot, gates: [BeforeReboot]}',
+  },
+  {
     title: 'a maintenance that drains a node by its uptime',
     manifest: maintenance('nodes: [pve3], action: Drain, maxUptime: 60d'),
     refusedWith:
