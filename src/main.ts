@@ -11,12 +11,14 @@ import { COMMANDS } from './commands/commands.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-commands.ts';
 import { systemClock } from './lib/clock.ts';
 import { readLimitedStream } from './lib/limited-file.ts';
+import { shellResult, startShell } from './lib/run-shell.ts';
 
 const OUTPUTS = [process.stdout, process.stderr];
 /** How long a crashing process waits for its last output to be flushed. */
 const CRASH_FLUSH_TIMEOUT_MS = 1_000;
 
 let stop: AbortController | undefined;
+let isShellRunning = false;
 
 const io: ProcessIo = {
   clock: systemClock,
@@ -35,13 +37,22 @@ const io: ProcessIo = {
     stop = controller;
     for (const name of ['SIGINT', 'SIGTERM'] as const) {
       process.on(name, () => {
-        if (controller.signal.aborted) process.exit(1);
+        // A user's command ignores Ctrl-C, and would be left behind on the terminal.
+        const awaitsShell = isShellRunning && name === 'SIGINT';
+        if (controller.signal.aborted && !awaitsShell) process.exit(1);
         controller.abort(new Error(`Received ${name}`));
       });
     }
     // A closing terminal sends this signal more than once, which must not cut the cleanup short.
     process.on('SIGHUP', () => controller.abort(new Error('Received SIGHUP')));
     return controller.signal;
+  },
+  async runShell(command, env) {
+    await flush(OUTPUTS);
+    isShellRunning = true;
+    const result = await shellResult(startShell(command, env, 'inherit'));
+    isShellRunning = false;
+    return result;
   },
   beforeCrash(report) {
     // Unhandled rejections arrive here too.

@@ -34,6 +34,7 @@ export async function startWebUi(
     readStdin: async () => '',
     prompt: async () => undefined,
     stopSignal: () => over.signal,
+    runShell: () => Promise.reject(new Error('The demo runs no shell command.')),
     beforeCrash: () => undefined,
   };
   // Without a terminal, the caller is a test and needs no browser.

@@ -40,6 +40,7 @@ export async function balanceWithoutKubernetes(stage: StandaloneDemoIo): Promise
       readStdin: async () => '',
       prompt: async () => undefined,
       stopSignal: () => signal,
+      runShell: () => Promise.reject(new Error('The demo runs no shell command.')),
       beforeCrash: () => undefined,
     };
     output.write(`${style('dim', '$')} cslb ${BALANCE.join(' ')}\n`);

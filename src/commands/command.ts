@@ -1,6 +1,7 @@
 import type { Clock } from '../lib/clock.ts';
 import type { Environment } from '../lib/environment.ts';
 import type { FileLimit } from '../lib/limited-file.ts';
+import type { ShellResult } from '../lib/run-shell.ts';
 import type { Option, OptionTable } from './option-table.ts';
 
 /**
@@ -35,6 +36,11 @@ export interface ProcessIo {
    * Only long-running commands may call this method, because it replaces the default signal handlers.
    */
   stopSignal(): AbortSignal;
+  /**
+   * Runs a user's shell command with our stdin, stdout and stderr. Ctrl-C ends neither the command nor this
+   * process meanwhile, but still aborts the `stopSignal`.
+   */
+  runShell(command: string, env: Environment): Promise<ShellResult>;
   /** Calls `report` with an uncaught error, just before the process exits with code 1. */
   beforeCrash(report: (error: unknown, origin: string) => void): void;
 }

@@ -59,6 +59,7 @@ ${describeOptions(REBOOT_OPTIONS)}
 Examples:
   kubectl cslb reboot --dry-run
   kubectl cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests
+  kubectl cslb reboot --before-reboot 'ssh root@$CSLB_NODE apt-get -y dist-upgrade'
   kubectl cslb reboot --export > reboot.yaml
 `,
   options: REBOOT_OPTIONS,
@@ -71,7 +72,7 @@ async function maintain(
   io: CommandIo,
 ): Promise<ExitCode> {
   const { values } = parsed;
-  const wish = wishOf(action, parsed, 'kubectl cslb');
+  const wish = wishOf(action, parsed, 'kubectl cslb', io);
   return await withKubernetes(values, io, async (kubernetes) => {
     const namespace = values.namespace ?? (await findNamespace(kubernetes));
     const cluster = await findCluster(kubernetes.client, namespace, values.cluster);

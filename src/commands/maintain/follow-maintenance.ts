@@ -5,6 +5,9 @@ import { viewMaintenance } from '../../presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { canRedraw, createLiveScreen } from '../terminal/live-screen.ts';
 import { printable, wrapWithPrefix } from '../terminal/table.ts';
+import { createGateKeeper } from './gates/gate-keeper.ts';
+import type { GateSteps } from './gates/gate-options.ts';
+import type { StepFailure } from './gates/take-step.ts';
 import type { MaintenanceSession } from './maintenance-home.ts';
 
 /** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
@@ -12,14 +15,20 @@ export type WatchEnd =
   | { readonly kind: 'Deleted' | 'Interrupted' }
   /** `harm` names the guests that stay away from the node that they are tied to. */
   | { readonly kind: 'Complete'; readonly harm: string | undefined }
+  | { readonly kind: 'StepFailed'; readonly failure: StepFailure }
   | { readonly kind: 'Stalled'; readonly message: string };
 
 const POLL_MS = 2_000;
 const WIDTH = 79;
 
 /** Prints a line for everything that happens to a maintenance. A terminal also shows the migrations in flight. */
-export async function followMaintenance(session: MaintenanceSession, name: string): Promise<WatchEnd> {
+export async function followMaintenance(
+  session: MaintenanceSession,
+  name: string,
+  steps: GateSteps,
+): Promise<WatchEnd> {
   const { io, stop } = session;
+  const keeper = createGateKeeper(session, steps);
   const screen = canRedraw(io) ? createLiveScreen(io) : undefined;
   const sink = screen?.above(io.stdout) ?? io.stdout;
   const shown = new Map<string, string>();
@@ -34,11 +43,14 @@ export async function followMaintenance(session: MaintenanceSession, name: strin
       const object = await session.home.read(name);
       print('server', object === 'Unreachable' ? 'Kubernetes does not answer. Trying again.' : '');
       if (object === undefined) return { kind: 'Deleted' };
-      if (object !== 'Unreachable') {
+      if (object !== 'Unreachable' && !(await keeper.retries(object))) {
         for (const [subject, text] of eventsOf(object)) print(subject, text);
         screen?.show(() => inFlightLines(object));
         const end = endOf(object);
+        const failure = keeper.failure();
+        if (end?.kind === 'Stalled' && failure) return { kind: 'StepFailed', failure };
         if (end) return end;
+        await keeper.attend(object, (step) => (screen ? screen.standBack(step) : step()));
       }
       await io.clock.sleep(POLL_MS, stop);
     }

@@ -2,8 +2,9 @@ import { type MaintenanceAction, rebootsNodes } from '../../api/maintenance-acti
 import { usageError } from '../../lib/errors.ts';
 import { isLiteralGlob } from '../../lib/text/glob.ts';
 import type { MaintenanceTerms } from '../../maintenance/state/maintenance.ts';
-import type { ExitCode } from '../command.ts';
+import type { CommandIo, ExitCode } from '../command.ts';
 import type { OptionValues } from '../option-table.ts';
+import { GATE_OPTIONS, gateStepsOf } from './gates/gate-options.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import { ALL_SETTINGS, SETTINGS, type SettingRemedy } from './proposal.ts';
 import { type MaintenanceOrder, runMaintenance } from './run-maintenance.ts';
@@ -34,6 +35,7 @@ export const SHARED_REBOOT_OPTIONS = {
     help: 'accept that this storage goes down with the node that serves it',
   },
   return: { help: 'move guests back to their node after its reboot' },
+  ...GATE_OPTIONS,
   ...COMMON_OPTIONS,
 } as const;
 
@@ -54,17 +56,20 @@ export function wishOf(
   action: MaintenanceAction,
   { values, positionals }: { readonly values: MaintenanceValues; readonly positionals: readonly string[] },
   program: MaintenanceTerms['program'],
+  io: Pick<CommandIo, 'canPrompt'>,
 ): MaintenanceWish {
   if (!rebootsNodes(action) && (positionals.length !== 1 || !positionals.every(isLiteralGlob)))
     throw usageError(`drain takes one node, such as: ${program} drain pve3`);
   const storagesThatMayBeOff = values['storage-may-be-off'];
+  const steps = gateStepsOf(values, io);
   const spec = {
     nodes: positionals.length > 0 ? [...new Set(positionals)] : ['*'],
     action,
     ...(storagesThatMayBeOff && { storagesThatMayBeOff }),
     ...(values.return && ({ afterwards: 'Return' } as const)),
+    ...(steps.size > 0 && { gates: [...steps.keys()] }),
   };
-  return { spec, goal: goalOf(values), accepted: acceptedBy(values), asks: !values.yes };
+  return { spec, steps, goal: goalOf(values), accepted: acceptedBy(values), asks: !values.yes };
 }
 
 /** Runs a wish on the cluster with the given name. */

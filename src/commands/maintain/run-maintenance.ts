@@ -14,6 +14,8 @@ import { previewLines } from '../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
 import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
+import { describeSteps, matchGates, requireGates } from './gates/gate-keeper.ts';
+import type { GateSteps } from './gates/gate-options.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import {
   describeCost,
@@ -32,6 +34,8 @@ export interface MaintenanceOrder {
   /** `Start` and `Watch` create the maintenance, and `Watch` follows it to its end. */
   readonly goal: 'Preview' | 'Export' | 'Start' | 'Watch';
   readonly asks: boolean;
+  /** The user's steps, one for each of `spec.gates`. */
+  readonly steps: GateSteps;
 }
 
 const BLOCKED =
@@ -50,7 +54,8 @@ export async function runMaintenance(
   const reboots = rebootsNodes(spec.action);
   const begun = await home.findUnderWay(spec);
   if (begun && (goal === 'Start' || goal === 'Watch')) {
-    write(io.stdout, [noteLines([home.wordingFor(begun.metadata.name).resumed])]);
+    const notes = matchGates(session, order.steps, begun);
+    write(io.stdout, [noteLines([home.wordingFor(begun.metadata.name).resumed, ...notes])]);
     return await watchAgain(session, begun, order);
   }
   // A draft selects every named node, whatever the clocks say.
@@ -58,6 +63,7 @@ export async function runMaintenance(
   const wish = { spec, accepted: order.accepted, ...(await home.beginPreviews()) };
   const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
+  requireGates(order.steps, preview);
   const name = nameOf(spec, preview.time);
   const wording = home.wordingFor(name);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
@@ -73,6 +79,7 @@ export async function runMaintenance(
     noteLines([subject]),
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
+    noteLines(describeSteps(order.steps)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
     noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, order)]),
@@ -86,7 +93,12 @@ export async function runMaintenance(
   await obtainConsent(session, proposal, order);
   await home.create(name, complete);
   write(io.stdout, [noteLines([wording.created])]);
-  return finish(session, name, order, goal === 'Watch' ? await followMaintenance(session, name) : STARTED);
+  return finish(
+    session,
+    name,
+    order,
+    goal === 'Watch' ? await followMaintenance(session, name, order.steps) : STARTED,
+  );
 }
 
 /** Follows a maintenance that an earlier command created. */
@@ -100,7 +112,7 @@ async function watchAgain(
   const freshness = await session.home.resume(maintenance);
   if (freshness === 'Interrupted') return finish(session, name, order, { kind: 'Interrupted' });
   if (freshness !== 'Fresh') write(session.io.stdout, [noteLines([UNCONFIRMED])]);
-  const end = await followMaintenance(session, name);
+  const end = await followMaintenance(session, name, order.steps);
   // Success may be taken as the signal to power off the node.
   const isDoubtful = end.kind === 'Complete' && freshness === 'Unknown';
   return finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
@@ -230,6 +242,14 @@ function finish(
       say(wording.interrupted);
       howToEnd(ending);
       return 1;
+    case 'StepFailed':
+      say(
+        end.failure.message,
+        'The node stays as it is, and no other node starts.',
+        'To continue, run this command again, which repeats that step.',
+      );
+      howToEnd('To give up:');
+      return end.failure.kind === 'Declined' ? 2 : 3;
     case 'Stalled':
       say(`Stalled: ${end.message}`, wording.afterStall);
       howToEnd(ending);

@@ -83,6 +83,17 @@ export function createLiveScreen({ stdout, screenSize }: Pick<CommandIo, 'stdout
         redraw();
       },
     }),
+    /** Clears the region, and draws nothing until the work, which has the terminal, has ended. */
+    async standBack<T>(work: () => Promise<T>): Promise<T> {
+      const shown = render;
+      render = () => [];
+      redraw();
+      try {
+        return await work();
+      } finally {
+        render = shown;
+      }
+    },
     /**
      * Stops redrawing and leaves the content on the terminal. If `last` is given, it renders the final
      * content, which may be taller than the screen.

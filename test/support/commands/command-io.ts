@@ -1,5 +1,6 @@
 import type { CommandIo } from '../../../src/commands/command.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
+import { shellResult, startShell } from '../../../src/lib/run-shell.ts';
 import type { TestTerminal } from './terminal.ts';
 
 export interface RecordedIo extends CommandIo {
@@ -52,6 +53,15 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
     prompt: async (question) => {
       written.stderr += question;
       return typed.shift() ?? options.secret;
+    },
+    runShell(command, env) {
+      const shell = startShell(command, env, ['ignore', 'pipe', 'pipe']);
+      for (const stream of ['stdout', 'stderr'] as const)
+        shell[stream]?.setEncoding('utf8').on('data', (text: string) => {
+          written[stream] += text;
+          options.terminal?.write(text);
+        });
+      return shellResult(shell);
     },
     beforeCrash: () => undefined,
     stopSignal: () => options.signal ?? new AbortController().signal,

@@ -16,7 +16,10 @@ export interface CommandWorld
     'namespace' | 'operators' | 'simulator' | 'pass' | 'patch' | 'close' | 'policy'
   > {
   /** @param options `onWait` is called whenever the command waits, with what it has printed. */
-  run(words: string, options?: RecordedIoOptions & { onWait?(stdout: string): void }): Promise<CommandResult>;
+  run(
+    words: string | readonly string[],
+    options?: RecordedIoOptions & { onWait?(stdout: string): void },
+  ): Promise<CommandResult>;
   /** Runs a command up to its first wait, and abandons it there as SIGKILL would. */
   runUntilItWaits(words: string): Promise<void>;
   maintenances(): Promise<readonly StoredMaintenance[]>;
@@ -52,8 +55,13 @@ export async function openCommandWorld(
   world.startOperator();
   await world.pass(1_000);
   const env = { KUBECONFIG: controlPlane.adminKubeconfig };
-  const start = (words: string, io: ReturnType<typeof recordedIo>) =>
-    runCommandLine([...words.split(' '), '--namespace', namespace], io, KUBECTL_COMMANDS, KUBECTL_CSLB);
+  const start = (words: string | readonly string[], io: ReturnType<typeof recordedIo>) =>
+    runCommandLine(
+      [...(typeof words === 'string' ? words.split(' ') : words), '--namespace', namespace],
+      io,
+      KUBECTL_COMMANDS,
+      KUBECTL_CSLB,
+    );
   return {
     ...world,
     runUntilItWaits: (words) =>
@@ -69,7 +77,11 @@ export async function openCommandWorld(
         signal?.throwIfAborted();
         await world.pass(milliseconds < 1_000 ? milliseconds : milliseconds * WATCH_FACTOR);
       }
-      const io = recordedIo({ ...options, env, clock: { ...world.clock, sleep } });
+      const io = recordedIo({
+        ...options,
+        env: { ...options.env, ...env },
+        clock: { ...world.clock, sleep },
+      });
       const code = await start(words, io);
       return { code, ...io.written, text: io.written.stdout.replaceAll(/\s+/g, ' ') };
     },

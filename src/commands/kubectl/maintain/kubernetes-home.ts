@@ -1,4 +1,5 @@
 import { findCondition } from '../../../api/condition-updates.ts';
+import { gatedFields } from '../../../api/draft.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { isDraft } from '../../../api/suspension.ts';
 import {
@@ -30,7 +31,10 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     },
     previewOf: (spec) => previewOf(session, spec),
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
-    create: (name, spec) => createMaintenance(session, { name }, spec),
+    create(name, spec) {
+      const gated = spec.gates && gatedFields(spec.nodes);
+      return createMaintenance(session, { name, ...gated?.metadata }, { ...spec, ...gated?.spec });
+    },
     resume: (maintenance) => awaitFreshStatus(session, maintenance),
     read: (name) => readMaintenance(session, name),
     request: (name, annotations) => annotate(client, NODE_MAINTENANCES, { namespace, name }, annotations),

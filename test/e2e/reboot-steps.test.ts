@@ -1,0 +1,99 @@
+// @extended: It reboots whole clusters.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
+import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
+import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { ORDINARY_CLUSTERS } from '../support/maintenance/ordinary-clusters.ts';
+
+describe('kubectl cslb reboot with steps of the user', function () {
+  this.timeout(600_000);
+  let world: CommandWorld;
+  let folder: string;
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'steps-'));
+    writeFileSync(join(folder, 'log'), '');
+    world = await openCommandWorld(ORDINARY_CLUSTERS['ceph-vms']);
+  });
+
+  afterEach(async () => {
+    await world.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  const logged = () => readFileSync(join(folder, 'log'), 'utf8').split('\n').filter(Boolean);
+  const rebooted = () =>
+    world
+      .simulator()
+      .cluster.tasks()
+      .filter(({ type }) => type === 'stopall')
+      .map(({ node }) => node);
+
+  it('reboots no node if --before-reboot fails, and continues with the same command', async () => {
+    const words = [
+      ...['reboot', 'pve1', '--yes'],
+      ...[
+        '--before-reboot',
+        'echo "before $CSLB_NODE" >> "$FOLDER/log"; test -e "$FOLDER/repaired" || exit 100',
+      ],
+      ...['--after-reboot', 'echo "after $CSLB_NODE $CSLB_NODE_ADDRESS" >> "$FOLDER/log"'],
+    ];
+    const env = { FOLDER: folder };
+    const failed = await world.run(words, { env });
+    expect(failed.code, failed.stdout + failed.stderr).to.equal(3);
+    expect(failed.text).to.include('--before-reboot for pve1 exited with code 100.');
+    expect(failed.text).to.include('To continue, run this command again');
+    expect(failed.text).to.include('To give up: kubectl delete nmaint reboot-');
+    await world.pass(3_600_000);
+    expect(rebooted()).to.deep.equal([]);
+    expect(JSON.stringify(await world.maintenances())).to.not.include('FOLDER');
+
+    writeFileSync(join(folder, 'repaired'), '');
+    const { code, stdout, stderr } = await world.run(words, { env });
+    expect(code, stdout + stderr).to.equal(0);
+    expect(rebooted()).to.deep.equal(['pve1']);
+    expect(logged().join()).to.match(/^before pve1,before pve1,after pve1 \d+\.\d+\.\d+\.\d+$/);
+  });
+
+  it('asks before each reboot with --confirm-each, and exits with 2 at the first no', async () => {
+    const { code, stderr } = await world.run('reboot --yes --confirm-each', { typed: ['y', 'n'] });
+    expect(code).to.equal(2);
+    expect(stderr.match(/is drained\. Reboot it now\? \[y\/N]/g)).to.have.lengthOf(2);
+    await world.pass(3_600_000);
+    expect(rebooted()).to.have.lengthOf(1);
+  });
+
+  it('stores a maintenance in which an operator or a CRD without gates finds no node', async () => {
+    await world.run('reboot pve1 --yes --before-reboot false');
+    const [{ metadata: { name } = { name: '' } } = {}] = await world.maintenances();
+    const { kubectl } = await sharedControlPlane();
+    const stored = await kubectl([
+      'get',
+      '-n',
+      world.namespace,
+      'nmaint',
+      name,
+      '-o',
+      'jsonpath={.spec.nodes}',
+    ]);
+    expect(stored.stdout).to.equal('["_none_"]');
+    // This is what a rollback of the CRD does to the object.
+    await world.patch(NODE_MAINTENANCES, name, { spec: { gates: null } });
+    await world.patch(NODE_MAINTENANCES, name, {
+      metadata: { annotations: { 'pve-cslb.io/retry-nodes': '1' } },
+    });
+    await world.pass(3_600_000);
+    expect(rebooted()).to.deep.equal([]);
+  });
+
+  it('refuses to join a reboot that would not wait for the step', async () => {
+    await world.run('reboot --yes --no-wait');
+    const { code, stderr } = await world.run('reboot --yes --before-reboot true');
+    expect(code).to.equal(2);
+    expect(stderr).to.include('no node waits at the gate before its reboot');
+  });
+});

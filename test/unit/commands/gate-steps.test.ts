@@ -1,0 +1,153 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect } from 'chai';
+import type { GateStatus } from '../../../src/api/generated/node-maintenance.ts';
+import { createGateKeeper, requireGates } from '../../../src/commands/maintain/gates/gate-keeper.ts';
+import { gateStepsOf } from '../../../src/commands/maintain/gates/gate-options.ts';
+import { takeStep } from '../../../src/commands/maintain/gates/take-step.ts';
+import type { MaintenanceHome } from '../../../src/commands/maintain/maintenance-home.ts';
+import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import { OperatorError } from '../../../src/lib/errors.ts';
+import { recordedIo } from '../../support/commands/command-io.ts';
+import { createPolicyWorld } from '../../support/policies/policy-world.ts';
+
+const GATE: GateStatus = {
+  name: 'BeforeReboot',
+  node: 'pve1',
+  address: '192.0.2.1',
+  id: 'pve1-1',
+  state: 'Waiting',
+  since: '2026-01-08T03:00:00Z',
+};
+
+async function run(command: string, gate: Partial<GateStatus> = {}, env = {}) {
+  const io = recordedIo({ env });
+  const result = await takeStep(io, NEVER_ABORTED, { kind: 'Command', command }, { ...GATE, ...gate });
+  return { result, ...io.written };
+}
+
+describe("a user's command at a gate", () => {
+  it('gets the node and the environment, but none of our variables', async () => {
+    const ours = { CSLB_TOKEN_SECRET: 'hush', CSLB_PROXMOX_PASS: 'hush', CSLB_PASSWORD_FILE: 'hush' };
+    const { result, stdout } = await run('env', {}, { ...ours, SSH_AUTH_SOCK: '/agent' });
+    expect(result).to.deep.equal({ kind: 'Succeeded' });
+    expect(stdout.split('\n')).to.include.members([
+      'CSLB_NODE=pve1',
+      'CSLB_NODE_ADDRESS=192.0.2.1',
+      'SSH_AUTH_SOCK=/agent',
+    ]);
+    expect(stdout).to.not.include('hush');
+  });
+
+  for (const address of ['-v', '192.0.2.1 true', 'pve1.example', ''])
+    it(`gets no address if the status has '${address}', not even an inherited one`, async () => {
+      const { stdout } = await run('env', { address }, { CSLB_NODE_ADDRESS: '192.0.2.9' });
+      expect(stdout).to.not.include('CSLB_NODE_ADDRESS');
+    });
+
+  for (const node of ['-v', 'pve1 pve2', 'pve1\n', ''])
+    it(`does not run for the node name ${JSON.stringify(node)}`, async () => {
+      const { result, stdout } = await run('echo ran', { node });
+      expect(result.kind).to.equal('Failed');
+      expect(stdout).to.equal('');
+    });
+
+  it('survives the signal of Ctrl-C, also in the programs that it starts', async () => {
+    const { result, stdout } = await run(`kill -INT $$; sh -c 'kill -INT $$; echo installed'`);
+    expect(result).to.deep.equal({ kind: 'Succeeded' });
+    expect(stdout).to.include('installed');
+  });
+
+  it('is awaited after Ctrl-C, and does not pass the gate', async () => {
+    const io = recordedIo();
+    const stop = new AbortController();
+    const ended = takeStep(io, stop.signal, { kind: 'Command', command: 'echo installed' }, GATE);
+    stop.abort();
+    expect(await ended).to.deep.equal({ kind: 'Interrupted' });
+    expect(io.written.stdout).to.include('installed');
+    expect(io.written.stderr).to.include('Your command keeps running');
+  });
+
+  for (const [command, problem] of [
+    ['exit 100', 'exited with code 100'],
+    ['kill -TERM $$', 'was ended by SIGTERM'],
+    ['if', 'exited with code 2'],
+  ] as const)
+    it(`fails the gate if it is '${command}'`, async () => {
+      const message = `--before-reboot for pve1 ${problem}.`;
+      expect((await run(command)).result).to.deep.equal({ kind: 'Failed', message });
+    });
+});
+
+describe('the flags for steps', () => {
+  for (const [values, says] of [
+    [{ 'before-reboot': ' ' }, '--before-reboot is empty'],
+    [{ 'before-reboot': 'true', 'confirm-each': true }, 'exclude each other'],
+    [{ 'confirm-each': true }, 'needs a terminal'],
+    [{ 'after-reboot': 'true', export: true }, 'with --export'],
+    [{ 'after-reboot': 'true', 'no-wait': true }, 'with --no-wait'],
+  ] as const)
+    it(`are refused as ${JSON.stringify(values)}`, () => {
+      expect(() => gateStepsOf(values, { canPrompt: false })).to.throw(says);
+    });
+
+  it('are refused if the preview comes from an operator or a CRD without gates', () => {
+    const steps = gateStepsOf({ 'before-reboot': 'true' }, { canPrompt: false });
+    const preview = {
+      observedGeneration: 1,
+      time: GATE.since,
+      nodes: [],
+      guests: [],
+      blockers: [],
+      notes: [],
+    };
+    expect(() => requireGates(steps, preview)).to.throw('too old');
+    requireGates(steps, { ...preview, gates: ['BeforeReboot'] });
+  });
+});
+
+describe('a command that attends a gate', () => {
+  function atGate() {
+    const world = createPolicyWorld();
+    world.maintain({ gates: ['BeforeReboot'] });
+    const nodes = [{ name: 'pve1', state: 'Drained', since: GATE.since } as const];
+    return { ...world.maintenance(), status: { gate: GATE, nodes } };
+  }
+
+  it('keeps reading the maintenance until the user has answered, even if a reading fails', async () => {
+    const reply = Promise.withResolvers<string>();
+    const calls: string[] = [];
+    const home = {
+      async read() {
+        if (calls.push('read') === 1) throw new OperatorError('ApiServerRefused', 'Refused.');
+        reply.resolve('y');
+        return undefined;
+      },
+      request: async () => void calls.push('request'),
+    };
+    const io = { ...recordedIo({ typed: [] }), prompt: () => reply.promise };
+    const steps = gateStepsOf({ 'confirm-each': true }, io);
+    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, steps, {
+      sleep: (_, signal) => setImmediate(undefined, { signal }),
+    });
+    await keeper.attend(atGate(), (step) => step());
+    expect(calls).to.deep.equal(['read', 'read', 'request']);
+  });
+
+  it('repeats its answer after an outage of the API server, but not the step', async () => {
+    const maintenance = atGate();
+    const requests: object[] = [];
+    const home: Pick<MaintenanceHome, 'read' | 'request'> = {
+      read: async () => maintenance,
+      async request(_, annotations) {
+        if (requests.push(annotations) === 1) throw new OperatorError('ApiServerUnavailable', 'No answer.');
+      },
+    };
+    const io = recordedIo();
+    const steps = gateStepsOf({ 'before-reboot': 'echo updated' }, io);
+    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, steps);
+    await keeper.attend(maintenance, (step) => step());
+    await keeper.attend(maintenance, (step) => step());
+    expect(io.written.stdout.match(/updated/g)).to.have.lengthOf(1);
+    expect(requests).to.deep.equal(Array(2).fill({ 'pve-cslb.io/pass-gate': 'pve1-1' }));
+  });
+});
