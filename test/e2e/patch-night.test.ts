@@ -1,0 +1,188 @@
+// @extended: It reboots whole clusters, with a real sshd and Ansible.
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
+import { findCondition } from '../../src/api/condition-updates.ts';
+import { waitingGate } from '../../src/api/gates.ts';
+import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
+import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
+import { ORDINARY_CLUSTERS } from '../support/maintenance/ordinary-clusters.ts';
+import { createReaper, type Reaper } from '../support/processes/reaper.ts';
+import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
+import { waitFor } from '../support/processes/wait-for.ts';
+import {
+  createSshUser,
+  type SshUser,
+  skipWithoutSsh,
+  startSshServer,
+} from '../support/proxmox-node/ssh-server.ts';
+import { ANSIBLE, skipWithoutAnsible } from '../support/third-party/ansible.ts';
+
+const RECIPES = fileURLToPath(new URL('../../examples/patch-night', import.meta.url));
+const GUIDE = readFileSync(new URL('../../docs/guides/patch-night.md', import.meta.url), 'utf8');
+const NODES = ['pve1', 'pve2', 'pve3'];
+/** The programs of a node that only note their call. */
+const PROGRAMS = ['apt-get', 'ceph', 'systemctl'];
+const UNATTENDED = [
+  'apt-get update --error-on=any',
+  'apt-get -y -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade',
+];
+
+describe('the recipes of the patch night guide', function () {
+  this.timeout(900_000);
+  let folder: string;
+  let reaper: Reaper;
+  let user: SshUser;
+  let world: CommandWorld;
+
+  before(async function () {
+    skipWithoutSsh(this);
+    folder = mkdtempSync(join(tmpdir(), 'patch-'));
+    reaper = createReaper(folder);
+    user = await createSshUser(folder);
+    const bin = join(folder, 'node-bin');
+    mkdirSync(bin);
+    for (const name of PROGRAMS) {
+      const script = `#!/bin/sh\necho "$NODE ${name} $*" | tee -a '${folder}/calls'\ntest ! -e '${folder}/broken'\n`;
+      writeFileSync(join(bin, name), script, { mode: 0o755 });
+    }
+    const ports: Record<string, number> = {};
+    for (const node of NODES)
+      ports[node] = (await startSshServer(user, { NODE: node, PATH: `${bin}:/usr/bin:/bin` }, reaper)).port;
+    user.configure(ports);
+    // The sessions run on this machine, whose real programs must stay out of reach.
+    for (const name of PROGRAMS) {
+      const found = await runCommand('ssh', ['root@pve1', `command -v ${name}`], user.env);
+      expect(found.stdout.trim(), found.stderr).to.equal(join(bin, name));
+    }
+  });
+
+  after(async () => {
+    await reaper?.reap();
+  });
+
+  beforeEach(async () => {
+    writeFileSync(join(folder, 'calls'), '');
+    rmSync(join(folder, 'broken'), { force: true });
+    world = await openCommandWorld(ORDINARY_CLUSTERS['ceph-vms']);
+  });
+
+  afterEach(() => world.close());
+
+  const calls = () => readFileSync(join(folder, 'calls'), 'utf8').split('\n').filter(Boolean);
+  const rebooted = () =>
+    world
+      .simulator()
+      .cluster.tasks()
+      .filter(({ type }) => type === 'stopall')
+      .map(({ node }) => node);
+
+  /** Expects that every node has rebooted once, and has had these calls before the next node had any. */
+  function expectOnEachNode(expected: (node: string) => readonly string[]): void {
+    expect(rebooted()).to.have.members(NODES);
+    const order = [...new Set(calls().map((call) => call.slice(0, call.indexOf(' '))))];
+    expect(order).to.have.members(NODES);
+    expect(calls()).to.deep.equal(order.flatMap((node) => expected(node).map((call) => `${node} ${call}`)));
+    expect(world.simulator().cluster.violations()).to.deep.equal([]);
+  }
+
+  /** Runs the guide's command that contains the text, as a shell splits it, with the recipes at `./`. */
+  async function runFromGuide(text: string) {
+    const line = GUIDE.split('\n').find((each) => each.startsWith('cslb reboot') && each.includes(text));
+    const { stdout } = await runCommand('sh', ['-c', `printf '%s\\n' ${line}`], { PATH: process.env.PATH });
+    const words = stdout.trim().replaceAll('./', `${RECIPES}/`).split('\n').slice(1);
+    return await world.run(words, { env: user.env, typed: ['y'] });
+  }
+
+  it('update each node over SSH with the opening command, and show the output', async () => {
+    const { code, stdout, stderr } = await runFromGuide('apt-get');
+    expect(code, stdout + stderr).to.equal(0);
+    expect(stdout).to.include('pve2 apt-get -y dist-upgrade\n');
+    expectOnEachNode(() => ['apt-get update', 'apt-get -y dist-upgrade']);
+  });
+
+  it('set noout for one host at a time, after its updates', async () => {
+    const { code, stdout, stderr } = await runFromGuide('noout.sh');
+    expect(code, stdout + stderr).to.equal(0);
+    expectOnEachNode((node) => [
+      ...UNATTENDED,
+      `ceph osd set-group noout ${node}`,
+      `ceph osd unset-group noout ${node}`,
+    ]);
+  });
+
+  it('neither upgrade nor reboot a node whose package lists cannot be updated', async () => {
+    writeFileSync(join(folder, 'broken'), '');
+    expect((await runFromGuide('--before-reboot ./update.sh')).code).to.equal(3);
+    expect(calls()).to.have.lengthOf(1);
+    expect(rebooted()).to.deep.equal([]);
+  });
+
+  describe('with Ansible', () => {
+    before(function () {
+      skipWithoutAnsible(this);
+    });
+
+    /** Runs the playbook. Virtual time passes meanwhile, but not while a gate waits for the playbook. */
+    async function runPlaybook(): Promise<CommandResult> {
+      const { adminKubeconfig } = await sharedControlPlane();
+      const tools = await ensureControlPlane(process.env);
+      const inventory = join(folder, 'inventory.ini');
+      writeFileSync(inventory, `[proxmox]\n${NODES.map((node) => `${node} ansible_user=root\n`).join('')}`);
+      const variables = { cslb_namespace: world.namespace, poll_seconds: 1 };
+      const args = ['--inventory', inventory, '--extra-vars', JSON.stringify(variables)];
+      let hasEnded = false;
+      const ended = runCommand(ANSIBLE, [...args, join(RECIPES, 'playbook.yml')], {
+        PATH: `${tools}:${user.env.PATH}`,
+        HOME: folder,
+        LC_ALL: 'C.UTF-8',
+        KUBECONFIG: adminKubeconfig,
+        ANSIBLE_PIPELINING: 'true',
+        ANSIBLE_SSH_ARGS: '-o ControlMaster=no',
+        ANSIBLE_REMOTE_TMP: join(folder, 'remote'),
+      }).finally(() => {
+        hasEnded = true;
+      });
+      /** Whether the next move is the operator's. */
+      async function isOperatorsTurn(): Promise<boolean> {
+        const [maintenance] = await world.maintenances();
+        if (!maintenance) return false;
+        const gate = waitingGate(maintenance);
+        if (gate) return Object.values(maintenance.metadata.annotations ?? {}).includes(gate.id);
+        const { conditions } = maintenance.status ?? {};
+        return (['Complete', 'Stalled'] as const).every(
+          (type) => findCondition(conditions, type)?.status !== 'True',
+        );
+      }
+      while (!hasEnded) {
+        await waitFor(
+          'the playbook has made its move',
+          async () => hasEnded || (await isOperatorsTurn()),
+          Boolean,
+        );
+        await world.pass(10_000);
+      }
+      return await ended;
+    }
+
+    it('pass both gates of each node, and remove the maintenance', async () => {
+      const { code, stdout, stderr } = await runPlaybook();
+      expect(code, stdout.slice(-3_000) + stderr).to.equal(0);
+      expectOnEachNode(() => [...UNATTENDED, 'systemctl is-system-running --wait']);
+      expect(await world.maintenances()).to.deep.equal([]);
+    });
+
+    it('fail the gate and reboot no node if a task fails', async () => {
+      writeFileSync(join(folder, 'broken'), '');
+      const { code, stdout } = await runPlaybook();
+      expect(code, stdout.slice(-3_000)).to.equal(2);
+      await world.pass(600_000);
+      expect((await world.maintenances())[0]?.status?.gate).to.include({ state: 'Failed' });
+      expect(rebooted()).to.deep.equal([]);
+    });
+  });
+});
