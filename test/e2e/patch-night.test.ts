@@ -10,7 +10,7 @@ import { findCondition } from '../../src/api/condition-updates.ts';
 import { waitingGate } from '../../src/api/gates.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
-import { ORDINARY_CLUSTERS } from '../support/maintenance/ordinary-clusters.ts';
+import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 import { createReaper, type Reaper } from '../support/processes/reaper.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
@@ -53,7 +53,8 @@ describe('the recipes of the patch night guide', function () {
     const ports: Record<string, number> = {};
     for (const node of NODES)
       ports[node] = (await startSshServer(user, { NODE: node, PATH: `${bin}:/usr/bin:/bin` }, reaper)).port;
-    user.configure(ports);
+    // No name may lead to this machine's own sshd.
+    user.configure({ ...ports, '*': ports.pve1 ?? expect.fail('There is no server.') });
     // The sessions run on this machine, whose real programs must stay out of reach.
     for (const name of PROGRAMS) {
       const found = await runCommand('ssh', ['root@pve1', `command -v ${name}`], user.env);
@@ -68,7 +69,7 @@ describe('the recipes of the patch night guide', function () {
   beforeEach(async () => {
     writeFileSync(join(folder, 'calls'), '');
     rmSync(join(folder, 'broken'), { force: true });
-    world = await openCommandWorld(ORDINARY_CLUSTERS['ceph-vms']);
+    world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4)]));
   });
 
   afterEach(() => world.close());
@@ -180,6 +181,7 @@ describe('the recipes of the patch night guide', function () {
       writeFileSync(join(folder, 'broken'), '');
       const { code, stdout } = await runPlaybook();
       expect(code, stdout.slice(-3_000)).to.equal(2);
+      expect(calls()).to.have.lengthOf(1);
       await world.pass(600_000);
       expect((await world.maintenances())[0]?.status?.gate).to.include({ state: 'Failed' });
       expect(rebooted()).to.deep.equal([]);

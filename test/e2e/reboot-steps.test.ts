@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { NODE_MAINTENANCES } from '../../src/resources/kinds.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
-import { ORDINARY_CLUSTERS } from '../support/maintenance/ordinary-clusters.ts';
+import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
 describe('kubectl cslb reboot with steps of the user', function () {
   this.timeout(600_000);
@@ -17,7 +17,7 @@ describe('kubectl cslb reboot with steps of the user', function () {
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'steps-'));
     writeFileSync(join(folder, 'log'), '');
-    world = await openCommandWorld(ORDINARY_CLUSTERS['ceph-vms']);
+    world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4)]));
   });
 
   afterEach(async () => {

@@ -19,8 +19,9 @@ import {
 } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
+import { describeGate } from '../status/gate-condition.ts';
 import { report } from '../status/report.ts';
-import { describeGate, gateDeadline, gateOutcome } from './gate-outcome.ts';
+import { gateDeadline, gateOutcome } from './gate-outcome.ts';
 
 /** Starts a node's wait at a gate. Returns the requeue delay. */
 export async function reachGate(

@@ -1,5 +1,5 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
-import { ANSWER_ANNOTATIONS, failedGate, GATES, waitingGate } from '../../api/gates.ts';
+import { ANSWER_ANNOTATIONS, failedGate, GATES } from '../../api/gates.ts';
 import type { GateStatus, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { specDuration } from '../../policy/settings.ts';
 import type { Maintenance } from '../state/maintenance.ts';
@@ -46,14 +46,3 @@ export const RETRIED_GATE: readonly ConditionUpdate[] = [
   },
   { type: 'Stalled', status: 'Absent' },
 ];
-
-export function describeGate({ node, name }: GateStatus): string {
-  return `${node} waits at ${GATES[name].phrase}.`;
-}
-
-export function gateCondition(maintenance: Pick<Maintenance, 'spec' | 'status'>): ConditionUpdate {
-  const gate = waitingGate(maintenance);
-  return gate
-    ? { type: 'AtGate', status: 'True', reason: gate.name, message: describeGate(gate) }
-    : { type: 'AtGate', status: 'Absent' };
-}

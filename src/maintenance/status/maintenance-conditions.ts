@@ -8,12 +8,12 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
-import { gateCondition } from '../gates/gate-outcome.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import type { Maintenance, MaintenanceTerms } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
+import { gateCondition } from './gate-condition.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
 export const EXPECTED_REASONS: readonly Reason[] = [

@@ -1,4 +1,5 @@
 import { findCondition } from '../../api/condition-updates.ts';
+import { waitingGate } from '../../api/gates.ts';
 import { isInProgress } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { parseDuration } from '../../lib/duration.ts';
@@ -96,7 +97,8 @@ function silentMaintenance(
   const times = maintenances.flatMap((maintenance) => {
     const { nodes = [], migrations = [], history = [] } = maintenance.status ?? {};
     const active = nodes.find(isInProgress);
-    if (!active || (isSuspended(maintenance) && active.state === 'Draining')) return [];
+    if (!active || waitingGate(maintenance) || (isSuspended(maintenance) && active.state === 'Draining'))
+      return [];
     return [active.since, history[0]?.endTime, ...migrations.map(({ intentTime }) => intentTime)];
   });
   const activeAt = latest(times);

@@ -59,6 +59,18 @@ describe('a node with half-installed packages', function () {
     expect(world.ready()?.reason).to.equal('UpgradeUnfinished');
   });
 
+  it('does not reboot if a step that has passed its gate has left them', async () => {
+    const spec = { ...PVE1, clusterRef: { name: 'soak' }, gates: ['BeforeReboot'] };
+    const world = await open(outdatedCluster([]), spec);
+    expect(await world.pass(10 * MINUTE_MS, () => world.status().gate !== undefined)).to.equal(true);
+    answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
+    world.maintain(spec, 'kernel', { 'pve-cslb.io/pass-gate': world.status().gate?.id ?? '' });
+    expect(await untilReboot(world)).to.equal(false);
+    expect(world.ready()?.reason).to.equal('UpgradeUnfinished');
+    world.simulator.control.clearFaults();
+    expect(await untilReboot(world)).to.equal(true);
+  });
+
   it('lets another node go first', async () => {
     const world = await open(outdatedCluster([]), { onlyIf: 'Always' });
     answerWith(world.simulator, PACKAGES, HALF_INSTALLED);

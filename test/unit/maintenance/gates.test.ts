@@ -5,6 +5,7 @@ import type { GateStatus } from '../../../src/api/generated/node-maintenance.ts'
 import { FAIL_GATE, PASS_GATE, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
 import { cephWith } from '../../support/balancing/cluster-services.ts';
 import { annotateMaintenance, answerGate, gateOf } from '../../support/maintenance/gate-answers.ts';
+import { cordonedNodes, runKubelets } from '../../support/policies/kubernetes-nodes.ts';
 import {
   expectNoHarm,
   guestsOn,
@@ -15,6 +16,7 @@ import {
   stateOf,
 } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
+import { runUntil, worldWithWorker } from '../../support/policies/worker-reboot.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -158,6 +160,19 @@ describe('a node at the gate after its reboot', () => {
     answerGate(world, 'Pass');
     await world.run(HOUR, () => stateOf(world, gate.node) === 'Done');
     expect(guestsOn(world, gate.node)).to.not.deep.equal([]);
+  });
+
+  it('has its Kubernetes nodes uncordoned, so that the step can wait for their pods', async () => {
+    const world = worldWithWorker();
+    world.maintain({ ...world.maintenance().spec, gates: ['AfterReboot'] });
+    await runUntil(world, () => rebooted(world).length > 0);
+    expect(cordonedNodes(world.api)).to.have.lengthOf(1);
+    await runUntil(world, () => {
+      runKubelets(world);
+      return gateOf(world) !== undefined;
+    });
+    expect(cordonedNodes(world.api)).to.deep.equal([]);
+    expect(world.proxmox.power.lock).to.contain('pve3');
   });
 
   it('keeps waiting if the status is wiped', async () => {
