@@ -11,12 +11,15 @@ export interface Program {
   readonly purpose: string;
   /** The last paragraph of the help. */
   readonly seeAlso?: string;
+  /** The subcommands that users may look for here, and that only `kubectl cslb` has. */
+  readonly pluginCommands?: readonly string[];
 }
 
 export const CSLB: Program = {
   name: 'cslb',
   purpose: 'keeps Proxmox VE clusters balanced',
   seeAlso: 'To set up and control the operator in Kubernetes, see `kubectl cslb --help`.',
+  pluginCommands: ['why', 'status', 'history'],
 };
 
 /** Runs the subcommand named by the first argument. Never throws. */
@@ -41,6 +44,8 @@ export async function runCommandLine(
       io.stdout.write(`cslb ${project.version}\n`);
       return 0;
     }
+    if (program.pluginCommands?.includes(name))
+      throw usageError(`'${name}' shows what the operator knows: run \`kubectl cslb ${name}\`.`);
     const command = await find(name, commands).load();
     if (hasFlag(rest, '--help', '-h')) {
       io.stdout.write(command.help);

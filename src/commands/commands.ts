@@ -19,6 +19,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
         aliases: { 'pve-cslb': 'balance' },
       }),
   },
+  drain: {
+    summary: 'moves all guests off a node and keeps it empty, without Kubernetes',
+    load: async () => (await import('./maintenance.ts')).drain,
+  },
   init: {
     summary: 'creates a Proxmox token and a configuration file, and shows the first plan',
     load: async () => (await import('./init.ts')).init,
@@ -34,6 +38,10 @@ export const COMMANDS: readonly CommandEntry[] = commandEntries({
   plan: {
     summary: 'explains which migrations a policy asks for, on a live or a recorded cluster',
     load: async () => (await import('./plan.ts')).plan,
+  },
+  reboot: {
+    summary: 'drains and reboots nodes one at a time, without Kubernetes',
+    load: async () => (await import('./maintenance.ts')).reboot,
   },
   simulate: {
     summary: 'serves a simulated Proxmox cluster from a scenario',

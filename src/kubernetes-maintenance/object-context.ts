@@ -7,6 +7,7 @@ import { withKubernetesNodes } from '../kubernetes-nodes/discovery/guest-roles.t
 import { formatTime } from '../lib/timestamp.ts';
 import { createMaintenanceContext } from '../maintenance/drain/maintenance-migrations.ts';
 import { recoverHold } from '../maintenance/hold/hold.ts';
+import { nodesHeldByCommands } from '../maintenance/state/held-nodes.ts';
 import { createMaintenanceAnnouncer } from '../maintenance/state/maintenance-announcer.ts';
 import type { MaintenanceHost, OtherOwners, Workloads } from '../maintenance/state/maintenance-context.ts';
 import { restoreRemovedEntries } from '../migrations/record/migration-record.ts';
@@ -131,7 +132,7 @@ export function connectedContext(
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .sort((one, other) => compareAge(one.metadata, other.metadata))
       .map(({ spec }) => spec),
-    heldNodes: heldNodes(found.maintenances),
+    heldNodes: (inventory) => [...heldNodes(found.maintenances), ...nodesHeldByCommands(inventory)],
     migrations: () => migrationsOf(found, memories.lastEnd),
     acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now()),
   };

@@ -1,30 +1,23 @@
-import { ACTIONS, isKnownAction } from '../api/maintenance-actions.ts';
-import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
-import { isSuspended } from '../api/suspension.ts';
+import { isInMaintenance } from '../api/node-states.ts';
 import type { Cluster } from '../balancing/model/cluster.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
-import type { HeldNode } from '../maintenance/state/maintenance.ts';
+import type { HeldNode } from '../maintenance/state/held-nodes.ts';
+import { nodesHeldBy } from '../maintenance/state/held-nodes.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 
 export function heldNodes(maintenances: readonly StoredMaintenance[]): readonly HeldNode[] {
-  return maintenances.flatMap((maintenance) => {
-    const { action } = maintenance.spec;
-    const isReleased =
-      isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
-    return (maintenance.status?.nodes ?? [])
-      .filter((node) => {
-        const { isHeld } = traitsOfState(node);
-        return isHeld === 'Always' || (isHeld === 'UnlessSuspended' && !isReleased);
-      })
-      .map(({ name }) => ({ name, by: objectKey(maintenance) }));
-  });
+  return maintenances.flatMap((maintenance) =>
+    nodesHeldBy(maintenance).map((name) => ({ name, holder: `NodeMaintenance '${objectKey(maintenance)}'` })),
+  );
 }
 
 /**
  * Returns the node that is being drained or rebooted, or is about to be. Policies start no migration while
  * there is one.
  */
-export function activeMaintenanceNode(maintenances: readonly StoredMaintenance[]): HeldNode | undefined {
+export function activeMaintenanceNode(
+  maintenances: readonly StoredMaintenance[],
+): { readonly name: string; readonly by: string } | undefined {
   for (const maintenance of maintenances) {
     const name = maintenance.status?.node;
     if (name !== undefined) return { name, by: objectKey(maintenance) };
@@ -39,9 +32,9 @@ export function withoutHeldNodes(cluster: Cluster, held: readonly HeldNode[]): C
     ...cluster,
     nodes: cluster.nodes.map((node) => {
       const { name, uptimeSeconds } = node;
-      const holder = held.findLast((each) => each.name === name);
-      if (!holder || node.availability === 'Offline') return node;
-      const detail = `NodeMaintenance '${holder.by}' has it`;
+      const { holder } = held.findLast((each) => each.name === name) ?? {};
+      if (holder === undefined || node.availability === 'Offline') return node;
+      const detail = `${holder} has it`;
       return { name, uptimeSeconds, availability: 'Maintenance', detail };
     }),
   };

@@ -3,6 +3,7 @@ import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-excl
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
+import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
@@ -14,6 +15,7 @@ import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { describeAwaited } from '../../migrations/watch/awaited-guests.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
+import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
 import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import type { EvaluationContext } from '../../policy/evaluation/evaluation-context.ts';
@@ -175,8 +177,10 @@ export function standaloneContext(
     identityProven: false,
     memory: createMigrationMemory(),
     watch: record.watch,
-    readInventory: async (signal, until) =>
-      withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists()),
+    async readInventory(signal, until) {
+      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists());
+      return { ...inventory, cluster: withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory)) };
+    },
     limits: () => migrationLimits(record.policy.spec),
     others: () => NO_OTHER_MIGRATIONS,
     stopReason(started) {

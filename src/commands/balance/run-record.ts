@@ -33,6 +33,10 @@ export interface RunRecord extends PolicyStore {
   /** Approves a plan, as the annotation of a BalancePolicy does. */
   approve(planId: string): void;
   readonly watch: RunWatch;
+  /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
+  readonly maintenance: unknown;
+  /** Replaces `maintenance`, or removes it if given undefined. */
+  storeMaintenance(maintenance: object | undefined): Promise<void>;
 }
 
 /**
@@ -49,9 +53,10 @@ export async function createRunRecord({
 }: RunRecordOptions): Promise<RunRecord> {
   const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
-  if (before && before.identity !== identity && migrations.length > 0) {
+  const work = migrations.length > 0 ? 'migrations' : before?.maintenance !== undefined && 'a maintenance';
+  if (before && before.identity !== identity && work) {
     throw invalidInput(
-      `${store.name}: has migrations of another cluster, ${before.identity}: give each cluster its own --state.`,
+      `${store.name}: has ${work} of another cluster, ${before.identity}: give each cluster its own --state.`,
     );
   }
   const known = before?.identity === identity ? before : undefined;
@@ -64,13 +69,28 @@ export async function createRunRecord({
   let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 
   let lists = known?.watch ?? {};
+  let maintenance = known?.maintenance;
 
-  async function save(status: Policy['status'], watch: WatchRecord): Promise<void> {
-    if (statusEquals(status, policy.status) && statusEquals(watch, lists)) return;
-    const stored = { version: 1, identity, uid, runs, status, ...(!statusEquals(watch, {}) && { watch }) };
+  async function save(status: Policy['status'], watch: WatchRecord, next = { maintenance }): Promise<void> {
+    if (
+      statusEquals(status, policy.status) &&
+      statusEquals(watch, lists) &&
+      statusEquals(next, { maintenance })
+    )
+      return;
+    const stored = {
+      version: 1,
+      identity,
+      uid,
+      runs,
+      status,
+      ...(!statusEquals(watch, {}) && { watch }),
+      ...next,
+    };
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
     lists = watch;
+    maintenance = next.maintenance;
   }
   const write: PolicyStore['store'] = (change) => save(withInFlightCount(change(policy.status)), lists);
 
@@ -87,6 +107,10 @@ export async function createRunRecord({
       { lists: () => lists, store: (change) => save(policy.status, watchRecordOf(change(lists))) },
       args,
     ),
+    get maintenance() {
+      return maintenance;
+    },
+    storeMaintenance: (next) => save(policy.status, lists, { maintenance: next }),
     approve(approval) {
       policy = { ...policy, requests: { approval } };
     },
@@ -96,12 +120,12 @@ export async function createRunRecord({
 /** Parses a cluster's state file. `runs` counts the runs so far. */
 function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
-  const { version, identity, uid, runs, status: stored, watch: lists = {} } = parseFields(text);
+  const { version, identity, uid, runs, status: stored, watch: lists = {}, maintenance } = parseFields(text);
   const watch = readStatus('PveCluster', lists);
   const status = readStatus('BalancePolicy', stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
   if (isRecord && typeof runs === 'number' && status && watch)
-    return { version, identity, uid, runs, status, watch: watchRecordOf(watch) };
+    return { version, identity, uid, runs, status, watch: watchRecordOf(watch), maintenance };
   const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
   throw invalidInput(message);
 }

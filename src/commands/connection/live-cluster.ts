@@ -31,7 +31,7 @@ export interface LiveCluster {
   readonly endProgress: () => void;
 }
 
-interface LiveOptions {
+export interface LiveOptions {
   /** `Look` means read-only access, which does not require the VM.Migrate privilege. */
   readonly purpose?: 'Look' | 'Migrate';
   /** Whether to show no progress, even on a terminal. */

@@ -14,7 +14,7 @@ import {
   connectionSettings,
   namesCluster,
 } from '../connection/connection-options.ts';
-import { type LiveCluster, withLiveCluster } from '../connection/live-cluster.ts';
+import { type LiveCluster, type LiveOptions, withLiveCluster } from '../connection/live-cluster.ts';
 import { mergeOptions, type OptionValues, optionsInEnvironment } from '../option-table.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
 import { defaultConfigFiles } from './config-directory.ts';
@@ -86,17 +86,23 @@ export async function withSetUpCluster<T>(
   { connection, configFile }: SetUp,
   io: CommandIo,
   use: (cluster: LiveCluster) => Promise<T>,
+  options?: LiveOptions,
 ): Promise<T> {
-  if (configFile === undefined) return withLiveCluster(connection, io, use);
+  if (configFile === undefined) return withLiveCluster(connection, io, use, options);
   const announce = (cluster: string) =>
     io.stderr.write(`${fitTerminal(io, 'stderr', `Using ${cluster} from ${nameOf(configFile)}.`)}\n`);
   let isConnected = false;
   try {
-    return await withLiveCluster(connection, io, (cluster) => {
-      isConnected = true;
-      announce(`cluster ${cluster.name}`);
-      return use(cluster);
-    });
+    return await withLiveCluster(
+      connection,
+      io,
+      (cluster) => {
+        isConnected = true;
+        announce(`cluster ${cluster.name}`);
+        return use(cluster);
+      },
+      options,
+    );
   } finally {
     if (!isConnected) announce('the connection');
   }

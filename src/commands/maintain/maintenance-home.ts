@@ -36,7 +36,10 @@ export interface MaintenanceHome {
   create(name: string, spec: NewSpec): Promise<void>;
   /** Has an earlier command's maintenance checked again. From then on, `read` shows the result. */
   resume(maintenance: StoredMaintenance): Promise<Freshness | 'Interrupted'>;
-  /** Returns the maintenance as it is now, or undefined if it has been deleted. */
+  /**
+   * Returns the maintenance as it is now, or undefined if it has been deleted. Call it every few seconds, also while
+   * waiting for something else, because a maintenance in a file advances only within this call.
+   */
   read(name: string): Promise<StoredMaintenance | 'Unreachable' | undefined>;
   /** Sends requests such as `pve-cslb.io/retry-nodes`, by setting the maintenance's annotations. */
   request(name: string, annotations: Readonly<Record<string, string>>): Promise<void>;

@@ -201,7 +201,10 @@ export function withoutDrainedNodes(
   loaded: LoadedCluster,
   maintenances: readonly MaintenancePreview[],
 ): LoadedCluster {
-  const held = drainsIn(maintenances).map(({ node, name }) => ({ name: node, by: name }));
+  const held = drainsIn(maintenances).map(({ node, name }) => ({
+    name: node,
+    holder: `NodeMaintenance '${name}'`,
+  }));
   const cluster = withoutHeldNodes(loaded.inventory.cluster, held);
   return { ...loaded, inventory: { ...loaded.inventory, cluster } };
 }

@@ -3,6 +3,7 @@ import {
   describeControlPlanesTogether,
   withKubernetesNodes,
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
@@ -56,7 +57,8 @@ export function createPolicyContext(
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
-      return { ...inventory, cluster: withoutHeldNodes(known, heldNodes(peers().maintenances)) };
+      const held = [...nodesHeldByCommands(inventory), ...heldNodes(peers().maintenances)];
+      return { ...inventory, cluster: withoutHeldNodes(known, held) };
     },
     limits: () => migrationLimits(record.object.spec),
     others: () => migrationsOf(peers(), memories.lastEnd),

@@ -182,7 +182,7 @@ export async function surveyNode(
     missingPrivileges: rebootsNodes(action)
       ? await proxmox.missingPowerPrivileges(signal, mayStartGuests(record.object.spec))
       : [],
-    othersNodes: peers.heldNodes,
+    othersNodes: peers.heldNodes(inventory),
     program: context.host.terms.program,
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
       ({ vmid, user }) => `${vmid} (${user})`,

@@ -8,9 +8,11 @@ import type { MigrationContext, OtherMigrations } from '../../migrations/migrati
 import type { Planner } from '../../plan-worker/planner.ts';
 import { specDuration } from '../../policy/settings.ts';
 import type { ClusterIdentity } from '../../proxmox/access/identity.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
+import type { HeldNode } from './held-nodes.ts';
 import type { HostGuests, KubernetesShutdown } from './kubernetes-shutdown.ts';
-import type { HeldNode, Maintenance, MaintenanceTerms } from './maintenance.ts';
+import type { Maintenance, MaintenanceTerms } from './maintenance.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemory } from './maintenance-memory.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -70,7 +72,7 @@ export interface BaseMaintenanceContext
 export interface OtherOwners {
   /** The specs from which the maintenance inherits its settings, the oldest first. */
   readonly policies: readonly BalancePolicySpec[];
-  readonly heldNodes: readonly HeldNode[];
+  heldNodes(inventory: Inventory): readonly HeldNode[];
   migrations(): OtherMigrations;
   /** Reserves the cluster. Returns the owner that still migrates guests, if any. */
   acquireCluster(): string | undefined;

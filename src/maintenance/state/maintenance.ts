@@ -20,10 +20,3 @@ export interface MaintenanceTerms {
   /** Returns the command that passes the gate with this ID. Absent if the program itself takes the user's steps. */
   passCommand?(id: string): string;
 }
-
-/** A node that a maintenance has taken out of balancing. */
-export interface HeldNode {
-  readonly name: string;
-  /** The key of the maintenance, such as `namespace/name`. */
-  readonly by: string;
-}

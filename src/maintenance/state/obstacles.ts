@@ -19,7 +19,8 @@ import { haResetCommands } from '../../migrations/record/harm-messages.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
-import type { HeldNode, MaintenanceTerms } from './maintenance.ts';
+import type { HeldNode } from './held-nodes.ts';
+import type { MaintenanceTerms } from './maintenance.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -38,7 +39,7 @@ export interface NodeSurvey {
   readonly fitness: NodeFitness;
   /** The rebooted nodes that have lost a network, or may have. */
   readonly degradedNodes: readonly string[];
-  /** The nodes that other NodeMaintenances have taken out of service. */
+  /** The nodes that other maintenances have taken out of service. */
   readonly othersNodes: readonly HeldNode[];
   /**
    * Set if another maintenance holds the Proxmox cluster's reboot lock. That maintenance may belong to an
@@ -137,7 +138,7 @@ function missingPrivileges({ missingPrivileges, seesAllGuests, program }: Reboot
 }
 
 function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
-  return other && `NodeMaintenance '${other.by}' has ${other.name}, and only one node may be down at a time.`;
+  return other && `${other.holder} has ${other.name}, and only one node may be down at a time.`;
 }
 
 function absentNodes(preconditions: RebootPreconditions) {

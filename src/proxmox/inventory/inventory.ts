@@ -9,6 +9,7 @@ import { parseUpid } from '../responses/upid.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';
+import { closedIfHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
 import {
@@ -109,9 +110,11 @@ export async function readInventory(
   const ha = reads.ha.clusterHa(nodes);
   rejectOversizedRules({ nodes, ha });
   const zones = zonesOf(reads.resources);
+  // Pool names appear both in the pools' own entries and in guest entries.
+  const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
   return {
     cluster: {
-      nodes,
+      nodes: nodes.map((node) => closedIfHeld(node, pools)),
       guests,
       unreadable,
       incoming: incomingMemory(migrations, nodes, guests),
@@ -120,8 +123,7 @@ export async function readInventory(
       ...(zones.length > 0 && { zones }),
       caseSensitiveTags: reads.caseSensitiveTags,
     },
-    // Pool names appear both in the pools' own entries and in guest entries.
-    pools: unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : []))),
+    pools,
     quorate,
     corosync,
     proxmoxTime,

@@ -70,7 +70,9 @@ export async function takeRebootLock(
   const before = await readRebootLock(client, signal);
   if (before !== undefined) {
     if (!isLockOf(holder.id, before)) return { kind: 'Held', by: before };
-    const updated = await changePool((path, pool) => client.put(path, { ...pool, comment }, signal, maySend));
+    const updated = await changePool(REBOOT_POOL, (path, pool) =>
+      client.put(path, { ...pool, comment }, signal, maySend),
+    );
     return updated.kind === 'Done'
       ? { kind: 'Taken' }
       : { kind: 'Failed', message: messageOf(updated.error) };
@@ -118,11 +120,21 @@ export function isLockOf(id: string, lockComment: string): boolean {
 
 /** Returns the pool's comment, which names the holder, or undefined if the lock is free. */
 export async function readRebootLock(reader: ProxmoxReader, signal: AbortSignal) {
+  return (await readPoolComments(reader, signal)).get(REBOOT_POOL);
+}
+
+/** Returns the comment of each pool, by the pool's name. */
+export async function readPoolComments(
+  reader: ProxmoxReader,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string>> {
   const { data } = await reader.get('/pools', {}, signal);
   if (!Array.isArray(data)) throw unexpectedResponse('/pools', 'it is not a list');
-  const pool = data.map(fieldsOf).find(({ poolid }) => poolid === REBOOT_POOL);
-  if (!pool) return undefined;
-  return typeof pool.comment === 'string' ? pool.comment : '';
+  return new Map(
+    data
+      .map(fieldsOf)
+      .map(({ poolid, comment }) => [String(poolid), typeof comment === 'string' ? comment : '']),
+  );
 }
 
 /** Removes the lock if the holder `id` owns it. Returns whether the lock is free afterwards. */
@@ -130,11 +142,14 @@ export async function releaseRebootLock(client: ProxmoxClient, id: string, signa
   const lockComment = await readRebootLock(client, signal);
   if (lockComment === undefined) return true;
   if (!isLockOf(id, lockComment)) return false;
-  return (await changePool((path, pool) => client.delete(path, pool, signal))).kind === 'Done';
+  return (await changePool(REBOOT_POOL, (path, pool) => client.delete(path, pool, signal))).kind === 'Done';
 }
 
-/** Updates or deletes the pool. Falls back to `/pools/NAME`, which is the only form before Proxmox VE 8.1. */
-async function changePool(send: (path: string, pool: Query) => Promise<WriteOutcome>): Promise<WriteOutcome> {
-  const outcome = await send('/pools', { poolid: REBOOT_POOL });
-  return isRefused(outcome, 'NotImplemented') ? await send(`/pools/${REBOOT_POOL}`, {}) : outcome;
+/** Updates or deletes a pool. Falls back to `/pools/NAME`, which is the only form before Proxmox VE 8.1. */
+export async function changePool(
+  poolid: string,
+  send: (path: string, pool: Query) => Promise<WriteOutcome>,
+): Promise<WriteOutcome> {
+  const outcome = await send('/pools', { poolid });
+  return isRefused(outcome, 'NotImplemented') ? await send(`/pools/${poolid}`, {}) : outcome;
 }

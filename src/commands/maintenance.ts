@@ -1,0 +1,247 @@
+import { type MaintenanceAction, rebootsNodes } from '../api/maintenance-actions.ts';
+import { usageError } from '../lib/errors.ts';
+import { matchesAnyGlob } from '../lib/text/glob.ts';
+import { present } from '../lib/text/listing.ts';
+import { shellQuote } from '../lib/text/shell-quote.ts';
+import { describeRecovery, describeRestart } from '../migrations/record/harm-messages.ts';
+import { createNodeHolds } from '../proxmox/nodes/node-holds.ts';
+import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import { createRunRecord } from './balance/run-record.ts';
+import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from './balance/run-state.ts';
+import type { Command, CommandIo, ExitCode } from './command.ts';
+import { backendOf, CONNECTION_OPTIONS, namesCluster } from './connection/connection-options.ts';
+import type { LiveCluster } from './connection/live-cluster.ts';
+import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
+import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
+import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
+import { describeOptions, type OptionTable, type OptionValues, parseOptions } from './option-table.ts';
+import { endLocally, type LocalWish, maintainLocally } from './standalone/file-home.ts';
+import type { LocalRun } from './standalone/local-engine.ts';
+import { findOwnNode } from './standalone/own-node.ts';
+import { printable } from './terminal/table.ts';
+import { loggerFor } from './terminal/terminal-logger.ts';
+
+/** The options that select the policy and the state. Printed commands repeat them. */
+const PLACE_OPTIONS = {
+  ...SET_UP_OPTION,
+  policy: {
+    value: 'FILE',
+    help: 'YAML or JSON with the BalancePolicy whose exclusions, rules and migration settings apply; default: that of the configuration file',
+  },
+  state: {
+    value: 'FILE',
+    help: 'the state file, which `cslb balance` shares; default: a file for each cluster in ~/.local/state/cslb',
+  },
+  'shared-state': {
+    value: 'DIR',
+    help: "/etc/pve on a node: share the state and the lock with all nodes and the package's timer",
+  },
+} as const;
+
+const OWN_OPTIONS = {
+  retry: { help: 'continue, and try failed and defective nodes again' },
+  end: { help: 'give up the maintenance and release everything, once a node that reboots is back' },
+  'no-wait': { help: 'refused, because no operator goes on with the work: use tmux or nohup' },
+  ...PLACE_OPTIONS,
+} as const;
+
+const DRAIN_OPTIONS = { ...SHARED_DRAIN_OPTIONS, ...OWN_OPTIONS } as const;
+const REBOOT_OPTIONS = { ...SHARED_REBOOT_OPTIONS, ...OWN_OPTIONS } as const;
+
+type Values = OptionValues<typeof REBOOT_OPTIONS & typeof CONNECTION_OPTIONS>;
+
+const ABOUT = `It needs no Kubernetes. It shows what happens to each guest, proposes the
+settings that this needs, and asks once. If it is stopped or killed, the same
+command continues. It cannot evict pods from guests that it shuts down.
+
+Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.`;
+
+function describeAll(options: OptionTable): string {
+  return `Options:
+${describeOptions(options)}
+
+The cluster; default: the one that \`cslb init\` has set up:
+${describeOptions(CONNECTION_OPTIONS)}`;
+}
+
+export const drain: Command = {
+  help: `Usage: cslb drain NODE [OPTIONS]
+       cslb drain --end
+
+Moves all guests off a node, and keeps balancing away until you end the drain.
+${ABOUT}
+
+${describeAll(DRAIN_OPTIONS)}
+
+Examples:
+  cslb drain pve3
+  cslb drain pve3 --yes --restart-containers
+  cslb drain --end
+`,
+  options: { ...DRAIN_OPTIONS, ...CONNECTION_OPTIONS },
+  run: (args, io) =>
+    maintain(
+      'Drain',
+      parseOptions(args, { ...DRAIN_OPTIONS, ...CONNECTION_OPTIONS }, { allowPositionals: true }),
+      io,
+    ),
+};
+
+export const reboot: Command = {
+  help: `Usage: cslb reboot [NODE...] [OPTIONS]
+       cslb reboot --end
+
+Drains and reboots the named nodes, or else all nodes, one at a time.
+${ABOUT}
+
+${describeAll(REBOOT_OPTIONS)}
+
+Examples:
+  cslb reboot --dry-run
+  cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests
+  cslb reboot --end
+`,
+  options: { ...REBOOT_OPTIONS, ...CONNECTION_OPTIONS },
+  run: (args, io) =>
+    maintain(
+      'Reboot',
+      parseOptions(args, { ...REBOOT_OPTIONS, ...CONNECTION_OPTIONS }, { allowPositionals: true }),
+      io,
+    ),
+};
+
+async function maintain(
+  action: MaintenanceAction,
+  parsed: { readonly values: Values; readonly positionals: readonly string[] },
+  io: CommandIo,
+): Promise<ExitCode> {
+  const { values } = parsed;
+  rejectConflicts(values);
+  const wish = values.end ? undefined : { ...wishOf(action, parsed, 'cslb'), retries: values.retry === true };
+  const setUp = await readSetUp(values, io);
+  if (setUp.configFile === undefined && !namesCluster(values, io.env))
+    throw usageError(
+      `${action.toLowerCase()} needs a cluster: run \`cslb init HOST --maintenance\` once, or give --proxmox-node HOST.`,
+    );
+  const policy =
+    values.policy === undefined ? setUp.configuredPolicy : await readPolicyFile(values.policy, io);
+  const mountPoint =
+    values['shared-state'] ??
+    (values.state === undefined
+      ? io.env.CSLB_SHARED_STATE || setUp.fileSettings?.['shared-state']
+      : undefined);
+  const location = stateLocation(values.state, mountPoint);
+  const isDryRun = wish !== undefined && wish.goal !== 'Watch';
+  const placeArgs = argumentsOf(values);
+  const commandFor = (words: readonly string[]) =>
+    ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
+
+  async function runOn(cluster: LiveCluster): Promise<ExitCode> {
+    const {
+      client,
+      probe: { identity },
+    } = cluster;
+    cluster.endProgress();
+    const stop = io.stopSignal();
+    if (wish && rebootsNodes(action) && !isDryRun) {
+      const machine = {
+        usesLocalBackend: backendOf(setUp.connection) === 'local',
+        mountPoint: mountPoint ?? '/etc/pve',
+      };
+      rejectOwnNode(await findOwnNode(client, machine, stop), wish, commandFor);
+    }
+    const sharedLock =
+      location.kind === 'Shared' && !isDryRun ? await takeSharedLock(location.mountPoint) : NO_LOCK;
+    if (sharedLock === undefined) return reportLocked(io);
+    try {
+      const opened = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
+      if (opened === undefined) return reportLocked(io);
+      const { store, lock } = opened;
+      const signal = AbortSignal.any([stop, lock.lost]);
+      try {
+        const proxmox = createProxmoxCluster(client, undefined, { readsInBackground: false });
+        // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
+        await proxmox.probe(signal);
+        // `cslb balance` reads a configuration file only if it is named.
+        const args = argumentsOf({ ...values, 'config-file': setUp.configFile });
+        const warn = (message: string) => io.stderr.write(`${printable(message)}\n`);
+        const run: LocalRun = {
+          ...{ proxmox, identity, signal, commandFor },
+          clock: io.clock,
+          logger: loggerFor(io),
+          leadership: lock,
+          holds: createNodeHolds(client),
+          state: await createRunRecord({
+            store,
+            spec: (policy ?? defaultPolicy()).spec,
+            identity,
+            args,
+            isDryRun,
+          }),
+          stateName: store.name,
+          policy: policy?.spec,
+          announceWatch: {
+            // The maintenance stalls with a message that names the harmed guests.
+            harmed: () => undefined,
+            recovered: (guest) => warn(describeRecovery(guest)),
+            restarted: (guest) => warn(describeRestart(guest)),
+          },
+        };
+        return wish ? await maintainLocally(run, wish, io) : await endLocally(run, io);
+      } catch (error) {
+        if (wish || !signal.aborted) throw error;
+        io.stderr.write('cslb: The maintenance has not ended yet: run this command again.\n');
+        return 1;
+      } finally {
+        await lock.release();
+      }
+    } finally {
+      await sharedLock.release();
+    }
+  }
+  return await withSetUpCluster(setUp, io, runOn, { purpose: wish && !isDryRun ? 'Migrate' : 'Look' });
+}
+
+function rejectConflicts(values: Values): void {
+  if (values['no-wait'])
+    throw usageError(
+      '--no-wait needs an operator that goes on with the work: run this command in tmux or with nohup, or use `kubectl cslb`.',
+    );
+  const other = (['dry-run', 'export', 'retry'] as const).find((name) => values[name]);
+  if (values.end && other)
+    throw usageError(`--end and --${other} exclude each other: give only one of them.`);
+}
+
+/** A command that reboots its own node dies with it, and nothing would start the node's guests again. */
+function rejectOwnNode(
+  { own, names }: Awaited<ReturnType<typeof findOwnNode>>,
+  { spec }: LocalWish,
+  commandFor: LocalRun['commandFor'],
+): void {
+  if (own === undefined || !matchesAnyGlob(spec.nodes, own)) return;
+  const others = names.filter((name) => name !== own && matchesAnyGlob(spec.nodes, name));
+  const steps = present([
+    others.length > 0 && `run \`${commandFor(['reboot', ...others])}\` here`,
+    `run \`${commandFor(['reboot', own])}\` on another node or machine`,
+  ]);
+  throw usageError(
+    `this command runs on ${own}, and cannot reboot its own node: ${steps.join(', and then ')}.`,
+  );
+}
+
+function reportLocked(io: CommandIo): ExitCode {
+  io.stderr.write('cslb: Another run of cslb is in progress on this cluster: try again when it has ended.\n');
+  return 1;
+}
+
+/** Returns the arguments that select the cluster, the policy and the state. They include no secret. */
+function argumentsOf(values: Values): readonly string[] {
+  const { 'token-secret': _, 'proxmox-pass': __, ...connection } = CONNECTION_OPTIONS;
+  return Object.entries(values)
+    .filter(([name]) => Object.hasOwn({ ...PLACE_OPTIONS, ...connection }, name))
+    .flatMap(([name, given]) =>
+      [given ?? []]
+        .flat()
+        .flatMap((value) => (typeof value === 'string' ? [`--${name}`, value] : [`--${name}`])),
+    );
+}

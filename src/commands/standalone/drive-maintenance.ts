@@ -1,0 +1,146 @@
+import { failedConditions, findCondition } from '../../api/condition-updates.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
+import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
+import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
+import { retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
+import { followReboot } from '../../maintenance/reboot/follow-reboot.ts';
+import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
+import {
+  IMMEDIATE_REQUEUE_MS,
+  REBOOT_POLL_MS,
+  timeoutOf,
+} from '../../maintenance/state/maintenance-context.ts';
+import { nodeIn, rebootingNode } from '../../maintenance/state/node-entries.ts';
+import { followMigrations } from '../../migrations/follow-migrations.ts';
+import { dropRun } from '../../migrations/run/run.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { LocalEngine } from './local-engine.ts';
+
+/** Does for a maintenance in a file what the operator's queues do for a NodeMaintenance. */
+
+export type MaintenanceDriver = ReturnType<typeof createDriver>;
+
+export function createDriver(engine: LocalEngine) {
+  const { record, context } = engine;
+  const { clock, migrations } = context;
+  const tolerate = createTolerance(engine);
+  /** When the next step is due, on the monotonic clock. */
+  let dueAt = Number.NEGATIVE_INFINITY;
+  /** Whether the last step has left nothing that needs this process. */
+  let isAtRest = false;
+
+  async function takeStep(): Promise<void> {
+    isAtRest = false;
+    const wasComplete = isTrue(record.object, 'Complete');
+    // Following a reboot must not depend on a pool that cannot be written while the node is down.
+    if (!rebootingNode(record.status)) await engine.markNodes();
+    await retryIfRequested(context);
+    const requeueMs = await takeMaintenanceSteps(context);
+    await engine.markNodes();
+    // One more step after the last one reports the guests that stay away from their node.
+    const isNewlyComplete = !wasComplete && isTrue(record.object, 'Complete');
+    isAtRest = !isNewlyComplete && requeueMs > IMMEDIATE_REQUEUE_MS && !needsFollowing(record.object);
+    dueAt = clock.monotonic() + (isNewlyComplete ? 0 : requeueMs);
+  }
+
+  return {
+    record,
+    /** Makes the next step due at once. */
+    wake() {
+      dueAt = Number.NEGATIVE_INFINITY;
+    },
+    /**
+     * Does what is due, and returns the maintenance. It is shown as complete or stalled only once this process may
+     * exit, and never because of what an earlier process has stored.
+     */
+    async advance(): Promise<StoredMaintenance> {
+      const hasSucceeded = await tolerate(async () => {
+        const { harmedGuests } = migrations.watch.lists();
+        await engine.watchGuests();
+        const hasNewHarm = !statusEquals(harmedGuests, migrations.watch.lists().harmedGuests);
+        if (hasNewHarm || clock.monotonic() >= dueAt) await takeStep();
+      });
+      return hasSucceeded && isAtRest ? record.object : withoutEnd(record.object);
+    },
+  };
+}
+
+/**
+ * Waits for the migrations in flight and for a node that reboots, and then releases everything. Returns what could
+ * not be released.
+ *
+ * @param onWait Called with what it waits for.
+ */
+export async function windDown(
+  engine: LocalEngine,
+  onWait: (message: string) => void,
+): Promise<string | undefined> {
+  const { record, context } = engine;
+  const { clock, signal, proxmox, migrations } = context;
+  const tolerate = createTolerance(engine);
+  await tolerate(() => recoverFromLock(context));
+  while (needsFollowing(record.object)) {
+    const node = rebootingNode(record.status);
+    onWait(
+      node
+        ? `Waiting until ${node.name} is back from its reboot, and its guests run.`
+        : 'Waiting for the migrations in flight.',
+    );
+    await tolerate(async () => {
+      await engine.watchGuests();
+      await (node ? followReboot(context, node) : followMigrations(migrations));
+    });
+    if (needsFollowing(record.object)) await clock.sleep(REBOOT_POLL_MS, signal);
+  }
+  await engine.markNodes([]);
+  return (await releaseHold(context, proxmox, await proxmox.readInventory(signal)))?.message;
+}
+
+/** Whether a reboot or a migration is under way whose end has to be recorded. An overdue migration may never end. */
+function needsFollowing({ status = {} }: StoredMaintenance): boolean {
+  const isMigrating = status.migrations?.some(({ state }) => state !== 'Overdue') === true;
+  return rebootingNode(status) !== undefined || (isMigrating && !nodeIn(status, 'Failed'));
+}
+
+/**
+ * Returns a function that runs some work, and returns whether it has succeeded. A passing error is stored in the
+ * conditions. It is thrown once the work has kept failing for `timeouts.reboot`, because the only endpoint may be
+ * the node that reboots.
+ */
+function createTolerance({ record, context }: LocalEngine): (work: () => Promise<void>) => Promise<boolean> {
+  const { clock, signal, migrations } = context;
+  let failing: { readonly since: number; readonly retryAt: number } | undefined;
+  return async (work) => {
+    signal.throwIfAborted();
+    if (failing && clock.monotonic() < failing.retryAt) return false;
+    try {
+      await work();
+      failing = undefined;
+      return true;
+    } catch (error) {
+      const now = clock.monotonic();
+      failing = { since: failing?.since ?? now, retryAt: now + REBOOT_POLL_MS };
+      const isPassing = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
+      const isOverdue = now - failing.since > timeoutOf(record.object.spec, 'reboot');
+      if (signal.aborted || !isPassing || isOverdue) throw error;
+      dropRun(migrations, messageOf(error));
+      await record.storeConditions(failedConditions(outcomeOfError(error), ['Complete']));
+      return false;
+    }
+  };
+}
+
+export function isTrue({ status }: StoredMaintenance, type: 'Complete' | 'Stalled'): boolean {
+  return findCondition(status?.conditions, type)?.status === 'True';
+}
+
+function withoutEnd(maintenance: StoredMaintenance): StoredMaintenance {
+  const { status = {} } = maintenance;
+  const isEnd = ({ type }: { readonly type: string }) => type === 'Complete' || type === 'Stalled';
+  return {
+    ...maintenance,
+    status: { ...status, conditions: (status.conditions ?? []).filter((each) => !isEnd(each)) },
+  };
+}

@@ -1,0 +1,173 @@
+import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { RETRY_NODES } from '../../api/resource.ts';
+import { invalidInput } from '../../lib/errors.ts';
+import { present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { hasOpenReboot, needsCleanup } from '../../maintenance/hold/hold.ts';
+import { refreshPreview } from '../../maintenance/preview/refresh-preview.ts';
+import { findCandidates } from '../../maintenance/state/candidates.ts';
+import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
+import { notQuorate } from '../../migrations/quorum.ts';
+import { holdPoolOf } from '../../proxmox/inventory/hold-pools.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { CommandIo, ExitCode } from '../command.ts';
+import { rejectMisspelledExclusions } from '../files/policy-file.ts';
+import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/maintenance-home.ts';
+import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
+import { noteLines, paragraphs } from '../terminal/table.ts';
+import { createDriver, isTrue, type MaintenanceDriver, windDown } from './drive-maintenance.ts';
+import { createFiledRecord, newMaintenance, parseMaintenance, plainManifest } from './filed-maintenance.ts';
+import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
+
+const NO_EVICTION =
+  'This command cannot evict pods: if a guest that goes down is a Kubernetes node, drain it yourself first, or use `kubectl cslb reboot`.';
+const CANNOT_HOLD = {
+  remedy: 'GrantPrivileges',
+  message:
+    'The credentials lack Pool.Allocate on /pool, which marks a node as held: run `cslb init HOST --maintenance`.',
+};
+
+export interface LocalWish extends MaintenanceWish {
+  /** Whether a stored maintenance tries its failed and defective nodes again. */
+  readonly retries: boolean;
+}
+
+/** Starts the maintenance that a command line asks for, or continues it if the state has it already. */
+export async function maintainLocally(run: LocalRun, wish: LocalWish, io: CommandIo): Promise<ExitCode> {
+  const { state, stateName, identity, signal } = run;
+  const [cluster = ''] = identity.split('/');
+  const code = await runWish(
+    { io, stop: signal, home: fileHome(run, wish, io) },
+    wish,
+    objectNameOf(cluster),
+  );
+  // A finished reboot is forgotten last. If the command is killed earlier, it does not begin a second round.
+  if (code === 0 && wish.goal === 'Watch' && isOver(parseMaintenance(state.maintenance, stateName)))
+    await state.storeMaintenance(undefined);
+  return code;
+}
+
+/** Ends the state's maintenance, and releases all that it holds. */
+export async function endLocally(run: LocalRun, io: CommandIo): Promise<ExitCode> {
+  const { state, stateName, clock, signal } = run;
+  const say = (...sentences: readonly string[]) => io.stdout.write(paragraphs([noteLines(sentences)]));
+  const stored = parseMaintenance(state.maintenance, stateName);
+  if (!stored) {
+    const held = [...(await run.holds.read(signal)).keys()].map(
+      (node) =>
+        `${node} is held by a command with another state: end it there, or run \`pvesh delete /pools/${holdPoolOf(node)}\`.`,
+    );
+    say(`There is no maintenance in ${stateName}.`, ...held);
+    return held.length > 0 ? 3 : 0;
+  }
+  const metadata = { ...stored.metadata, deletionTimestamp: formatTime(clock.now()) };
+  const engine = createLocalEngine(
+    run,
+    createFiledRecord({ ...stored, metadata }, state.storeMaintenance, clock),
+  );
+  let lastWait: string | undefined;
+  const failure = await windDown(engine, (message) => {
+    if (message !== lastWait) say(message);
+    lastWait = message;
+  });
+  if (failure !== undefined) {
+    say(failure, 'Then run this command again.');
+    return 1;
+  }
+  const { status } = engine.record;
+  const guestsDown = hasOpenReboot(status) && howToStart(status.reboot);
+  say(
+    ...present([
+      `Ended the maintenance ${metadata.name}. It holds nothing any more, and guests stay where they are.`,
+      guestsDown,
+    ]),
+  );
+  await state.storeMaintenance(undefined);
+  return guestsDown ? 3 : 0;
+}
+
+function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHome {
+  const { state, stateName, policy, clock, commandFor } = run;
+  let driver: MaintenanceDriver | undefined;
+  const drive = (maintenance: StoredMaintenance) =>
+    createDriver(createLocalEngine(run, createFiledRecord(maintenance, state.storeMaintenance, clock)));
+  return {
+    async findUnderWay(spec) {
+      const stored = parseMaintenance(state.maintenance, stateName);
+      if (stored && isSameWork(stored.spec, spec)) return stored;
+      if (!stored || isOver(stored) || wish.goal !== 'Watch') return undefined;
+      const [action = '', ...nodes] = wordsOf(stored.spec);
+      throw invalidInput(
+        `the maintenance ${stored.metadata.name} has not ended: continue it with \`${commandFor([action, ...nodes])}\`, or end it with \`${commandFor([action, '--end'])}\`.`,
+      );
+    },
+    async beginPreviews() {
+      io.stderr.write('Working out a preview…\n');
+      return { mayInheritRestarts: policy?.migration.containers === 'Restart' };
+    },
+    previewOf: (spec) => previewOf(run, spec),
+    manifestOf: plainManifest,
+    async create(name, spec) {
+      const maintenance = newMaintenance(name, spec, clock.now());
+      await state.storeMaintenance(maintenance);
+      driver = drive(maintenance);
+    },
+    async resume(maintenance) {
+      driver = drive(maintenance);
+      if (wish.retries) await driver.record.annotate({ [RETRY_NODES]: new Date(clock.now()).toISOString() });
+      return 'Fresh';
+    },
+    read: async () => await driver?.advance(),
+    async request(_, annotations) {
+      await driver?.record.annotate(annotations);
+      driver?.wake();
+    },
+    wordingFor: (name) => ({
+      created: `Started the maintenance ${name}. It works only while this command runs.`,
+      resumed: `Continuing the maintenance ${name}, which keeps its settings.`,
+      interrupted:
+        'Paused. Nothing more starts, not even guests that a reboot has shut down, until you run this command again.',
+      afterStall: 'Once that is fixed, run this command again to continue.',
+      beforeShutdown: NO_EVICTION,
+      endCommand: commandFor([wish.spec.action.toLowerCase(), '--end']),
+      keepsCompleteReboot: false,
+    }),
+  };
+}
+
+/** Whether the maintenance is a complete reboot, which holds nothing and starts nothing more. */
+function isOver(maintenance: StoredMaintenance | undefined): boolean {
+  if (!maintenance || !rebootsNodes(maintenance.spec.action)) return false;
+  return isTrue(maintenance, 'Complete') && !needsCleanup(maintenance.status);
+}
+
+/** Makes the preview that the operator makes for a draft. It stores nothing. */
+async function previewOf(run: LocalRun, spec: NewSpec): Promise<PreviewStatus> {
+  const { proxmox, clock, signal, policy } = run;
+  const record = createFiledRecord(
+    newMaintenance('preview', spec, clock.now()),
+    async () => undefined,
+    clock,
+  );
+  const { context } = createLocalEngine(run, record);
+  const inventory = await context.migrations.readInventory(signal);
+  if (!inventory.quorate) throw notQuorate();
+  if (policy) rejectMisspelledExclusions(inventory.cluster, policy.exclusions);
+  const candidates = await findCandidates(context, inventory);
+  await refreshPreview(context, candidates, inventory);
+  const { preview } = record.status;
+  if (!preview) throw invalidInput(`there is no preview. ${candidates.why?.message ?? 'No node needs it.'}`);
+  if (await proxmox.mayLockReboots(signal)) return preview;
+  return { ...preview, blockers: [CANNOT_HOLD, ...preview.blockers] };
+}
+
+/** Turns a cluster's name into one that an object may have. */
+function objectNameOf(cluster: string): string {
+  return (
+    cluster
+      .toLowerCase()
+      .replaceAll(/[^a-z\d]+/g, '-')
+      .replaceAll(/^-|-$/g, '') || 'cluster'
+  );
+}

@@ -1,0 +1,99 @@
+import { randomUUID } from 'node:crypto';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { API_VERSION } from '../../api/resource.ts';
+import type { StatusUpdate } from '../../api/status-store.ts';
+import { readStatus, validateManifest } from '../../api/validation/validate-manifest.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { invalidInput, usageError } from '../../lib/errors.ts';
+import { fieldsOf } from '../../lib/fields.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { MaintenanceRecord } from '../../maintenance/state/maintenance-context.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import { recordOf } from '../../resources/status-record.ts';
+import type { NewSpec } from '../maintain/maintenance-home.ts';
+
+/** A state file keeps a maintenance in the form of a NodeMaintenance, so that the same views can show it. */
+
+export interface FiledRecord extends MaintenanceRecord {
+  readonly object: StoredMaintenance;
+  annotate(annotations: Readonly<Record<string, string>>): Promise<void>;
+}
+
+export function plainManifest(name: string, spec: NewSpec) {
+  return { apiVersion: API_VERSION, kind: 'NodeMaintenance', metadata: { name }, spec };
+}
+
+/**
+ * Returns a maintenance that has not started, with the defaults of the CRD.
+ * @throws OperatorError `Usage`
+ */
+export function newMaintenance(name: string, spec: NewSpec, now: number): StoredMaintenance {
+  const manifest = validateManifest(plainManifest(name, spec));
+  if (manifest.kind === 'Valid' && manifest.object.kind === 'NodeMaintenance')
+    return {
+      ...manifest.object,
+      metadata: { ...metadataOf(name, randomUUID()), creationTimestamp: formatTime(now) },
+    };
+  const problems = manifest.kind === 'Invalid' ? manifest.problems : [];
+  throw usageError(
+    `The arguments result in an invalid maintenance: ${problems.map(({ path, message }) => `${path} ${message}`).join('; ')}.`,
+  );
+}
+
+function metadataOf(name: string, uid: string): StoredMaintenance['metadata'] {
+  return { name, uid, namespace: '', resourceVersion: '', generation: 1 };
+}
+
+/**
+ * Reads the maintenance of a state file. Returns undefined if it has none.
+ * @throws OperatorError `InvalidInput`
+ */
+export function parseMaintenance(stored: unknown, file: string): StoredMaintenance | undefined {
+  if (stored === undefined) return undefined;
+  const { metadata, status: storedStatus = {}, ...rest } = fieldsOf(stored);
+  const { name, uid, annotations, creationTimestamp } = fieldsOf(metadata);
+  const manifest = validateManifest({ ...rest, metadata: { name } });
+  const status = readStatus('NodeMaintenance', storedStatus);
+  const hasIdentity =
+    typeof name === 'string' && typeof uid === 'string' && typeof creationTimestamp === 'string';
+  if (!hasIdentity || !status || manifest.kind === 'Invalid' || manifest.object.kind !== 'NodeMaintenance')
+    throw invalidInput(
+      `${file}: has a maintenance that this version cannot read: continue or end it with the version that started it.`,
+    );
+  const requests = Object.entries(fieldsOf(annotations)).map(([key, value]) => [key, String(value)]);
+  return {
+    ...manifest.object,
+    metadata: { ...metadataOf(name, uid), creationTimestamp, annotations: Object.fromEntries(requests) },
+    status,
+  };
+}
+
+/** Returns a record that passes every change to `save`, and keeps the change only if that succeeds. */
+export function createFiledRecord(
+  initial: StoredMaintenance,
+  save: (maintenance: StoredMaintenance) => Promise<void>,
+  clock: Clock,
+): FiledRecord {
+  let object = initial;
+  async function replace(next: StoredMaintenance): Promise<void> {
+    await save(next);
+    object = next;
+  }
+  const store = (change: StatusUpdate<NodeMaintenanceStatus>) =>
+    replace({ ...object, status: change(object.status ?? {}) });
+  const backend = {
+    get object() {
+      return object;
+    },
+    store,
+    storeWithRetry: store,
+    setFinalizer: async () => undefined,
+  };
+  return Object.assign(recordOf<StoredMaintenance, NodeMaintenanceStatus>(backend, clock), {
+    annotate: (added: Readonly<Record<string, string>>) =>
+      replace({
+        ...object,
+        metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...added } },
+      }),
+  });
+}

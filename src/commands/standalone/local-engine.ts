@@ -1,0 +1,115 @@
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { NEVER_ABORTED } from '../../lib/abort.ts';
+import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
+import { nodesHeldBy, nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
+import { createMaintenanceAnnouncer } from '../../maintenance/state/maintenance-announcer.ts';
+import type {
+  BaseMaintenanceContext,
+  MaintenanceContext,
+  OtherOwners,
+} from '../../maintenance/state/maintenance-context.ts';
+import { createMaintenanceMemory } from '../../maintenance/state/maintenance-memory.ts';
+import { type MigrationContext, NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
+import { createMigrationMemory } from '../../migrations/migration-memory.ts';
+import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
+import { type WatchAnnouncer, watchGuests } from '../../migrations/watch/watch-guests.ts';
+import { blockingPlanner } from '../../plan-worker/planner.ts';
+import type { NodeHolds } from '../../proxmox/nodes/node-holds.ts';
+import { isLockOf } from '../../proxmox/nodes/reboot-lock.ts';
+import type { RunRecord } from '../balance/run-record.ts';
+import type { FiledRecord } from './filed-maintenance.ts';
+
+/** What a maintenance needs in order to run in this process. */
+export interface LocalRun
+  extends Pick<MigrationContext, 'proxmox' | 'identity' | 'clock' | 'logger' | 'signal' | 'leadership'> {
+  readonly holds: NodeHolds;
+  /** The state that this command shares with `cslb balance`. It has locked it, unless it only previews. */
+  readonly state: RunRecord;
+  /** The name of the state's file, for messages. */
+  readonly stateName: string;
+  /** The policy from which the maintenance inherits its settings. */
+  readonly policy: BalancePolicySpec | undefined;
+  readonly announceWatch: WatchAnnouncer;
+  /** Returns a command that can be pasted. It has the options that select this cluster and this state. */
+  commandFor(words: readonly string[]): string;
+}
+
+export type LocalEngine = ReturnType<typeof createLocalEngine>;
+
+/** Returns the words with which the maintenance was started, without any option. */
+export function wordsOf({ action, nodes }: FiledRecord['object']['spec']): readonly string[] {
+  return [action.toLowerCase(), ...(nodes.join() === '*' ? [] : nodes)];
+}
+
+/** Connects the steps of a maintenance to a state file. */
+export function createLocalEngine(run: LocalRun, record: FiledRecord) {
+  const { proxmox, identity, clock, logger, signal, leadership, holds, state, policy } = run;
+  const { name, uid } = record.object.metadata;
+  const migrationMemory = createMigrationMemory();
+  const base: BaseMaintenanceContext = {
+    ...{ record, clock, logger, signal, leadership },
+    graceSignal: NEVER_ABORTED,
+    random: Math.random,
+    planner: blockingPlanner,
+    memory: createMaintenanceMemory(),
+    // The command shows the status, which says all that the Events would.
+    announce: createMaintenanceAnnouncer(() => undefined, logger),
+    host: {
+      key: `cslb/${name}`,
+      terms: { program: 'cslb', retryCommand: run.commandFor([...wordsOf(record.object.spec), '--retry']) },
+      connectionId: () => undefined,
+      setHolding: async () => undefined,
+      releaseCluster: () => undefined,
+    },
+  };
+  /** The nodes that this maintenance has marked in Proxmox. */
+  let marked: readonly string[] = [];
+  const { failingTargets = [], hardToMigrate = [] } = state.status;
+  const peers: OtherOwners = {
+    policies: policy ? [policy] : [],
+    heldNodes: (inventory) => nodesHeldByCommands(inventory).filter((node) => !marked.includes(node.name)),
+    migrations: () => ({ ...NO_OTHER_MIGRATIONS, failingTargets, hardToMigrate }),
+    // The lock of the state excludes `cslb balance`.
+    acquireCluster: () => undefined,
+  };
+  const cluster = {
+    proxmox,
+    identity,
+    identityProven: false,
+    notReady: undefined,
+    peers,
+    watch: state.watch,
+  };
+  const context: MaintenanceContext = createMaintenanceContext(base, cluster, migrationMemory, NEVER_ABORTED);
+
+  return {
+    record,
+    context,
+
+    /** Looks at the watched guests that are due. */
+    watchGuests: () =>
+      watchGuests({
+        ...{ proxmox, leadership, clock, logger, signal },
+        ...state.watch,
+        graceSignal: NEVER_ABORTED,
+        announce: run.announceWatch,
+        isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
+        mayStartContainers: true,
+      }),
+
+    /** Marks exactly these nodes as held in Proxmox. The marks of other maintenances are left alone. */
+    async markNodes(wanted = nodesHeldBy(record.object)): Promise<void> {
+      const found = await holds.read(signal);
+      marked = [...found].filter(([, comment]) => isLockOf(uid, comment)).map(([node]) => node);
+      for (const node of marked.filter((each) => !wanted.includes(each))) await holds.remove(node, signal);
+      for (const node of wanted.filter((each) => !found.has(each))) {
+        await holds.add(
+          node,
+          `cslb puts no guest on ${node}. End that with \`cslb drain --end\`, where it was started. ${name}, ${uid}`,
+          signal,
+        );
+        marked = [...marked, node];
+      }
+    },
+  };
+}

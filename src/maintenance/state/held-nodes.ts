@@ -1,0 +1,37 @@
+import { ACTIONS, isKnownAction } from '../../api/maintenance-actions.ts';
+import { traitsOfState } from '../../api/node-states.ts';
+import { isSuspended } from '../../api/suspension.ts';
+import { holdPoolOf, nodeHeldBy } from '../../proxmox/inventory/hold-pools.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Maintenance } from './maintenance.ts';
+
+/** A node that a maintenance has taken out of balancing. */
+export interface HeldNode {
+  readonly name: string;
+  /** The maintenance as messages name it, such as `NodeMaintenance 'lab/kernels'`. */
+  readonly holder: string;
+}
+
+/** Returns the names of the nodes on which nobody else may put a guest. */
+export function nodesHeldBy(maintenance: Maintenance): readonly string[] {
+  const { action } = maintenance.spec;
+  const isReleased =
+    isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
+  return (maintenance.status?.nodes ?? [])
+    .filter((node) => {
+      const { isHeld } = traitsOfState(node);
+      return isHeld === 'Always' || (isHeld === 'UnlessSuspended' && !isReleased);
+    })
+    .map(({ name }) => name);
+}
+
+/** Returns the nodes that `cslb drain` or `cslb reboot` holds. A pool that has outlived its node holds nothing. */
+export function nodesHeldByCommands({
+  pools,
+  cluster,
+}: Pick<Inventory, 'pools' | 'cluster'>): readonly HeldNode[] {
+  return pools
+    .flatMap((pool) => nodeHeldBy(pool) ?? [])
+    .filter((name) => cluster.nodes.some((node) => node.name === name))
+    .map((name) => ({ name, holder: `A maintenance of cslb (pool ${holdPoolOf(name)})` }));
+}

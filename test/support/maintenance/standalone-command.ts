@@ -1,0 +1,45 @@
+import type { Simulator } from '../../../simulator/simulator.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
+import type { RecordedIoOptions } from '../commands/command-io.ts';
+import { openLiveLab } from '../commands/live-lab.ts';
+import { runCslb } from '../commands/run-cslb.ts';
+import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
+import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+
+/** A command that waits sleeps this many times longer, so that it sends fewer requests. */
+const WAIT_FACTOR = 8;
+/** Longer sleeps are the timeouts of requests, which need real time. */
+const MAX_WAIT_MS = 30_000;
+const MAX_VIRTUAL_MS = 6 * 3_600_000;
+
+interface RunOptions extends RecordedIoOptions {
+  /** Ctrl-C is pressed at the first wait at which this returns true. */
+  stopsWhen?(): boolean;
+}
+
+/**
+ * Returns a function that runs `cslb` against a simulator, with its state in `folder`.
+ *
+ * @param pass Lets time pass in the simulator. It is called whenever the command waits.
+ */
+export function standaloneCommand(
+  simulator: Simulator,
+  folder: string,
+  pass: (milliseconds: number) => Promise<unknown>,
+) {
+  const { env } = openLiveLab(simulator, folder, createVirtualClock(), OPERATOR_TOKEN);
+  const { now, monotonic } = simulator.clock;
+  return async (words: string, { stopsWhen, ...options }: RunOptions = {}) => {
+    const stop = new AbortController();
+    const endsAt = monotonic() + MAX_VIRTUAL_MS;
+    async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+      if (milliseconds > MAX_WAIT_MS) return await systemClock.sleep(milliseconds, signal);
+      if (stopsWhen?.() || monotonic() > endsAt) stop.abort(new Error('Interrupted'));
+      signal?.throwIfAborted();
+      await pass(milliseconds <= 2_000 ? milliseconds * WAIT_FACTOR : milliseconds);
+    }
+    const clock = { now, monotonic, sleep };
+    const result = await runCslb(words.split(' '), { ...options, env, clock, signal: stop.signal });
+    return { ...result, text: `${result.stdout} ${result.stderr}`.replaceAll(/\s+/g, ' ') };
+  };
+}
