@@ -234,9 +234,9 @@ function reportLocked(io: CommandIo): ExitCode {
   return 1;
 }
 
-/** Returns the arguments that select the cluster, the policy and the state. They include no secret. */
+/** Returns the arguments that select the cluster, the policy and the state. They omit secrets, which a proxy's URL may have too. */
 function argumentsOf(values: Values): readonly string[] {
-  const { 'token-secret': _, 'proxmox-pass': __, ...connection } = CONNECTION_OPTIONS;
+  const { 'token-secret': _, 'proxmox-pass': __, 'proxmox-proxy': ___, ...connection } = CONNECTION_OPTIONS;
   return Object.entries(values)
     .filter(([name]) => Object.hasOwn({ ...PLACE_OPTIONS, ...connection }, name))
     .flatMap(([name, given]) =>

@@ -16,7 +16,7 @@ function outcomeOf({ cluster }: Simulator) {
     guests: cluster.guests().map(({ vmid, node, status }) => ({
       ...{ vmid, node, status },
       left: tasks
-        .filter(({ type, id }) => /^(qm|vzm)igrate$/.test(type) && id === String(vmid))
+        .filter(({ type, vmid: moved }) => /^(qm|vzm)igrate$/.test(type) && moved === vmid)
         .map((task) => task.node),
     })),
     violations: cluster.violations(),
