@@ -117,7 +117,9 @@ async function maintain(
 ): Promise<ExitCode> {
   const { values } = parsed;
   rejectConflicts(values);
-  const wish = values.end ? undefined : { ...wishOf(action, parsed, 'cslb'), retries: values.retry === true };
+  const wish = values.end
+    ? undefined
+    : { ...wishOf(action, parsed, 'cslb', io), retries: values.retry === true };
   const setUp = await readSetUp(values, io);
   if (setUp.configFile === undefined && !namesCluster(values, io.env))
     throw usageError(

@@ -140,6 +140,17 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb(accept.replaceAll("'", ''))).text).to.include('Accepted 1 harmed guest.');
   });
 
+  it('reboot no node after a failing --before-reboot, and reboot once the same command succeeds', async () => {
+    const { cslb, reboots } = await open(ordinaryCluster(guestsOn(vm, [1])));
+    const failed = await cslb('reboot pve1 --yes --before-reboot false');
+    expect(failed.code, failed.text).not.to.equal(0);
+    expect(failed.text).to.include('cslb reboot --end').and.not.to.include('kubectl');
+    expect(reboots()).to.deep.equal([]);
+    const passed = await cslb('reboot pve1 --yes --before-reboot true');
+    expect(passed.code, passed.text).to.equal(0);
+    expect(reboots()).to.deep.equal(['pve1']);
+  });
+
   it('refuse to reboot the node that they run on, and say how to split the work', async () => {
     const { cslb, cluster } = await open(SKEWED);
     const mountPoint = join(labs.folder, 'pve');

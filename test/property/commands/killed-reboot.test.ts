@@ -25,6 +25,7 @@ const WISH = wishOf(
   'Reboot',
   { values: { yes: true, 'shut-down-guests': true }, positionals: NODES },
   'cslb',
+  { canPrompt: false },
 );
 
 /** Runs `cslb reboot`, kills it after its n-th call to Proxmox or the state file, and runs it again. */
