@@ -77,12 +77,13 @@ function suspendPatch(object: Pausable, now: number): object {
 
 /**
  * Ends a stop and clears `spec.suspend`. An object that Git suspends keeps that field. Otherwise work that a commit
- * has paused would start, and run until the next sync.
+ * has paused would start, and run until the next sync. A field that is already false is not sent, because a sync may
+ * have set it since the object was read.
  */
 function resumePatch(object: Pausable): object {
   return {
     ...(isStopped(object) && { metadata: { annotations: { [STOPPED]: null } } }),
-    ...(!isSuspendedByTool(object) && { spec: { suspend: false } }),
+    ...(object.spec.suspend && !isSuspendedByTool(object) && { spec: { suspend: false } }),
   };
 }
 
@@ -120,7 +121,8 @@ function listOrNothing(list: () => Promise<readonly Pausable[]>): Promise<readon
 /** Explains why an object is not as requested, although the API server has accepted the patch. */
 export function whyNotAsRequested(object: Pausable, suspend: boolean): string | undefined {
   if (isSuspended(object) === suspend) return undefined;
-  return suspend ? 'another client has resumed it at once.' : 'Git suspends it.';
+  if (suspend) return 'another client has resumed it at once.';
+  return isSuspendedByTool(object) ? 'Git suspends it.' : 'another client has suspended it at once.';
 }
 
 export function confirmationOf(object: Pausable): Confirmation {

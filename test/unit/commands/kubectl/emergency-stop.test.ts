@@ -181,6 +181,18 @@ describe('a stop with kubectl cslb', () => {
       });
     }
 
+    it('ends without resuming the policy if a sync suspends it while resume retries', async () => {
+      put({ ...SYNCED, annotations: STOP });
+      server.overload(/^PATCH/, 1, 'nothing');
+      const { code, text } = await run('resume --all', ({ metadata, spec, ...policy }) => ({
+        ...policy,
+        metadata: { ...metadata, ...ownedBy('kustomize-controller', 'Apply', 'suspend') },
+        spec: { ...spec, suspend: true },
+      }));
+      expect([code, ...marks()]).to.deep.equal([1, true, undefined]);
+      expect(text).to.include('is NOT resumed: Git suspends it.');
+    });
+
     it('is ended with a warning if its spec.suspend may have hidden a commit', async () => {
       put({ ...SYNCED, annotations: STOP }, {}, true);
       const { code, text } = await run('resume');
