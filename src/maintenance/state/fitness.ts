@@ -31,10 +31,11 @@ export function assessFitness(
   { action, storagesThatMayBeOff = [] }: NodeMaintenanceSpec,
   program: MaintenanceTerms['program'],
 ): { readonly obstacles: readonly Unfitness[]; readonly notes: readonly string[] } {
-  const [needed, accepted] = partition(
-    fitness.servedStorages.filter(({ guests }) => guests.length > 0),
-    ({ name }) => rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name),
-  );
+  const mustStayOn = ({ name }: { readonly name: string }) =>
+    rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name);
+  const [used, unused] = partition(fitness.servedStorages, ({ guests }) => guests.length > 0);
+  const [needed, accepted] = partition(used, mustStayOn);
+  const doubtful = unused.filter((storage) => mustStayOn(storage) && storage.unreadVmids.length > 0);
   const describe = ({ name, guests }: (typeof needed)[number]) =>
     `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
   const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
@@ -43,6 +44,10 @@ export function assessFitness(
       reason: 'ServesStorage' as const,
       message: `${describe(storage)} Stop these guests or move their disks, or name ${storage.name} in spec.storagesThatMayBeOff (\`${program} reboot --storage-may-be-off ${storage.name}\`).`,
       stalled: true,
+    })),
+    ...doubtful.map(({ name, unreadVmids }) => ({
+      reason: 'ServesStorage' as const,
+      message: `${node} serves the storage ${name}, which may be used by guests that could not be read: ${abbreviateList(unreadVmids)}. Check pvestatd on their nodes, or name ${name} in spec.storagesThatMayBeOff.`,
     })),
     whyStranded(
       node,

@@ -1,4 +1,5 @@
-import type { Guest } from '../../balancing/model/cluster.ts';
+import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
@@ -13,12 +14,20 @@ import { readUnfinishedPackages } from './reboot.ts';
 import type { HaOnReboot } from './shutdown-impact.ts';
 import { readServedStorages } from './storage-servers.ts';
 
+interface ServedStorage {
+  readonly name: string;
+  /** The guests that use the storage, and that run or are stopped only for a moment. */
+  readonly guests: readonly Guest[];
+  /** The guests that could not be read, and so may use the storage too. */
+  readonly unreadVmids: readonly number[];
+}
+
 /** What on a node itself makes its reboot harmful, or surprising. */
 export interface NodeFitness {
   /** The packages that an upgrade has not finished installing. */
   readonly unfinishedPackages: readonly string[];
-  /** The storages that go down with the node, each with the running guests that use it. */
-  readonly servedStorages: readonly { readonly name: string; readonly guests: readonly Guest[] }[];
+  /** The storages that go down with the node. */
+  readonly servedStorages: readonly ServedStorage[];
   /** The stopped guests that HA gives to another node if this one is away for over a minute. */
   readonly recoveredGuests: readonly { readonly guest: Guest; readonly hasLocalVolumes: boolean }[];
   /** Set if the boot activates changes of /etc/network/interfaces. The names may be incomplete. */
@@ -85,15 +94,18 @@ async function readStorageUsers(reader: BoundReader, { node, inventory }: Fitnes
       'UnexpectedAnswer',
       `It is unknown which storages it serves: ${storages.detail}.`,
     );
-  const { guests, nodes } = inventory.cluster;
+  const { guests, nodes, unreadable } = inventory.cluster;
   const offline = nodes.filter(({ availability }) => availability === 'Offline').map(({ name }) => name);
+  const mayRun = (guest: Guest | UnreadableGuest) => !guest.template && !offline.includes(guest.node);
+  const unreadVmids = unreadable.filter(mayRun).map(({ vmid }) => vmid);
   const running = guests
-    .filter((guest) => guest.status !== 'stopped' && !guest.template && !offline.includes(guest.node))
+    .filter((guest) => mayRun(guest) && !isStoppedAtRest(guest))
     .sort(ascending(({ vmid }) => vmid));
   const used = await Promise.all(running.map((guest) => readStoragesOf(reader, guest)));
   return storages.value.map((name) => ({
     name,
     guests: running.filter((_, at) => used[at]?.includes(name)),
+    unreadVmids,
   }));
 }
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { answerWith, failReads } from '../../support/maintenance/host-world.ts';
@@ -119,5 +120,37 @@ describe('a storage that a node of the cluster serves', () => {
         .and.include('200 (vm-200), 300 (vm-300)');
       expect(code).not.to.equal(0);
     }
+  });
+
+  describe('to a single guest on another node', () => {
+    /** Returns a function that runs `cslb plan` for a manifest, on a snapshot that `edit` may change. */
+    async function planWith(guest: Partial<GuestDocument>, edit = (snapshot: string) => snapshot) {
+      const { env } = await labs.start({
+        nodes: nodes(3, 16, '64Gi'),
+        storages: [{ ...TANK, server: 'pve1' }],
+        guests: [vm(200, 'pve2', 4, { disks: [{ storage: 'tank', size: '8Gi' }], ...guest })],
+      });
+      const file = labs.save('lab.json', edit((await runCslb(['snapshot'], { env })).stdout));
+      return async (manifest: string) =>
+        flat(
+          (await runCslb(['plan', '--snapshot', file, '--policy', labs.save('reboot.yaml', manifest)]))
+            .stdout,
+        );
+    }
+
+    it('blocks the reboot while that guest is stopped only for its backup', async () => {
+      const plan = await planWith({ status: 'stopped', lock: 'backup' });
+      expect(await plan(REBOOT)).to.match(/Blocked: - pve1 serves the storage tank.* 200 \(vm-200\)/);
+    });
+
+    it('blocks the reboot while that guest has no statistics, unless the storage may be off', async () => {
+      const plan = await planWith({}, (snapshot) =>
+        snapshot.replaceAll(/"status": ?"running"/g, '"status":"unknown"'),
+      );
+      expect(await plan(REBOOT)).to.include('tank, which may be used by guests that could not be read: 200.');
+      expect(await plan(REBOOT.replace('action:', 'storagesThatMayBeOff: [tank], action:')))
+        .to.include('reboots up to 1 node')
+        .and.not.include('Blocked');
+    });
   });
 });
