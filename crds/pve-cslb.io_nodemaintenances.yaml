@@ -611,6 +611,12 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
+                      downtime:
+                        description: >-
+                          The longest time from the reboot's request to the start of a guest that it shut
+                          down, such as `6m10s`.
+                        type: string
+                        maxLength: 16
                       kernelBefore:
                         description: The kernel before the reboot.
                         type: string
@@ -647,6 +653,7 @@ spec:
                               These three also end once a guest starts on the node.
                             type: string
                             enum: [Reset, StartsFail, MigrationsFail, GuestHarmed]
+                            maxLength: 14
                           time:
                             description: When the defect showed, by Proxmox's clock.
                             type: string
@@ -1003,6 +1010,16 @@ spec:
                       description: >-
                         The VMIDs of guests that the reboot shuts down. The operator starts them afterwards,
                         unless a user has stopped them.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The VMID of a guest.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                    running:
+                      description: Those of `guests` that have been seen to run again.
                       type: array
                       maxItems: 256
                       x-kubernetes-list-type: atomic

@@ -4,6 +4,7 @@ import type { StrategyFault } from '../balancing/model/plan.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type ProblemView, SEVERITY_INDICATORS } from './cluster-view.ts';
+import { describePosition } from './maintenance-progress.ts';
 import { type MovabilitySummary, movabilityText, summarizeMovability } from './movability-summary.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
@@ -58,7 +59,8 @@ function withMovability(
 function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {
   const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
   if (maintenance && !policy?.status?.migrations?.length) {
-    const headline = `${maintenance.status?.node} of ${name} is in maintenance.`;
+    const position = describePosition(maintenance);
+    const headline = `${maintenance.status?.node} of ${name} is in maintenance${position ? ` (${position})` : ''}.`;
     // A maintenance's problem has the message of its Ready condition.
     const isProblem = maintenanceProblems(maintenance).length > 0;
     return { indicator: 'Working', headline, why: isProblem ? '' : readyOf(maintenance).message };

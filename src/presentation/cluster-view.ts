@@ -214,6 +214,14 @@ export interface MaintenanceView {
   /** What the maintenance is doing or waiting for. */
   readonly message: string;
   readonly nodes: readonly MaintainedNodeView[];
+  /** Whether a node has its turn. Such a maintenance is shown first. */
+  readonly isRunning?: boolean;
+  /** Whether it has no work left that a user could suspend. */
+  readonly isFinished?: boolean;
+  /** Which node has its turn, such as `node 2 of 3`. */
+  readonly position?: string | undefined;
+  /** The guests that it has down now, such as `102 router`. */
+  readonly down?: readonly string[];
   /** What will happen to the nodes that have yet to start. */
   readonly preview?: PreviewView;
 }
@@ -232,6 +240,8 @@ export interface MaintainedNodeView {
   /** Whether the next step is in progress. */
   readonly isActive: boolean;
   readonly isFailed: boolean;
+  /** The node's kernels before and after its reboot. */
+  readonly kernels?: string | undefined;
 }
 
 /** Whether the problems mean that the stored loads and migration states may no longer be true. */

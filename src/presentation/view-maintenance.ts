@@ -3,7 +3,7 @@ import { GATES, waitingGate } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInProgress } from '../api/node-states.ts';
-import { isSuspended } from '../api/suspension.ts';
+import { isDraft, isSuspended } from '../api/suspension.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import {
   type Indicator,
@@ -11,6 +11,7 @@ import {
   type MaintenanceView,
   SEVERITY_INDICATORS,
 } from './cluster-view.ts';
+import { describeKernelChange, describePosition, downGuests } from './maintenance-progress.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { readyOf, withSuspensionNote } from './readiness.ts';
 import { viewPreview } from './view-preview.ts';
@@ -31,7 +32,30 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
       ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
     })),
     ...previewOf(maintenance),
+    ...(isRunning(maintenance) && {
+      isRunning: true,
+      position: describePosition(maintenance),
+      down: downGuests(maintenance),
+    }),
+    ...(isFinished(maintenance) && { isFinished: true }),
   };
+}
+
+/** Whether a node has its turn. A node that is only kept empty has none. */
+export function isRunning({ status = {} }: StoredMaintenance): boolean {
+  return (
+    status.node !== undefined ||
+    (status.nodes ?? []).some((node) => isInProgress(node) || node.state === 'Failed')
+  );
+}
+
+/** Whether it is a draft, or its round of reboots is over. A maintenance for new kernels starts again, and a drain keeps its node. */
+function isFinished(maintenance: StoredMaintenance): boolean {
+  const { spec, status } = maintenance;
+  const isOneRound = rebootsNodes(spec.action) && (spec.onlyIf ?? 'KernelOutdated') !== 'KernelOutdated';
+  return (
+    isDraft(maintenance) || (isOneRound && findCondition(status?.conditions, 'Complete')?.status === 'True')
+  );
 }
 
 /** Returns the preview of the nodes that have yet to start, unless it was made for an earlier spec. */
@@ -85,12 +109,17 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   if (state === 'Done' && doneTime === undefined)
     return { ...view, state: 'needs no reboot', done: 0, steps: 0 };
   const steps = stepCount(spec);
-  const { label, done } = STATES[state];
+  const { done } = STATES[state];
+  // Guests that the reboot shuts down still run on a node that no guest has to leave.
+  const label =
+    state === 'Drained' && rebootsNodes(spec.action) ? 'is ready for its reboot' : STATES[state].label;
+  const kernels = describeKernelChange(node);
   return {
     ...view,
     state: state === 'Draining' && guestsLeft !== undefined ? `${label}, guests left: ${guestsLeft}` : label,
     done: Math.min(steps, done),
     steps,
+    ...(kernels !== undefined && { kernels }),
     isActive: done < steps && isInProgress(node),
     ...(state !== 'Waiting' && { since: state === 'Done' ? doneTime : since }),
   };

@@ -28,6 +28,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
   const showsFailover = !problems.some(
     ({ kind }) => kind === 'NoFailover' || (kind === 'PolicyNotReady' && failover?.isFailure),
   );
+  const isMaintaining = maintenances.some(({ isRunning }) => isRunning);
   return (
     <>
       <div class="headline">
@@ -35,6 +36,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
+      {isMaintaining && <Maintenances maintenances={maintenances} />}
       {cluster.movability && <Message class="why" text={cluster.movability} />}
       <p class="why">
         <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
@@ -52,9 +54,11 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
       {actions && (
         <div class="buttons">
           {policy && <PolicyControls {...cluster} policy={policy} actions={actions} />}
-          {maintenances.map((maintenance) => (
-            <MaintenanceToggle key={maintenance.name} {...maintenance} actions={actions} />
-          ))}
+          {maintenances
+            .filter(({ isFinished }) => !isFinished)
+            .map((maintenance) => (
+              <MaintenanceToggle key={maintenance.name} {...maintenance} actions={actions} />
+            ))}
         </div>
       )}
       {cluster.nodes.length > 0 && (
@@ -70,7 +74,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         </div>
         <div>
           {policy && <GuestSearch {...cluster} source={source} />}
-          {maintenances.length > 0 && <Maintenances maintenances={maintenances} />}
+          {maintenances.length > 0 && !isMaintaining && <Maintenances maintenances={maintenances} />}
         </div>
       </div>
       {policy && (

@@ -384,6 +384,10 @@ export interface MaintainedNode {
    */
   readonly doneTime?: string;
   /**
+   * The longest time from the reboot's request to the start of a guest that it shut down, such as `6m10s`.
+   */
+  readonly downtime?: string;
+  /**
    * The kernel before the reboot.
    */
   readonly kernelBefore?: string;
@@ -649,6 +653,12 @@ export interface RebootIntent {
    * Items: The VMID of a guest.
    */
   readonly guests?: readonly number[];
+  /**
+   * Those of `guests` that have been seen to run again.
+   *
+   * Items: The VMID of a guest.
+   */
+  readonly running?: readonly number[];
   /**
    * When their start was last requested, by Proxmox's clock.
    */

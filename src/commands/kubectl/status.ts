@@ -14,10 +14,12 @@ import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
+import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
+import { maintenancePicture } from '../terminal/maintenance-picture.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { type ItemColumn, printable, tableOf } from '../terminal/table.ts';
 import {
@@ -150,7 +152,11 @@ function clustersWithoutPolicy(objects: VisibleObjects, request: PolicyCommandIn
     if (facts.policy) return [];
     const { problems, why } = summarizeCluster(facts, request.io.clock.now());
     const activity = facts.maintenances.length > 0 && why !== '' ? request.wrap(why) : [];
-    const lines = [...problemLines(problems, request), ...activity];
+    const lines = [
+      ...problemLines(problems, request),
+      ...maintenanceLines(facts, request, request.io.screenSize()),
+      ...activity,
+    ];
     const title = facts.cluster ? titleOf(facts.cluster) : `PveCluster ${facts.name}`;
     return lines.length === 0 ? [] : ['', request.style('bold', title), ...lines];
   });
@@ -176,6 +182,7 @@ function onePolicy(
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}`,
     ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
+    ...maintenanceLines(facts, request, { columns, rows }),
     ...(movability === undefined ? [] : wrap(movability)),
     ...(activity === '' ? [] : wrap(activity)),
     ...(advice ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`] : []),
@@ -194,6 +201,16 @@ function onePolicy(
   return policy.status?.nodes === undefined
     ? above.slice(0, -1)
     : [...above, ...caption, ...dashboard(observation, view, currentNodes(facts))];
+}
+
+/** Draws the maintenances that are working on a node, which matter more than anything but a problem. */
+function maintenanceLines(
+  { maintenances }: ClusterFacts,
+  { io, style }: PolicyCommandInput,
+  size: ScreenSize,
+): readonly string[] {
+  const view = { ...size, style, now: io.clock.now() };
+  return maintenances.filter(isRunning).flatMap((maintenance) => maintenancePicture(maintenance, view));
 }
 
 function problemLines(

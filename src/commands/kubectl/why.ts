@@ -14,6 +14,7 @@ import { describeProgress } from '../../migrations/record/downtime.ts';
 import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
+import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import { movesGuest } from '../../presentation/guest-migrations.ts';
 import {
   concernsGuest,
@@ -23,12 +24,13 @@ import {
 } from '../../presentation/guest-reasons.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
-import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster, type StoredPolicy } from '../../resources/kinds.ts';
+import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
+import { clusterKeyOf, PVE_CLUSTERS, type StoredCluster } from '../../resources/kinds.ts';
 import { printable } from '../terminal/table.ts';
 import { findVmid, guestsOf, hasGuestReports } from './shared/find-guest.ts';
 import { listIfPermitted } from './shared/objects.ts';
 import { outputPerPolicy, policyCommand } from './shared/policy-command.ts';
-import { selectedPolicies } from './shared/selection.ts';
+import { readPoliciesAndMaintenances } from './shared/selection.ts';
 
 export const why = policyCommand({
   name: 'why',
@@ -37,7 +39,7 @@ export const why = policyCommand({
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
   async execute(request) {
     const { guest = '', io, style, wrap } = request;
-    const selected = await selectedPolicies(request);
+    const { policies: selected, maintenances } = await readPoliciesAndMaintenances(request);
     const explained = new Map(
       await Promise.all(selected.map(async (policy) => [policy, await guestsOf(request, policy)] as const)),
     );
@@ -52,7 +54,10 @@ export const why = policyCommand({
     );
     const now = io.clock.now();
     const facts = new Map(
-      [...explained].map(([policy, found]) => [policy, factsAbout(vmid, policy, now, found)]),
+      [...explained].map(([policy, found]) => [
+        policy,
+        factsAbout(vmid, factsOfPolicy(policy, { policies: selected, maintenances, clusters }), now, found),
+      ]),
     );
     if (isComplete && [...facts.values()].flat().every(({ kind }) => kind === 'NotNamed')) {
       throw invalidInput(`there is no guest ${vmid}, or the operator has not seen it yet.`);
@@ -92,15 +97,17 @@ function harmFacts(vmid: number, cluster: StoredCluster | undefined): readonly G
  */
 function factsAbout(
   vmid: number,
-  policy: StoredPolicy,
+  cluster: ClusterFacts,
   now: number,
   explained: ExplainedGuests,
 ): readonly GuestFact[] {
   const { guests, nodes } = explained;
-  const { status = {} } = policy;
+  const { policy, maintenances } = cluster;
+  const { status = {} } = policy ?? {};
   const advice = viewStrategyAdvice(policy);
-  const { migrations = [], plan, cooldowns = [], history = [] } = status;
-  const last = history.find((entry) => movesGuest(vmid, entry));
+  const { plan, cooldowns = [] } = status;
+  const migrations = statusesOf(cluster).flatMap((each) => each.migrations ?? []);
+  const last = clusterHistory(cluster).find((entry) => movesGuest(vmid, entry));
   const isDone = last !== undefined && plan !== undefined && belongsToPlan(last, plan.id);
   const moving = [
     ...migrations
@@ -124,18 +131,35 @@ function factsAbout(
   // Ignore the GuestReport if the guest is migrating or planned to migrate. Also ignore it if the current
   // plan has already migrated the guest, because the report is then stale.
   const reported = guests.find((each) => each.vmid === vmid);
-  const guest = moving.length === 0 && !isDone && reported;
+  // The same goes for a report from before a maintenance moved the guest.
+  const isMoved =
+    last?.maintenance !== undefined && last.outcome === 'Succeeded' && reported?.node !== last.target;
+  const guest = moving.length === 0 && !isDone && !isMoved && reported;
   const staying = guest
     ? // During a cooldown, drop the report's reason, because `cooldownFacts` has more detail.
       reportedFacts(guest, nodes, advice).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
-  const found = [...moving, ...cooldownFacts, ...staying];
+  const down = maintenances
+    .filter(({ status }) => status?.reboot?.guests?.includes(vmid) && !status.reboot.running?.includes(vmid))
+    .map(({ metadata, status }) => ({
+      kind: 'ShutDown',
+      message: `Guest ${vmid} is shut down for the reboot of ${status?.reboot?.node} by the maintenance ${metadata.name}.`,
+    }));
+  const found = [...down, ...moving, ...cooldownFacts, ...staying];
   const isAdvised = reported !== undefined && concernsGuest(advice, reported);
-  const isNamed = found.length > 0 || isDone;
-  const subject = found.length === 0 && isDone ? `The last migration of guest ${vmid}` : 'Its last migration';
+  const isNamed = found.length > 0 || isDone || isMoved;
+  const subject =
+    found.length === 0 && isNamed ? `The last migration of guest ${vmid}` : 'Its last migration';
   return [
     ...(isNamed ? found : [{ kind: 'NotNamed', message: describeUnnamed(vmid, status, explained) }]),
-    ...(last ? [{ kind: 'Migrated', message: `${subject} by this policy, ${describePast(last, now)}` }] : []),
+    ...(last
+      ? [
+          {
+            kind: 'Migrated',
+            message: `${subject} by ${last.maintenance === undefined ? 'this policy' : `the maintenance ${last.maintenance}`}, ${describePast(last, now)}`,
+          },
+        ]
+      : []),
     ...(isAdvised ? [strategyFact(advice)] : []),
   ];
 }

@@ -10,11 +10,12 @@ import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS } from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
-import { AWAITS_GUESTS, entryOf, inState } from '../state/node-entries.ts';
+import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
 import { advance, failNode, report } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
+import { withRunningGuests } from './running-guests.ts';
 import { watchRebootedNodes } from './watch-nodes.ts';
 import { watchStartedGuests } from './watch-started-guests.ts';
 
@@ -47,6 +48,11 @@ async function followSettling(
   const { reboot } = record.status;
   // A node that had failed before its boot gets here without the step `Booted`.
   let node = stored.watchTime === undefined ? await asBooted(context, stored) : stored;
+  if (reboot) {
+    const seen = withRunningGuests(node, reboot, inventory);
+    node = seen.node;
+    await record.store((status) => ({ ...withNode(status, seen.node), reboot: seen.reboot }));
+  }
   let facts = readSettling(context, node, reboot, inventory);
   if (facts.missing.length + facts.unfinished.length === 0 && reboot) {
     const { toStart, unfinished, started } = await readStopped(context, reboot, inventory);

@@ -5,6 +5,7 @@ import { isListed, WATCH_MS, withWatched } from '../../migrations/record/watch-r
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { restartTimeOf } from './running-guests.ts';
 
 /**
  * Hands the guests that a reboot has shut down over to the cluster's watch, each once it has been started. The same
@@ -14,23 +15,23 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
  */
 export async function watchStartedGuests(
   { migrations: { watch } }: MaintenanceContext,
-  { node: target, guests = [], intentTime }: RebootIntent,
+  reboot: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
   down: readonly number[],
 ): Promise<void> {
-  const requestTime = Date.parse(intentTime);
-  const startTime = formatTime(requestTime - MAX_NODE_CLOCK_SKEW_MS);
+  const { node: target, guests = [], intentTime } = reboot;
+  const startTime = formatTime(Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS);
   const lists = watch.lists();
   const started = cluster.guests
     .filter(
       ({ vmid, node, ha }) =>
         (guests.includes(vmid) || ha !== undefined) && node === target && !isListed(lists, vmid),
     )
-    .flatMap(({ vmid, type, name, node, status, uptimeSeconds }): readonly WatchedGuest[] => {
-      const isRunning = status === 'running';
-      const since = isRunning ? proxmoxTime - uptimeSeconds * 1_000 : proxmoxTime;
-      // Statistics from before the reboot show a start that precedes its request.
-      const isNew = isRunning ? since > requestTime && proxmoxTime - since < WATCH_MS : down.includes(vmid);
+    .flatMap((guest): readonly WatchedGuest[] => {
+      const { vmid, type, name, node } = guest;
+      const restartTime = restartTimeOf(guest, reboot, proxmoxTime);
+      const since = restartTime ?? proxmoxTime;
+      const isNew = restartTime === undefined ? down.includes(vmid) : proxmoxTime - since < WATCH_MS;
       return isNew ? [{ vmid, type, name, node, target, startTime, since: formatTime(since) }] : [];
     });
   if (started.length > 0) await watch.store((record) => withWatched(record, started));

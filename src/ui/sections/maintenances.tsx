@@ -1,4 +1,4 @@
-import { ascending } from '../../lib/collections.ts';
+import { ascending, descending } from '../../lib/collections.ts';
 import type { MaintainedNodeView, MaintenanceView } from '../../presentation/cluster-view.ts';
 import type { PreviewView } from '../../presentation/view-preview.ts';
 import { FirstItems } from '../components/first-items.tsx';
@@ -13,21 +13,42 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
   return (
     <section aria-labelledby="maintenances">
       <h2 id="maintenances">Maintenance</h2>
-      {maintenances.map(({ namespace, name, indicator, purpose, suspended, message, nodes, preview }) => (
-        <div class="maintenance" key={`${namespace}/${name}`}>
-          <p class="said">
-            <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
-            {suspended && ', suspended'}
-          </p>
-          <Message class="quiet" text={message} />
-          <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
-            {(node) => (
-              <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
-            )}
-          </FirstItems>
-          {preview && <Preview {...preview} />}
-        </div>
-      ))}
+      {maintenances
+        .toSorted(descending(({ isRunning }) => Number(isRunning === true)))
+        .map(
+          ({
+            namespace,
+            name,
+            indicator,
+            purpose,
+            suspended,
+            message,
+            nodes,
+            preview,
+            position,
+            down = [],
+          }) => (
+            <div class="maintenance" key={`${namespace}/${name}`}>
+              <p class="said">
+                <StatusIcon indicator={indicator} /> <b>{name}</b>, {purpose}
+                {position && `, ${position}`}
+                {suspended && ', suspended'}
+              </p>
+              {down.length > 0 && (
+                <p>
+                  <b class="failed">Down now:</b> {down.join(', ')}
+                </p>
+              )}
+              <Message class="quiet" text={message} />
+              <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
+                {(node) => (
+                  <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />
+                )}
+              </FirstItems>
+              {preview && <Preview {...preview} />}
+            </div>
+          ),
+        )}
     </section>
   );
 }

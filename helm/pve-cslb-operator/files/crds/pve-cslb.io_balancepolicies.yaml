@@ -1004,6 +1004,7 @@ spec:
                     description: A resource whose spread has exceeded the tolerance.
                     type: string
                     enum: [cpu, memory]
+                    maxLength: 6
                 balancingSince:
                   description: >-
                     Since when Optimize has been working towards half the tolerance in Automatic mode.

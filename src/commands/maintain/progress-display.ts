@@ -1,0 +1,135 @@
+import { findCondition } from '../../api/condition-updates.ts';
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { getOrCreate } from '../../lib/collections.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import {
+  describePosition,
+  shutDownGuests,
+  summarizeMaintenance,
+} from '../../presentation/maintenance-progress.ts';
+import { viewMaintenance } from '../../presentation/view-maintenance.ts';
+import type { StoredMaintenance } from '../../resources/kinds.ts';
+import type { CommandIo } from '../command.ts';
+import { canRedraw, createLiveScreen, type LiveScreen } from '../terminal/live-screen.ts';
+import { maintenancePicture } from '../terminal/maintenance-picture.ts';
+import { styleFor } from '../terminal/style.ts';
+import { printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
+
+/** Shows a maintenance's progress: as one live picture on a terminal, and as one line per change elsewhere. */
+export type ProgressDisplay = ReturnType<typeof createProgressDisplay>;
+
+const WIDTH = 79;
+const MAX_NAMED_GUESTS = 24;
+
+export function createProgressDisplay(io: CommandIo) {
+  const style = styleFor(io);
+  const isLive = canRedraw(io);
+  /** What has been printed about each subject. */
+  const printed = new Map<string, Set<string>>();
+  /** Every migration that has been seen, oldest first. The status keeps only the newest. */
+  const history = new Map<string, HistoryEntry>();
+  let screen: LiveScreen | undefined;
+  let last: StoredMaintenance | undefined;
+  let down: readonly string[] = [];
+
+  function line(text: string): void {
+    const time = new Date(io.clock.now()).toTimeString().slice(0, 8);
+    const lines = wrapWithPrefix(`${time} `, printable(text), WIDTH);
+    (screen?.above(io.stdout) ?? io.stdout).write(`${lines.join('\n')}\n`);
+  }
+
+  function once(subject: string, text: string): void {
+    const texts = getOrCreate(printed, subject, () => new Set<string>());
+    if (texts.has(text)) return;
+    texts.add(text);
+    line(text);
+  }
+
+  function printChanges(maintenance: StoredMaintenance): void {
+    const now = shutDownGuests(maintenance);
+    const named = (guests: readonly string[]) => abbreviateList(guests, MAX_NAMED_GUESTS);
+    const back = down.filter((guest) => !now.includes(guest));
+    const gone = now.filter((guest) => !down.includes(guest));
+    down = now;
+    if (back.length > 0) line(`No longer down for the reboot: ${named(back)}.`);
+    for (const [subject, text] of changesOf(maintenance)) once(subject, text);
+    if (gone.length > 0) line(`Down for the reboot: ${named(gone)}.`);
+  }
+
+  return {
+    line,
+    /** Leaves the terminal to a step of the user's while that runs. */
+    standBack: <T>(step: () => Promise<T>) => (screen ? screen.standBack(step) : step()),
+    update(maintenance: StoredMaintenance): void {
+      last = maintenance;
+      for (const entry of (maintenance.status?.history ?? []).toReversed()) {
+        history.set(entry.id, entry);
+        // The picture has no place for a failure that has passed, so that stays above it.
+        if (!isLive || entry.outcome !== 'Succeeded') once(entry.id, describeMigration(entry));
+      }
+      if (!isLive) {
+        printChanges(maintenance);
+        return;
+      }
+      screen ??= createLiveScreen(io);
+      screen.show((size) => [
+        ...maintenancePicture(maintenance, { ...size, style, now: io.clock.now() }),
+        ...wrapText(printable(noteOf(maintenance)), size.columns - 1, '  ').map((text) => style('dim', text)),
+      ]);
+    },
+    /** Leaves the last picture on the terminal, and sums up what has happened. */
+    end(): void {
+      const maintenance = last;
+      if (!maintenance) return;
+      screen?.end((size) => maintenancePicture(maintenance, { ...size, style, now: io.clock.now() }));
+      screen = undefined;
+      const summary = summarizeMaintenance(maintenance, [...history.values()]);
+      const lines = summary.flatMap((sentence) => wrapText(printable(sentence), WIDTH));
+      if (lines.length > 0) io.stdout.write(`\n${lines.join('\n')}\n`);
+    },
+  };
+}
+
+/** Returns what the maintenance waits for, unless it is stalled, which ends the command. */
+function waitOf(maintenance: StoredMaintenance): string | undefined {
+  const { conditions, node } = maintenance.status ?? {};
+  const { message, suspended } = viewMaintenance(maintenance);
+  const ready = findCondition(conditions, 'Ready');
+  if (findCondition(conditions, 'Stalled')?.status === 'True') return undefined;
+  if (ready?.status === 'False' || suspended) return `Waiting: ${message}`;
+  // With no node left, the maintenance waits only for its last guests.
+  return node === undefined && ready?.reason === 'Maintaining' ? message : undefined;
+}
+
+/** Returns the line below the picture. */
+function noteOf(maintenance: StoredMaintenance): string {
+  const { nodes = [], node } = maintenance.status ?? {};
+  return waitOf(maintenance) ?? nodes.find(({ name }) => name === node)?.message ?? '';
+}
+
+/** Returns the current text for each subject. */
+function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, string])[] {
+  const { nodes = [], node } = maintenance.status ?? {};
+  const isStarted = (name: string) => nodes.some((each) => each.name === name && each.state !== 'Waiting');
+  const position = describePosition(maintenance);
+  const wait = waitOf(maintenance);
+  const started = viewMaintenance(maintenance).nodes.filter(({ name }) => isStarted(name));
+  const lineOf = ({ name, state, message, isFailed }: (typeof started)[number]) =>
+    [`node ${name}`, present([`${name} ${state}.`, !isFailed && message]).join(' ')] as const;
+  // The node in progress comes last, because the one before it has finished first.
+  return [
+    ...started.filter(({ name }) => name !== node).map(lineOf),
+    ...(position && node && isStarted(node) ? [['position', `${node} is ${position}.`] as const] : []),
+    ...started.filter(({ name }) => name === node).map(lineOf),
+    ...(wait === undefined ? [] : [[`wait ${position}`, wait] as const]),
+  ];
+}
+
+function describeMigration({ vmid, name, target, outcome, downtime, message }: HistoryEntry): string {
+  if (outcome !== 'Succeeded')
+    return present([
+      `The migration of ${vmid} ${name} to ${target} did not succeed (${outcome}).`,
+      message,
+    ]).join(' ');
+  return `${vmid} ${name} has moved to ${target}${downtime === undefined ? '' : `, downtime ${downtime}`}.`;
+}

@@ -1,0 +1,109 @@
+import type { HistoryEntry } from '../api/generated/balance-policy.ts';
+import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../api/maintenance-actions.ts';
+import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
+import { ascending, maxBy } from '../lib/collections.ts';
+import { formatDuration, parseDuration } from '../lib/duration.ts';
+import { abbreviateList, present } from '../lib/text/listing.ts';
+import { movedGuests } from '../migrations/record/companions.ts';
+import { wasRunning } from '../migrations/record/migration-record.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
+
+/** Says how far a maintenance has come, and what it has done. The commands and the web UI share these texts. */
+
+type Maintenance = Pick<StoredMaintenance, 'spec' | 'status'>;
+
+/** Returns a text such as "node 2 of 3" while a node has its turn. Nodes that needed no reboot do not count. */
+export function describePosition({ spec, status = {} }: Maintenance): string | undefined {
+  const nodes = (status.nodes ?? []).filter(
+    ({ state, doneTime }) => state !== 'Done' || doneTime !== undefined,
+  );
+  const hasTurn = status.node !== undefined || nodes.some(isInMaintenance);
+  if (!rebootsNodes(spec.action) || !hasTurn) return undefined;
+  const done = nodes.filter(({ state, name }) => state === 'Done' && name !== status.node).length;
+  return `node ${Math.min(done + 1, nodes.length)} of ${nodes.length}`;
+}
+
+/** Names the guests that a reboot has shut down and that do not run yet. They count from its request on. */
+export function shutDownGuests({ status = {} }: Maintenance): readonly string[] {
+  const { reboot, nodes = [], preview } = status;
+  const node = nodes.find(({ name }) => name === reboot?.node);
+  // A request that never arrived has left its record, but has shut nothing down.
+  if (!reboot || !node || !isInMaintenance(node) || traitsOfState(node).phase === 'BeforeReboot') return [];
+  return (reboot.guests ?? [])
+    .filter((vmid) => !reboot.running?.includes(vmid))
+    .map((vmid) =>
+      present([String(vmid), preview?.guests.find((guest) => guest.vmid === vmid)?.name]).join(' '),
+    );
+}
+
+/** Names every guest that the maintenance has down now. A container is down for its whole migration. */
+export function downGuests(maintenance: Maintenance): readonly string[] {
+  const restarting = (maintenance.status?.migrations ?? [])
+    .filter(wasRunning)
+    .flatMap(movedGuests)
+    .filter(({ type }) => type === 'lxc');
+  return [...shutDownGuests(maintenance), ...restarting.map(({ vmid, name }) => `${vmid} ${name}`)];
+}
+
+/** Returns a rebooted node's kernels, such as "6.8.12-4-pve → 6.14.8-2-pve". Undefined before its boot. */
+export function describeKernelChange({ kernelBefore, kernelAfter }: MaintainedNode): string | undefined {
+  if (kernelAfter === undefined) return undefined;
+  return kernelBefore === kernelAfter
+    ? `${kernelAfter}, as before`
+    : `${kernelBefore ?? 'unknown'} → ${kernelAfter}`;
+}
+
+const MAX_NAMED_GUESTS = 12;
+
+/**
+ * Sums up a maintenance in sentences: each node's kernels, the longest downtime, and where guests now are.
+ *
+ * @param history Its migrations, oldest first. The status keeps only the newest, so a watcher may know more.
+ */
+export function summarizeMaintenance(
+  { status = {} }: Maintenance,
+  history: readonly HistoryEntry[],
+): readonly string[] {
+  const rebooted = (status.nodes ?? []).filter(({ doneTime }) => doneTime !== undefined);
+  return present([
+    ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
+    describeLongestDowntime(rebooted, history),
+    ...describePlaces(history),
+  ]);
+}
+
+function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {
+  const downtimes = [
+    ...nodes.map(({ name, downtime }) => ({
+      downtime,
+      cause: `guests that the reboot of ${name} shut down`,
+    })),
+    ...history.map(({ vmid, name, downtime }) => ({ downtime, cause: `the migration of ${vmid} ${name}` })),
+  ].flatMap(({ downtime, cause }) => {
+    const milliseconds = parseDuration(downtime ?? '');
+    return milliseconds === undefined ? [] : [{ downtime, cause, milliseconds }];
+  });
+  const longest = maxBy(downtimes, ({ milliseconds }) => milliseconds);
+  if (!longest) return undefined;
+  const { downtime, cause, milliseconds } = longest;
+  return `Longest downtime: ${milliseconds < 60_000 ? downtime : formatDuration(milliseconds)}, for ${cause}.`;
+}
+
+function describePlaces(history: readonly HistoryEntry[]): readonly string[] {
+  const places = new Map<number, { vmid: number; name: string; home: string; node: string }>();
+  for (const entry of history.filter(({ outcome }) => outcome === 'Succeeded'))
+    for (const { vmid, name } of movedGuests(entry))
+      places.set(vmid, { vmid, name, home: places.get(vmid)?.home ?? entry.source, node: entry.target });
+  const away = [...places.values()]
+    .filter(({ home, node }) => home !== node)
+    .sort(ascending(({ vmid }) => vmid));
+  if (away.length === 0)
+    return places.size === 0 ? [] : ['Every guest that was migrated is back on its node.'];
+  return [...Map.groupBy(away, ({ node }) => node)]
+    .sort(([one], [other]) => one.localeCompare(other, 'en'))
+    .map(([node, guests]) => {
+      const named = guests.map(({ vmid, name, home }) => `${vmid} ${name} (from ${home})`);
+      return `Now on ${node}: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
+    });
+}

@@ -1,0 +1,95 @@
+import { expect } from 'chai';
+import { createProgressDisplay } from '../../../src/commands/maintain/progress-display.ts';
+import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';
+import type { StoredMaintenance } from '../../../src/resources/kinds.ts';
+import { recordedIo } from '../../support/commands/command-io.ts';
+import { openTerminal } from '../../support/commands/terminal.ts';
+import { NEW_KERNEL, outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { container, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { openRebootWorld } from '../../support/maintenance/reboot-world.ts';
+
+describe('the progress of a reboot of two nodes, of which the second shuts a container down', () => {
+  /** Every status that the maintenance had, with whether the container ran then. */
+  const moments: { readonly maintenance: StoredMaintenance; readonly isRouterUp: boolean }[] = [];
+
+  before(async () => {
+    const guests = [vm(100, 'pve1', 4), container(200, 'pve2', 1, { ...ON_ZFS, name: 'router' })];
+    const spec = { nodes: ['pve1', 'pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+    const world = await openRebootWorld(outdatedCluster(guests), { spec });
+    await world.pass(3_600_000, () => {
+      const maintenance = world.maintenance();
+      const isRouterUp = world.simulator.cluster
+        .guests()
+        .some(({ vmid, status }) => vmid === 200 && status === 'running');
+      const before = moments.at(-1);
+      if (
+        before?.maintenance.metadata.resourceVersion !== maintenance.metadata.resourceVersion ||
+        before.isRouterUp !== isRouterUp
+      )
+        moments.push({ maintenance, isRouterUp });
+      return world.isComplete();
+    });
+    await world.close();
+  });
+
+  function piped(): readonly string[] {
+    const io = recordedIo();
+    const display = createProgressDisplay(io);
+    for (const { maintenance } of moments) display.update(maintenance);
+    display.end();
+    return io.written.stdout.split('\n').map((line) => line.replace(/^\d\d:\d\d:\d\d /, ''));
+  }
+
+  it('names the container as down at every moment at which it does not run, and not at the end', () => {
+    const down = moments.filter(({ isRouterUp }) => !isRouterUp);
+    expect(down).to.not.be.empty;
+    for (const { maintenance } of down)
+      expect(viewMaintenance(maintenance).down).to.deep.equal(['200 router']);
+    const settled = moments.findLast(({ maintenance }) => maintenance.status?.reboot !== undefined);
+    expect(settled && viewMaintenance(settled.maintenance).down).to.deep.equal([]);
+  });
+
+  it('is one line per change in a pipe, without repeats, and never calls a node drained', () => {
+    const lines = piped().filter((line) => line !== '' && !line.startsWith(' '));
+    expect(lines).to.deep.equal([...new Set(lines)]);
+    const order = ['is node 1 of 2.', 'is node 2 of 2.'].map((end) =>
+      lines.findIndex((line) => line.endsWith(end)),
+    );
+    expect(order[0]).to.be.within(0, (order[1] ?? 0) - 1);
+    expect(lines.indexOf('Down for the reboot: 200 router.')).to.be.within(
+      0,
+      lines.indexOf('No longer down for the reboot: 200 router.') - 1,
+    );
+    expect(lines.join('\n')).to.not.contain('is drained');
+  });
+
+  it('ends with the kernels, the longest downtime, and where the guests are', () => {
+    const text = piped().join('\n');
+    for (const node of ['pve1', 'pve2'])
+      expect(text).to.contain(`Kernel of ${node}: 7.0.2-6-pve → ${NEW_KERNEL}.`);
+    expect(text).to.match(/Longest downtime: \d+m\d*s?, for guests that the reboot of pve2 shut down\./);
+    expect(text).to.match(/Now on pve\d: 100 vm-100 \(from pve1\)\./);
+  });
+
+  it('is one picture on a terminal, which shows the position, each node and who is down', async () => {
+    const terminal = openTerminal({ columns: 80, rows: 24 });
+    const display = createProgressDisplay(recordedIo({ terminal }));
+    const until = moments.findIndex(({ isRouterUp }) => !isRouterUp);
+    for (const { maintenance } of moments.slice(0, until + 1)) display.update(maintenance);
+    const screen = (await terminal.lines()).join('\n');
+    display.end();
+
+    expect(screen).to.match(/^Maintenance kernel: node \d of 2\n {2}Down now: 200 router\.\n/);
+    expect(screen).to.match(/pve2 +●◐○ +is rebooting/);
+    expect(screen.match(/Maintenance kernel/g)).to.have.lengthOf(1);
+  });
+
+  it('offers no button to suspend the maintenance once it is complete', () => {
+    expect(
+      moments.map(({ maintenance }) => viewMaintenance(maintenance).isFinished).filter(Boolean),
+    ).to.have.lengthOf(1);
+    expect(viewMaintenance(moments.at(-1)?.maintenance ?? expect.fail('No status.')).isFinished).to.equal(
+      true,
+    );
+  });
+});
