@@ -23,10 +23,30 @@ const BLOCK_RUNS = /([▏▎▍▌▋▊▉█]+)/;
 
 /** Draws lines as a coloured terminal shows them. Screen readers read `title` aloud. */
 export function terminalSvg(title: string, lines: readonly string[]): string {
-  const rows = lines.map(runsOf);
-  const columns = Math.max(...rows.map((runs) => runs.reduce((sum, { text }) => sum + widthOf(text), 0)));
+  return recordingSvg(title, [lines]);
+}
+
+const FRAME_SECONDS = 0.8;
+/** How many frames long the last one stays. */
+const LAST_FRAME_LENGTH = 8;
+
+/** Draws screens that follow each other in a loop. A viewer without animations shows the last one. */
+export function recordingSvg(title: string, screens: readonly (readonly string[])[]): string {
+  const frames = screens.map((lines) => lines.map(runsOf));
+  const length = frames.length - 1 + LAST_FRAME_LENGTH;
+  const drawFrame = (rows: (typeof frames)[number], at: number) => {
+    const shapes = rows.flatMap((runs, row) => drawRow(runs, TITLE_HEIGHT + row * CHARACTER.height));
+    if (frames.length === 1) return shapes;
+    const isLast = at === frames.length - 1;
+    const times = [0, at / length, isLast ? 1 : (at + 1) / length].map((time) => time.toFixed(4)).join(';');
+    const animation = `<animate attributeName="opacity" calcMode="discrete" values="0;1;0" keyTimes="${times}" dur="${round(length * FRAME_SECONDS)}s" repeatCount="indefinite"/>`;
+    return [`<g opacity="${Number(isLast)}">`, animation, ...shapes, '</g>'];
+  };
+  const columns = Math.max(
+    ...frames.flat().map((runs) => runs.reduce((sum, { text }) => sum + widthOf(text), 0)),
+  );
   const width = Math.ceil(columns * CHARACTER.width + 2 * PADDING);
-  const height = TITLE_HEIGHT + rows.length * CHARACTER.height + PADDING;
+  const height = TITLE_HEIGHT + Math.max(...frames.map((rows) => rows.length)) * CHARACTER.height + PADDING;
   const dots = ['#ff5f57', '#febc2e', '#28c840'].map(
     (color, index) => `<circle cx="${PADDING + 4 + index * 16}" cy="16" r="5" fill="${color}"/>`,
   );
@@ -36,7 +56,7 @@ export function terminalSvg(title: string, lines: readonly string[]): string {
     `<rect x="0.5" y="0.5" width="${width - 1}" height="${height - 1}" rx="8" fill="${BACKGROUND}" stroke="${BORDER}"/>`,
     ...dots,
     `<g font-family="${FONT}" font-size="${CHARACTER.size}" fill="${TEXT}" xml:space="preserve">`,
-    ...rows.flatMap((runs, row) => drawRow(runs, TITLE_HEIGHT + row * CHARACTER.height)),
+    ...frames.flatMap(drawFrame),
     '</g>',
     '</svg>',
   ].join('\n')}\n`;
