@@ -31,6 +31,8 @@ export const REASONS = {
     '`spec.maxMigrationsPerDay` is used up. Guests still migrate for rules, drains and overloaded nodes.',
   CoolingDown: 'The guests that could help are in cooldown.',
   CooldownsFull: '`status.cooldowns` is full, so nothing migrates.',
+  GuestHarmed:
+    'A guest is down, locked or frozen after a migration or a reboot, so nothing starts. The message has the commands.',
   MigrationsFailing: 'The policy is backing off after consecutive failures.',
   Migrating: 'Migrations are in flight.',
   Settling: 'The statistics do not reflect the last migrations yet.',
@@ -93,8 +95,6 @@ export const MAINTENANCE_REASONS = {
   UpgradeUnfinished: 'Packages of the node are half installed, so it might not boot.',
   ServesStorage: 'The node serves a storage that running guests use.',
   NodeDegraded: 'A rebooted node has reset itself, or takes no guests. No further node starts.',
-  GuestHarmed:
-    'A guest is down, locked or frozen after a migration or a reboot, so nothing starts. The message has the commands.',
   NodeFailed: 'A drain or reboot failed or timed out. Other nodes wait until that node recovers.',
 } as const;
 

@@ -208,7 +208,7 @@ function mobilityTo(guest: Guest, node: ClusterNode, block: TargetBlock, index: 
 }
 
 /** Whether HA's strict rules allow the guest on the node, and the guest can run there. */
-export function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex): boolean {
+function mayHaMoveTo(guest: Guest, node: OnlineNode, index: ClusterIndex): boolean {
   const isAllowed = index.rulesOf(guest.vmid).every((rule) => {
     if (rule.kind === 'NodeAffinity') {
       const isListed = rule.nodes.some(({ name }) => name === node.name);

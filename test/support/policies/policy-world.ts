@@ -357,13 +357,10 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       });
     },
     removeCluster(name = 'lab') {
-      const key = keyOf(name);
-      api.remove('PveCluster', key);
+      api.remove('PveCluster', keyOf(name));
       world.setCluster(undefined, name);
     },
-    enqueue: (name = 'lab') => {
-      queue.add(keyOf(name));
-    },
+    enqueue: (name = 'lab') => void queue.add(keyOf(name)),
     leapWall: operatorClock.leapWall,
     restart,
     syncCheckpoints: () => queue.add(SYNC),

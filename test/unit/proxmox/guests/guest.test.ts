@@ -24,6 +24,7 @@ describe('guest', () => {
       haManaged: true,
       haState: 'started',
       memoryBytes: 6757023744,
+      heartbeatTime: 1763812796000,
       proxmoxTime: PROXMOX_TIME,
     });
   });
