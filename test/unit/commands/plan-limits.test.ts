@@ -29,7 +29,7 @@ describe('cslb plan with Optimize', () => {
   });
 
   it('says that a drain is exempt from maxMigrationsPerDay', async () => {
-    const spec = { maxMigrationsPerDay: 1, placement: { drainNodes: ['pve1'] } };
+    const spec = { maxMigrationsPerDay: 1, placement: { drainNodes: ['pve01'] } };
     const { stdout, stderr } = await planOf(SKEWED.snapshot, spec, 'json');
     expect(JSON.parse(stdout).migrations).to.not.be.empty;
     expect(stderr).to.include('The plan is exempt from maxMigrationsPerDay');

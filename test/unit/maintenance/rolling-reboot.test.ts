@@ -220,7 +220,9 @@ describe('a maintenance that reboots nodes', () => {
     await world.run(HOUR);
     expect(stateOf(world, 'pve1')).to.equal('Waiting');
     expect(world.proxmox.requests).to.deep.equal([]);
-    expect(JSON.stringify(world.maintenance().status)).to.include('other nodes would be above relieveAbove');
+    expect(JSON.stringify(world.maintenance().status)).to.include(
+      'lack at least 6Gi of memory below relieveAbove',
+    );
     world.apply('lab', { spec: { mode: 'DryRun', placement: { overfill: 'Allow' } } });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
     expect(rebooted(world)).to.deep.equal(['pve1']);
