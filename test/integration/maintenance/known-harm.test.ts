@@ -2,8 +2,10 @@ import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import { HA } from '../../support/maintenance/ordinary-clusters.ts';
 import { NEW_KERNEL, rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';
+import { appliedPolicy } from '../../support/policies/applied-policy.ts';
 
 type NodeTraits = Partial<ScenarioDocument['nodes'][number]>;
 
@@ -141,6 +143,29 @@ describe('a maintenance that could harm a guest', () => {
       ]);
       await complete();
       expect(guestsOn('pve1')).to.deep.equal([100]);
+    });
+  }
+
+  it('returns the VMs of both CPU vendors, with and without HA, in a reboot of all nodes', async () => {
+    const guests = [vm(100), vm(101, HA), vm(200, { node: 'pve2', ...HA }), vm(300, { node: 'pve3' })];
+    world = await openRebootWorld(threeNodes(guests, [{}, AMD, AMD]), { spec: { afterwards: 'Stay' } });
+    await complete();
+    expect(guestsOn('pve1')).to.deep.equal([100, 101]);
+    expect(condition('GuestsDisplaced')).to.equal(undefined);
+  });
+
+  for (const [kind, other] of [
+    ['CpuVendor', AMD],
+    ['OlderRelease', V8],
+  ] as const) {
+    it(`lets a policy take a VM with the broken tie ${kind} home after the drain is deleted`, async () => {
+      world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec: DRAIN });
+      const spec = { clusterRef: { name: 'soak' }, strategy: 'Optimize', mode: 'Automatic' };
+      world.api.put(appliedPolicy('lab', undefined, { spec }, world.clock.now()));
+      await complete();
+      await world.pass(MINUTE_MS);
+      world.removeMaintenance();
+      expect(await world.pass(2 * HOUR_MS, () => guestsOn('pve1').includes(100))).to.equal(true);
     });
   }
 
