@@ -16,8 +16,6 @@ import { styleFor } from '../terminal/style.ts';
 import { printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
 
 /** Shows a maintenance's progress: as one live picture on a terminal, and as one line per change elsewhere. */
-export type ProgressDisplay = ReturnType<typeof createProgressDisplay>;
-
 const WIDTH = 79;
 const MAX_NAMED_GUESTS = 24;
 

@@ -34,7 +34,7 @@ export interface Selection extends KubernetesSession {
 }
 
 /** @throws OperatorError `InvalidInput` if there are none, unless `mayBeEmpty` is set and no policy is named */
-export async function selectedPolicies(
+async function selectedPolicies(
   { client, scope, policyName }: Selection,
   { mayBeEmpty = false } = {},
 ): Promise<readonly StoredPolicy[]> {
