@@ -48,9 +48,10 @@ describe('an operator that is killed while nodes pass gates', () => {
   const GATED = { gates: ['BeforeReboot', 'AfterReboot'] };
 
   /** Passes each gate. Returns the gates, each with the number of reboots that were requested until then. */
-  async function passGates(world: PolicyWorld): Promise<readonly string[]> {
+  async function passGates(world: PolicyWorld, onStep?: () => void): Promise<readonly string[]> {
     const passed: string[] = [];
     await world.run(6 * HOUR, () => {
+      onStep?.();
       const gate = answerGate(world, 'Pass');
       if (gate) passed.push(`${gate.name} ${gate.node} ${world.proxmox.power.requests.length}`);
       return isComplete(world);
@@ -58,10 +59,23 @@ describe('an operator that is killed while nodes pass gates', () => {
     return passed;
   }
 
-  it('asks once at each gate and reboots each node between its gates, whichever call it was killed at', async () => {
-    const undisturbed = begin(GATED);
-    await passGates(undisturbed);
-    for (let at = 1; at <= undisturbed.ioCalls; at += 1) {
+  /** Returns the calls of the reconciles that change `status.gate`. The properties above cover the others. */
+  async function callsAtGates(): Promise<readonly number[]> {
+    const world = begin(GATED);
+    const calls: number[] = [];
+    let last = { gate: 'null', ioCalls: 0 };
+    await passGates(world, () => {
+      const gate = JSON.stringify(world.maintenance().status?.gate ?? null);
+      if (gate !== last.gate) for (let at = last.ioCalls + 1; at <= world.ioCalls; at += 1) calls.push(at);
+      last = { gate, ioCalls: world.ioCalls };
+    });
+    return calls;
+  }
+
+  it('asks once at each gate and reboots each node between its gates, whichever call at a gate it was killed at', async () => {
+    const calls = await callsAtGates();
+    expect(calls.length).to.be.above(40);
+    for (const at of calls) {
       const world = begin(GATED);
       world.crashAt({ at, when: at % 7 === 0 ? 'Late' : 'After' });
       const passed = await passGates(world);

@@ -1,0 +1,94 @@
+// @extended: It reboots nodes, and starts a process.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import { checkoutProgram } from '../../support/commands/cslb-program.ts';
+import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
+import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
+import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { waitFor } from '../../support/processes/wait-for.ts';
+import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
+
+describe('cslb reboot with steps of the user, without Kubernetes,', function () {
+  this.timeout(300_000);
+  const labs = liveLabs();
+  let clock: VirtualClock;
+  let simulator: Simulator;
+
+  beforeEach(async () => {
+    clock = createVirtualClock();
+    simulator = await startSimulator({ scenario: ordinaryCluster([vm(100, 'pve1', 4)]), clock });
+    await clock.advance(60_000);
+  });
+
+  afterEach(() => simulator.stop());
+
+  const rebooted = () =>
+    simulator.cluster
+      .tasks()
+      .filter(({ type }) => type === 'stopall')
+      .map(({ node }) => node);
+
+  function script(name: string, text: string): string {
+    const file = join(labs.folder, name);
+    writeFileSync(file, `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    return file;
+  }
+
+  it('reboots no node if --before-reboot fails, and continues with the same command', async () => {
+    const cslb = standaloneCommand(simulator, labs.folder, clock.advance);
+    const words = `reboot pve1 --yes --before-reboot ${script('update', 'exit 100')} --after-reboot env`;
+    const failed = await cslb(words);
+    expect(failed.code, failed.text).to.equal(3);
+    expect(failed.text).to.include('exited with code 100.').and.to.include('To give up: cslb reboot --end');
+    expect(rebooted()).to.deep.equal([]);
+
+    script('update', 'echo "updating $CSLB_NODE"');
+    const { code, text } = await cslb(words);
+    expect(code, text).to.equal(0);
+    expect(text).to.match(/updating pve1 .* CSLB_NODE=pve1 /);
+    expect(text).to.not.include('CSLB_TOKEN');
+    expect(rebooted()).to.deep.equal(['pve1']);
+  });
+
+  it('lets a step read its input and finish despite two Ctrl-C, and then exits without a reboot', async () => {
+    const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
+    const { binary, args } = checkoutProgram([]);
+    const step = `sh -c 'echo asking; read answer; echo "finished with $answer"'`;
+    const cslb = spawn(binary, [...args, 'reboot', 'pve3', '--yes', '--before-reboot', step], {
+      env: { ...env, PATH: process.env.PATH },
+      detached: true,
+    });
+    const group = -(cslb.pid ?? expect.fail('cslb has not started.'));
+    const ended = once(cslb, 'close');
+    let output = '';
+    for (const stream of [cslb.stdout, cslb.stderr])
+      stream.on('data', (chunk) => {
+        output += chunk;
+      });
+    const printed = (text: string) =>
+      waitFor(
+        `cslb prints '${text}'`,
+        () => output,
+        (all) => all.includes(text),
+      );
+    try {
+      await printed('asking');
+      // A terminal sends the signal to the whole process group.
+      process.kill(group, 'SIGINT');
+      await printed('Your command keeps running');
+      process.kill(group, 'SIGINT');
+      cslb.stdin.end('yes\n');
+      expect((await ended)[0], output).to.equal(1);
+    } finally {
+      if (cslb.exitCode === null) process.kill(group, 'SIGKILL');
+    }
+    expect(output).to.match(/finished with yes.*run this command again/s);
+    expect(rebooted()).to.deep.equal([]);
+  });
+});
