@@ -23,29 +23,31 @@ export function whyHarmed({ migrations: { watch }, record }: HarmContext): WaitR
   return { reason: 'GuestHarmed', message, stalled: true };
 }
 
-/** Returns why the node does not reboot yet, if a watched guest is too new or may be harmed. */
+/** Returns why the node does not reboot yet, if a watched guest is too new, in doubt or harmed. */
 export async function whyNotProven(
-  { migrations }: HarmContext,
+  context: HarmContext,
   node: string,
   inventory: Inventory,
 ): Promise<WaitReason | undefined> {
-  return await awaiting(migrations, guestsBeforeReboot(node, migrations.watch.lists(), inventory));
+  return await awaiting(context, guestsBeforeReboot(node, context.migrations.watch.lists(), inventory));
 }
 
 /** Returns why a maintenance whose nodes are all done is not complete yet. */
-export async function whyNotFinished({ migrations, record }: HarmContext): Promise<WaitReason | undefined> {
+export async function whyNotFinished(context: HarmContext): Promise<WaitReason | undefined> {
+  const { migrations, record } = context;
   const { history = [], nodes = [] } = record.status;
   const isOwn = ({ migration, target }: WatchedGuest) =>
     migration === undefined
       ? nodes.some(({ name }) => name === target)
       : history.some(({ id }) => id === migration);
-  return await awaiting(migrations, unprovenGuests(migrations.watch.lists()).filter(isOwn));
+  return await awaiting(context, unprovenGuests(migrations.watch.lists()).filter(isOwn));
 }
 
 async function awaiting(
-  migrations: MaintenanceContext['migrations'],
+  context: HarmContext,
   guests: readonly WatchedGuest[],
 ): Promise<WaitReason | undefined> {
-  const message = await describeAwaited(migrations, guests);
-  return message === undefined ? undefined : { reason: 'Maintaining', message };
+  const message = await describeAwaited(context.migrations, guests);
+  // The watch runs alongside. A guest that it has listed during the caller's reads is no longer in doubt.
+  return whyHarmed(context) ?? (message === undefined ? undefined : { reason: 'Maintaining', message });
 }

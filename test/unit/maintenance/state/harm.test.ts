@@ -1,0 +1,27 @@
+import { expect } from 'chai';
+import type { HarmedGuest } from '../../../../src/api/generated/pve-cluster.ts';
+import { createRunWatch } from '../../../../src/commands/balance/run-watch.ts';
+import { whyNotFinished, whyNotProven } from '../../../../src/maintenance/state/harm.ts';
+import type { MaintenanceContext } from '../../../../src/maintenance/state/maintenance-context.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+
+const TIME = '2026-01-01T00:00:00Z';
+const HARMED: HarmedGuest = {
+  ...{ vmid: 100, type: 'qemu', name: 'web', node: 'pve2', target: 'pve2' },
+  ...{ state: 'Stopped', startTime: TIME, since: TIME, harmTime: TIME },
+};
+
+describe('a maintenance whose guest was listed as harmed after its step had begun', () => {
+  const lists = () => ({ harmedGuests: [HARMED] });
+  const watch = createRunWatch({ lists, store: async () => undefined }, []);
+  const context = { migrations: { watch }, record: { status: {} } } as unknown as MaintenanceContext;
+
+  it('fails the last check before a reboot', async () => {
+    const inventory = await createPolicyWorld().proxmox.readInventory(new AbortController().signal);
+    expect(await whyNotProven(context, 'pve1', inventory)).to.include({ reason: 'GuestHarmed' });
+  });
+
+  it('fails the last check before it is complete', async () => {
+    expect(await whyNotFinished(context)).to.include({ reason: 'GuestHarmed' });
+  });
+});
