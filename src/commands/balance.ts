@@ -154,6 +154,10 @@ function reportLocked(
   io: CommandIo,
 ): ExitCode {
   const message = 'Another run of cslb is in progress on this cluster.';
+  if (options.run['accept-harm'] !== undefined) {
+    io.stderr.write(`cslb: ${message} Nothing was accepted: repeat the command when that run has ended.\n`);
+    return 1;
+  }
   progressSink(options, io).write(`${message}\n`);
   if (kind === 'Local') return 1;
   if (options.run.output === 'json') writeReport(skippedReport(message, isDryRun), 'json', [], io);

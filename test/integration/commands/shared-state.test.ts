@@ -70,6 +70,17 @@ describe("cslb balance --shared-state on several nodes, with the Debian package'
     expect(readdirSync(join(mountPoint, 'priv', 'lock'))).to.deep.equal([]);
   });
 
+  it('fails with --accept-harm while another node balances, because nothing was accepted', async () => {
+    const { runOn, advance } = await startStabilized();
+    let second: CslbRun | undefined;
+    await runOn('pve1', ['-m', '1'], async (milliseconds) => {
+      second ??= await runOn('pve2', ['--accept-harm', '2026-01-01T00:00:00Z']);
+      await advance(milliseconds);
+    });
+    expect(second?.code).to.equal(1);
+    expect(second?.stderr).to.contain('Nothing was accepted');
+  });
+
   it('follows a migration that another node started', async () => {
     const { runOn, migrated } = await startStabilized();
     await runOn('pve1', ['-m', '1', '--no-wait']);
