@@ -49,6 +49,10 @@ export async function readGuestState(
     case 'Intended':
       // HA stops a guest before it gives up on it, so that stop is no user's.
       return reading.haState === 'error' ? { kind: 'Down', harm: harmOf(reading) } : { kind: 'Intended' };
+    case 'ShutdownTimedOut': {
+      const harm = harmOf(reading);
+      return harm.state === 'Stopped' && !harm.locked ? { kind: 'Intended' } : { kind: 'Down', harm };
+    }
     case 'Pending':
       return { kind: 'Changing' };
     case 'StartFailed':

@@ -22,11 +22,13 @@ interface HarmKind {
   readonly doubt?: string;
 }
 
+const POWER_OFF_DOUBT = 'A guest that powers itself off looks the same.';
+
 const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
   Stopped: {
     phrase: 'is stopped',
     subcommands: ['start'],
-    doubt: 'A guest that powers itself off looks the same.',
+    doubt: POWER_OFF_DOUBT,
   },
   Paused: { phrase: 'is paused', subcommands: ['resume'] },
   IoError: { phrase: 'is paused by an I/O error', subcommands: ['resume'] },
@@ -34,10 +36,11 @@ const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
   Frozen: {
     phrase: 'is frozen',
     subcommands: ['reset'],
-    doubt: 'Its balloon driver has stopped reporting, so look at its console first.',
+    doubt:
+      'Its balloon driver has stopped reporting, so look at its console first. If QEMU itself hangs, stop and start the VM instead of resetting it.',
   },
   Locked: { phrase: 'runs, but is left locked', subcommands: [] },
-  Restarted: { phrase: 'has crashed and was restarted by HA', subcommands: [] },
+  Restarted: { phrase: 'has crashed and was restarted by HA', subcommands: [], doubt: POWER_OFF_DOUBT },
   HaError: { phrase: "is in HA's error state", subcommands: [] },
 };
 

@@ -1,6 +1,7 @@
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { DownCause } from '../../proxmox/guests/down-cause.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
@@ -21,7 +22,8 @@ export type Finding =
   | { readonly kind: 'Well'; readonly hasHeartbeat: boolean }
   /** The guest is deleted, or a user has taken it down. */
   | { readonly kind: 'Released' }
-  | { readonly kind: 'Moved'; readonly node: string }
+  /** `wasDown` says that the guest had run on the node that it has left, and then failed to start there. */
+  | { readonly kind: 'Moved'; readonly node: string; readonly wasDown: boolean }
   /** Another task or HA is working on the guest. */
   | { readonly kind: 'Busy' }
   | { readonly kind: 'Unreadable' }
@@ -90,7 +92,26 @@ async function locate(
   const cause = isAbsent
     ? await proxmox.readDownCause(guest, Date.parse(guest.startTime), signal)
     : undefined;
-  return cause?.kind === 'Intended' ? { kind: 'Released' } : { kind: 'Moved', node };
+  if (isStopRequested(cause)) return { kind: 'Released' };
+  // A user may have stopped the guest on its new node before this look. Our own migration's tasks are older.
+  const later = await proxmox.readDownCause({ ...guest, node }, Date.parse(guest.since), signal);
+  if (isStopRequested(later)) return { kind: 'Released' };
+  // A container's failed start may be its arrival, but a VM arrives running.
+  const hasRun = guest.type === 'qemu' || ('proven' in guest && guest.proven === true);
+  const wasDown = hasRun && guest.node === guest.target && cause?.kind === 'StartFailed';
+  return { kind: 'Moved', node, wasDown };
+}
+
+function isStopRequested(cause: DownCause | undefined): boolean {
+  return cause?.kind === 'Intended' || cause?.kind === 'ShutdownTimedOut';
+}
+
+/** Whether HA has shut a container down for a migration that failed, and has yet to start it again. */
+function awaitsHaOnSource(
+  { type, node, source }: WatchedGuest | HarmedGuest,
+  reading: PresentGuest,
+): boolean {
+  return type === 'lxc' && node === source && reading.haState === 'started';
 }
 
 async function judge(
@@ -109,7 +130,7 @@ async function judge(
   const state = await readGuestState(context, guest, reading, since);
   switch (state.kind) {
     case 'Intended':
-      return { kind: 'Released' };
+      return { kind: awaitsHaOnSource(guest, reading) ? 'Busy' : 'Released' };
     case 'Busy':
       return state;
     case 'Changing':

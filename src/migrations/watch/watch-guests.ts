@@ -54,11 +54,16 @@ export async function watchGuests(context: WatchContext): Promise<number | undef
     signal,
     inventory: () => (inventory ??= proxmox.readInventory(signal)),
   };
-  const due = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);
-  const looks = await Promise.all(
-    due.map(async (guest) => ({ guest, look: await tryLook(looking, context, guest) })),
-  );
-  await storeLooks(context, looks);
+  async function lookAtDueGuests() {
+    const due = listedGuests(context.lists()).filter((guest) => dueInMs(guest) === 0);
+    const looks = await Promise.all(
+      due.map(async (guest) => ({ guest, look: await tryLook(looking, context, guest) })),
+    );
+    await storeLooks(context, looks);
+    return looks;
+  }
+  // A guest that has moved is judged on its new node before the caller starts anything.
+  if ((await lookAtDueGuests()).some(({ look }) => look.finding.kind === 'Moved')) await lookAtDueGuests();
   const listed = listedGuests(context.lists());
   for (const vmid of sightings.keys())
     if (!listed.some((guest) => guest.vmid === vmid)) sightings.delete(vmid);

@@ -15,6 +15,8 @@ export type DownCause =
   | { readonly kind: 'StartFailed'; readonly errorText: string | undefined }
   /** A user stopped, paused or hibernated the guest. `user` is `user@realm` or `user@realm!token`. */
   | { readonly kind: 'Intended'; readonly user: string }
+  /** A shutdown has outlasted its task. It explains a guest that is stopped, but not one that is paused. */
+  | { readonly kind: 'ShutdownTimedOut' }
   /** There is no matching task: the guest crashed, was never resumed, or shut itself down. */
   | { readonly kind: 'Unexplained' };
 
@@ -39,6 +41,8 @@ const STOP_TASK_TYPES = [
 const REBOOT_TASK_TYPES = ['qmreboot', 'vzreboot', 'qmreset'];
 /** The tasks that start a guest's process. */
 const BOOT_TASK_TYPES = ['qmstart', 'vzstart'];
+/** The exit statuses of a shutdown task that gave up waiting, for a VM and for a container. */
+const SHUTDOWN_TIMEOUT = /^(?:VM quit\/powerdown failed|container did not stop)/;
 
 /**
  * Determines why a guest is down from its most recent start or stop task on its node.
@@ -52,16 +56,19 @@ export async function readDownCause(
   since: number,
 ): Promise<DownCause> {
   const tasks = (await readTasksSince(reader, guest, since))
-    // Skip failed stop tasks, because they did not stop the guest.
+    // Skip the failed stop tasks that never reached the guest.
     .filter(
       ({ type, status }) =>
-        START_TASK_TYPES.includes(type) || (STOP_TASK_TYPES.includes(type) && !hasFailed(status)),
+        START_TASK_TYPES.includes(type) ||
+        (STOP_TASK_TYPES.includes(type) && (!hasFailed(status) || SHUTDOWN_TIMEOUT.test(status ?? ''))),
     );
   const newest = maxBy(tasks, ({ starttime }) => starttime);
   if (!newest) return { kind: 'Unexplained' };
   if (isRunning(newest)) return { kind: 'Pending' };
-  if (STOP_TASK_TYPES.includes(newest.type))
+  if (STOP_TASK_TYPES.includes(newest.type)) {
+    if (hasFailed(newest.status)) return { kind: 'ShutdownTimedOut' };
     return { kind: 'Intended', user: parseUpid(newest.upid)?.user ?? '' };
+  }
   if (!hasFailed(newest.status)) return { kind: 'Unexplained' };
   const log = await readLogTail(reader, newest.upid);
   return { kind: 'StartFailed', errorText: failureCause(log) ?? newest.status };
@@ -93,6 +100,9 @@ export async function readRestartCause(
       last = 'Start';
     } else if (STOP_TASK_TYPES.includes(type) || REBOOT_TASK_TYPES.includes(type)) {
       if (wasUp) cause = 'User';
+      last = 'Stop';
+    } else if (type === 'qmigrate' && !hasFailed(status)) {
+      // The VM has left the node, so its next start is its return.
       last = 'Stop';
     }
   }

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { labScenario } from '../../support/simulator/scenarios.ts';
 
 const ARGS = ['balance', '--tolerance', '0.3'];
 
@@ -70,5 +71,35 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     const { code, stderr } = await run(lab, [...ARGS, '--accept-harm', '2020-01-01T00:00:00Z']);
     expect(code).to.equal(1);
     expect(stderr).to.contain('still listed as harmed (101)');
+  });
+});
+
+describe('cslb balance, if a migrated VM has left its target before the next run,', () => {
+  const labs = liveLabs();
+  const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
+
+  it('raises no alarm if a user has moved the VM, and then stopped it', async () => {
+    const lab = await labs.start();
+    expect((await run(lab)).code).to.equal(0);
+    lab.simulator.control.moveGuest(101, 'pve2');
+    lab.simulator.control.actAsUser(101, 'stop');
+    await lab.advance(900_000);
+    expect(await run(lab)).to.deep.include({ code: 0, stderr: '' });
+  });
+
+  it('exits with 1 if the VM has crashed, and HA could start it only on another node', async () => {
+    const { guests = [] } = labScenario();
+    const lab = await labs.start({
+      guests: guests.map((guest) => (guest.vmid === 101 ? { ...guest, ha: { state: 'started' } } : guest)),
+    });
+    const { control, cluster } = lab.simulator;
+    expect((await run(lab)).code).to.equal(0);
+    expect(cluster.nodeOf(101)).to.equal('pve3');
+    control.failStarts('pve3');
+    control.setGuestStatus(101, 'stopped');
+    await lab.advance(900_000);
+    const { code, stderr } = await run(lab);
+    expect(code).to.equal(1);
+    expect(stderr).to.contain('has crashed and was restarted by HA');
   });
 });

@@ -61,6 +61,7 @@ describe('a policy that fills an empty node', () => {
     await world.minutes(25);
     const [guest] = world.harmed();
     expect(guest).to.include({ state: 'Restarted' });
+    expect(world.policyStalled()?.message).to.contain('A guest that powers itself off looks the same');
     expect(world.down()).to.deep.equal([]);
     expect(world.migrations()).to.have.lengthOf(1);
 
@@ -81,6 +82,30 @@ describe('a policy that fills an empty node', () => {
       expect(world.policyStalled()).to.equal(undefined);
     });
   }
+
+  for (const [kind, make] of [
+    ['VM', vm],
+    ['container', container],
+  ] as const) {
+    it(`does not list a ${kind} that stops after a user's shutdown has timed out`, async () => {
+      const slow = { shutdown: '150s', demand: { cpu: 0.15, memory: '3Gi' } };
+      const world = await open(guestsOn(make, [12, 12], slow), { ...RESTART, maxMigrations: 1 });
+      await world.minutes(30, () => world.watched().length > 0);
+      const vmid = world.watched()[0]?.vmid ?? 0;
+      world.control.actAsUser(vmid, 'shutdown');
+      expect(await world.untilHarmed(4)).to.equal(false);
+      expect(world.guest(vmid)).to.include({ status: 'stopped' });
+    });
+  }
+
+  it("keeps a paused VM listed after a user's shutdown has timed out", async () => {
+    const world = await open(guestsOn(vm, [12, 12], { shutdown: '1h' }));
+    world.control.addHarm({ effect: 'io-error', after: '10s' });
+    await world.untilHarmed();
+    world.control.actAsUser(world.harmed()[0]?.vmid ?? 0, 'shutdown');
+    await world.minutes(2);
+    expect(world.harmed().map(({ state }) => state)).to.deep.equal(['IoError']);
+  });
 
   it('sends no second VM to the node if the first crashes again after a user has started it', async () => {
     const world = await open();
@@ -126,6 +151,8 @@ describe('a policy that fills an empty node', () => {
     world.operators.leader()?.kill();
     expect(await world.untilHarmed()).to.equal(true);
     expect(world.harmed()[0]).to.include({ state: 'Frozen' });
+    await world.minutes(1, () => world.policyStalled() !== undefined);
+    expect(world.policyStalled()?.message).to.contain('If QEMU itself hangs, stop and start the VM');
     expect(world.migrations()).to.have.lengthOf(1);
   });
 

@@ -145,6 +145,14 @@ describe('a drain', () => {
     expect(world.simulator.requests().filter(({ path }) => path.endsWith('/startall'))).to.deep.equal([]);
   });
 
+  it('lists an HA container that does not start again on its source after its migration has failed', async () => {
+    const world = await open(outdatedCluster(guestsOn(container, [1], HA)), { ...DRAIN, ...RESTART });
+    world.control.failNextMigration(100, 'migration aborted');
+    for (const node of ['pve1', 'pve2', 'pve3']) world.control.failStarts(node);
+    expect(await world.untilHarmed(6)).to.equal(true);
+    expect(world.harmed()[0]).to.include({ vmid: 100 });
+  });
+
   it('leaves its guests watched after it is deleted, and their harm stops a policy', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.addHarm({ effect: 'crash', after: '5m' });

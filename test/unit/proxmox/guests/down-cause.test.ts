@@ -43,6 +43,16 @@ describe('why a guest is down', () => {
       [task(5, 'vzstart', FAILED), task(9, 'vzstop', 'CT 200 not running')],
       { kind: 'StartFailed', errorText: FAILED },
     ],
+    [
+      "a user's shutdown took longer than its timeout",
+      [task(5, 'vzstart', 'OK'), task(9, 'vzshutdown', 'container did not stop')],
+      { kind: 'ShutdownTimedOut' },
+    ],
+    [
+      'its lock refused a shutdown',
+      [task(9, 'vzshutdown', 'CT is locked (migrate)')],
+      { kind: 'Unexplained' },
+    ],
     ['it was stopped when it was here before', [task(-90, 'vzstop', 'OK')], { kind: 'Unexplained' }],
     ['a backup failed', [task(5, 'vzdump', 'job errors')], { kind: 'Unexplained' }],
   ];
@@ -90,6 +100,12 @@ describe('why a running guest has been restarted', () => {
       'a user has rebooted it after a crash',
       [start(5), start(60), task(90, 'qmreboot', 'OK'), start(95)],
       'User',
+    ],
+    ['it has migrated away and back', [start(5), task(60, 'qmigrate', 'OK'), start(200)], 'None'],
+    [
+      'it was started after a failed migration',
+      [start(5), task(60, 'qmigrate', 'migration problems'), start(200)],
+      'Crash',
     ],
     ['a snapshot was rolled back', [start(5), task(60, 'qmrollback', 'OK'), start(70)], 'User'],
   ] as const) {
