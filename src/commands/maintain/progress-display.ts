@@ -29,6 +29,8 @@ export function createProgressDisplay(io: CommandIo) {
   let screen: LiveScreen | undefined;
   let last: StoredMaintenance | undefined;
   let down: readonly string[] = [];
+  /** The guests that have been announced as back from the current reboot. */
+  const returned = new Set<string>();
 
   function line(text: string): void {
     const time = new Date(io.clock.now()).toTimeString().slice(0, 8);
@@ -46,7 +48,11 @@ export function createProgressDisplay(io: CommandIo) {
   function printChanges(maintenance: StoredMaintenance): void {
     const now = shutDownGuests(maintenance);
     const named = (guests: readonly string[]) => abbreviateList(guests, MAX_NAMED_GUESTS);
-    const back = down.filter((guest) => !now.includes(guest));
+    const isOver = maintenance.status?.reboot === undefined;
+    // The end of a reboot says nothing about a guest that has stopped again since its start.
+    const back = down.filter((guest) => !now.includes(guest) && !(isOver && returned.has(guest)));
+    for (const guest of back) returned.add(guest);
+    if (isOver) returned.clear();
     const gone = now.filter((guest) => !down.includes(guest));
     down = now;
     if (back.length > 0) line(`No longer down for the reboot: ${named(back)}.`);

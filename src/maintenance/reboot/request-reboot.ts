@@ -203,6 +203,8 @@ async function send(
         context,
         entry,
         `Proxmox rejected the request to reboot ${name}: ${response.message}`,
+        // The reboot's record stays for a retry, but its guests have not gone down.
+        (status) => ({ ...status, reboot: { ...reboot, ...(reboot.guests && { running: reboot.guests }) } }),
       );
       return undefined;
     case 'Dropped':

@@ -15,13 +15,16 @@ export function restartTimeOf(
   return status === 'running' && time > Date.parse(intentTime) ? time : undefined;
 }
 
-/** Returns the reboot with the guests that have been seen to run again, and the node with their longest downtime. */
+/** Returns the reboot with the guests that run again, and the node with their longest downtime. */
 export function withRunningGuests(
   { downtime: known, ...node }: MaintainedNode,
   reboot: RebootIntent,
   { cluster, proxmoxTime }: Inventory,
 ): { readonly node: MaintainedNode; readonly reboot: RebootIntent } {
-  const { guests = [], running = [], intentTime } = reboot;
+  const { guests = [], intentTime } = reboot;
+  const hasStopped = (vmid: number) =>
+    cluster.guests.some((guest) => guest.vmid === vmid && guest.status === 'stopped');
+  const running = (reboot.running ?? []).filter((vmid) => !hasStopped(vmid));
   const started = cluster.guests
     .filter(({ vmid }) => guests.includes(vmid) && !running.includes(vmid))
     .flatMap((guest) => {
@@ -29,7 +32,8 @@ export function withRunningGuests(
       return time === undefined ? [] : [{ vmid: guest.vmid, downMs: time - Date.parse(intentTime) }];
     });
   // Until a guest runs again, the entry's downtime is that of an earlier reboot.
-  if (started.length + running.length === 0) return { node, reboot };
+  if (started.length + running.length === 0)
+    return { node, reboot: { ...reboot, ...(reboot.running && { running }) } };
   const earlierMs = running.length === 0 ? 0 : (parseDuration(known ?? '') ?? 0);
   return {
     node: { ...node, downtime: formatDuration(Math.max(earlierMs, ...started.map(({ downMs }) => downMs))) },

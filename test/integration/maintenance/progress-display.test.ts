@@ -93,3 +93,24 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
     );
   });
 });
+
+describe('the progress of a reboot whose container crashes on the new kernel', () => {
+  it('names the container as down again, and does not announce it as back after that', async () => {
+    const guests = [container(200, 'pve2', 1, { ...ON_ZFS, name: 'router', config: { onboot: '1' } })];
+    const spec = { nodes: ['pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
+    const world = await openRebootWorld(outdatedCluster(guests), { spec });
+    world.simulator.control.addHarm({ effect: 'crash', after: '2m', fromNextBoot: true });
+    const io = recordedIo();
+    const display = createProgressDisplay(io);
+    await world.pass(1_800_000, () => {
+      display.update(world.maintenance());
+      return world.maintenance().status?.nodes?.[0]?.state === 'Done';
+    });
+    await world.close();
+    expect(io.written.stdout.match(/(No longer down|Down)(?= for the reboot: 200)/g)).to.deep.equal([
+      'Down',
+      'No longer down',
+      'Down',
+    ]);
+  });
+});

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../../src/api/resource.ts';
+import { viewMaintenance } from '../../../../src/presentation/view-maintenance.ts';
 import {
   expectNoHarm,
   isComplete,
@@ -9,6 +10,7 @@ import {
   stateOf,
 } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { worldWithWorker } from '../../../support/policies/worker-reboot.ts';
 
 const HOUR = 3_600_000;
 const MINUTE = 60_000;
@@ -45,6 +47,14 @@ describe('a request to reboot a node', () => {
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
     await world.run(5 * HOUR);
     expect(world.proxmox.power.requests).to.have.lengthOf(3);
+  });
+
+  it('that Proxmox refuses shows no guest as down', async () => {
+    const world = worldWithWorker();
+    world.proxmox.power.faults.set('pve3', 'Refused');
+    expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
+    expect(world.maintenance().status?.reboot?.guests).to.not.be.empty;
+    expect(viewMaintenance(world.maintenance()).down).to.deep.equal([]);
   });
 
   it('that Proxmox refuses stops everything, until a user has fixed it', async () => {
