@@ -24,17 +24,21 @@ export function describePosition({ spec, status = {} }: Maintenance): string | u
   return `node ${Math.min(done + 1, nodes.length)} of ${nodes.length}`;
 }
 
-/** Names the guests that a reboot has shut down and that do not run yet. They count from its request on. */
-export function shutDownGuests({ status = {} }: Maintenance): readonly string[] {
-  const { reboot, nodes = [], preview } = status;
+/** Returns the guests that a reboot has shut down and that do not run yet. They count from its request on. */
+export function shutDownVmids({ status = {} }: Maintenance): readonly number[] {
+  const { reboot, nodes = [] } = status;
   const node = nodes.find(({ name }) => name === reboot?.node);
   // A request that never arrived has left its record, but has shut nothing down.
   if (!reboot || !node || !isInMaintenance(node) || traitsOfState(node).phase === 'BeforeReboot') return [];
-  return (reboot.guests ?? [])
-    .filter((vmid) => !reboot.running?.includes(vmid))
-    .map((vmid) =>
-      present([String(vmid), preview?.guests.find((guest) => guest.vmid === vmid)?.name]).join(' '),
-    );
+  return (reboot.guests ?? []).filter((vmid) => !reboot.running?.includes(vmid));
+}
+
+/** Names the guests of `shutDownVmids`. */
+export function shutDownGuests(maintenance: Maintenance): readonly string[] {
+  const { guests = [] } = maintenance.status?.preview ?? {};
+  return shutDownVmids(maintenance).map((vmid) =>
+    present([String(vmid), guests.find((guest) => guest.vmid === vmid)?.name]).join(' '),
+  );
 }
 
 /** Names every guest that the maintenance has down now. A container is down for its whole migration. */
@@ -62,12 +66,18 @@ const MAX_NAMED_GUESTS = 12;
  * @param history Its migrations, oldest first. The status keeps only the newest, so a watcher may know more.
  */
 export function summarizeMaintenance(
-  { status = {} }: Maintenance,
+  { spec, status = {} }: Maintenance,
   history: readonly HistoryEntry[],
 ): readonly string[] {
   const rebooted = (status.nodes ?? []).filter(({ doneTime }) => doneTime !== undefined);
+  const skipped = (status.nodes ?? [])
+    .filter(({ state, doneTime }) => state === 'Done' && doneTime === undefined)
+    .map(({ name }) => name);
   return present([
     ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
+    spec.gates !== undefined &&
+      skipped.length > 0 &&
+      `This maintenance has not rebooted ${abbreviateList(skipped)}, so your steps may be missing there.`,
     describeLongestDowntime(rebooted, history),
     ...describePlaces(history),
   ]);

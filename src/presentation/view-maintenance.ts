@@ -1,5 +1,5 @@
 import { findCondition } from '../api/condition-updates.ts';
-import { GATES, waitingGate } from '../api/gates.ts';
+import { GATES, isGateAhead, waitingGate } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInProgress } from '../api/node-states.ts';
@@ -28,6 +28,8 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     message: withSuspensionNote(readyOf(maintenance, 'this maintenance').message, maintenance),
     nodes: (status.nodes ?? []).map((node) => ({
       ...viewNode(node, spec),
+      ...(node.state === 'Returning' &&
+        isGateAhead(maintenance, 'AfterReboot', node.name) && { state: 'is back' }),
       ...(gate?.node === node.name && { state: `waits at ${GATES[gate.name].phrase}`, isActive: false }),
       ...(isQuotedByReady(node, maintenance) && { isMessageQuoted: true }),
     })),

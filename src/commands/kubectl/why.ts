@@ -22,6 +22,7 @@ import {
   type ExplainedGuests,
   explainGuest,
 } from '../../presentation/guest-reasons.ts';
+import { shutDownVmids } from '../../presentation/maintenance-progress.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { type StrategyAdviceView, viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
@@ -140,7 +141,7 @@ function factsAbout(
       reportedFacts(guest, nodes, advice).slice(cooldownFacts.length === 0 ? 0 : 1)
     : blockedFacts(vmid, plan);
   const down = maintenances
-    .filter(({ status }) => status?.reboot?.guests?.includes(vmid) && !status.reboot.running?.includes(vmid))
+    .filter((maintenance) => shutDownVmids(maintenance).includes(vmid))
     .map(({ metadata, status }) => ({
       kind: 'ShutDown',
       message: `Guest ${vmid} is shut down for the reboot of ${status?.reboot?.node} by the maintenance ${metadata.name}.`,

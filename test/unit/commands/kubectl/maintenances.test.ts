@@ -10,7 +10,7 @@ import {
   policyWith,
   reportWith,
 } from '../../../support/policies/cluster-states.ts';
-import { endedEntry } from '../../../support/policies/demo-policy.ts';
+import { demoMaintenance, endedEntry } from '../../../support/policies/demo-policy.ts';
 
 describe('kubectl cslb during a maintenance', () => {
   let server: PolicyServer;
@@ -117,9 +117,36 @@ describe('kubectl cslb during a maintenance', () => {
       .and.not.include('also migrated');
   });
 
+  it("names the maintenance's migration in `why`, and not the node of an outdated report", async () => {
+    server.put(policyWith(), reportWith([{ vmid: 201, name: 'mail', node: 'pve1', reason: 'NotNeeded' }]));
+    expect(await output('why', '201'))
+      .to.include('The last migration of guest 201 by the maintenance kernel, from pve1 to pve2')
+      .and.not.include('could go to');
+    expect(await output('why', '202')).to.include('Guest 202 is migrating from pve1 to pve2');
+  });
+
+  it('calls a guest shut down in `why` only if the node has received its reboot request', async () => {
+    const since = minutesAgo(6);
+    const reboot = { node: 'pve1', identity: 'lab', intentTime: since, requests: 1, guests: [201] };
+    const whyWhile = (state: 'Rebooting' | 'Drained') => {
+      server.put(demoMaintenance({ node: 'pve1', nodes: [{ name: 'pve1', state, since }], reboot }));
+      return output('why', '201');
+    };
+    server.put(policyWith(), reportWith([{ vmid: 201, name: 'mail', node: 'pve1', reason: 'NotNeeded' }]));
+    expect(await whyWhile('Rebooting')).to.include('Guest 201 is shut down for the reboot of pve1');
+    expect(await whyWhile('Drained')).to.not.include('is shut down');
+  });
+
+  it("shows the running maintenance in `status` before the policy's nodes", async () => {
+    server.put(policyWith());
+    const { stdout } = await run('status');
+    expect(stdout).to.match(/^Maintenance kernel: node 2 of 2\n +pve1 .*is draining.*^NODE /ms);
+    expect(stdout.split('\n').findIndex((line) => line.startsWith('Maintenance kernel'))).to.be.within(1, 3);
+  });
+
   it('shows the status without a policy, and still reports the missing policy with exit code 2', async () => {
     const { code, stdout, stderr } = await run('status');
-    expect(stdout).to.match(/^PveCluster lab\n.*pve1/);
+    expect(stdout).to.match(/^PveCluster lab\nMaintenance kernel.*\n.*pve1/);
     expect(stderr).to.include('there is no BalancePolicy');
     expect(code).to.equal(2);
     expect(await run('status', 'lab')).to.include({ code: 2, stdout: '' });
