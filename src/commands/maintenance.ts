@@ -189,7 +189,7 @@ async function maintain(
             restarted: (guest) => warn(describeRestart(guest)),
           },
         };
-        return wish ? await maintainLocally(run, wish, io) : await endLocally(run, io);
+        return wish ? await maintainLocally(run, wish, io) : await endLocally(run, parsed.positionals, io);
       } catch (error) {
         if (wish || !signal.aborted) throw error;
         io.stderr.write('cslb: The maintenance has not ended yet: run this command again.\n');
@@ -217,7 +217,7 @@ function rejectConflicts(values: Values): void {
 /** A command that reboots its own node dies with it, and nothing would start the node's guests again. */
 function rejectOwnNode(
   { own, names }: Awaited<ReturnType<typeof findOwnNode>>,
-  { spec }: LocalWish,
+  { spec, steps: ownSteps }: LocalWish,
   commandFor: LocalRun['commandFor'],
 ): void {
   if (own === undefined || !matchesAnyGlob(spec.nodes, own)) return;
@@ -226,8 +226,10 @@ function rejectOwnNode(
     others.length > 0 && `run \`${commandFor(['reboot', ...others])}\` here`,
     `run \`${commandFor(['reboot', own])}\` on another node or machine`,
   ]);
+  // Without the user's steps, these commands would reboot nodes that have not been updated.
+  const reminder = ownSteps.size > 0 ? ' Add your other options to each command.' : '';
   throw usageError(
-    `this command runs on ${own}, and cannot reboot its own node: ${steps.join(', and then ')}.`,
+    `this command runs on ${own}, and cannot reboot its own node: ${steps.join(', and then ')}.${reminder}`,
   );
 }
 

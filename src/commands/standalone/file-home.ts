@@ -1,8 +1,9 @@
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
-import { invalidInput } from '../../lib/errors.ts';
-import { present } from '../../lib/text/listing.ts';
+import { invalidInput, usageError } from '../../lib/errors.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { hasOpenReboot, needsCleanup } from '../../maintenance/hold/hold.ts';
 import { refreshPreview } from '../../maintenance/preview/refresh-preview.ts';
@@ -48,8 +49,13 @@ export async function maintainLocally(run: LocalRun, wish: LocalWish, io: Comman
   return code;
 }
 
-/** Ends the state's maintenance, and releases all that it holds. */
-export async function endLocally(run: LocalRun, io: CommandIo): Promise<ExitCode> {
+/**
+ * Ends the state's maintenance, and releases all that it holds.
+ *
+ * @param nodes The nodes that the command line names, if any.
+ * @throws OperatorError `Usage` if the maintenance is not for these nodes
+ */
+export async function endLocally(run: LocalRun, nodes: readonly string[], io: CommandIo): Promise<ExitCode> {
   const { state, stateName, clock, signal } = run;
   const say = (...sentences: readonly string[]) => io.stdout.write(paragraphs([noteLines(sentences)]));
   const stored = parseMaintenance(state.maintenance, stateName);
@@ -61,6 +67,11 @@ export async function endLocally(run: LocalRun, io: CommandIo): Promise<ExitCode
     say(`There is no maintenance in ${stateName}.`, ...held);
     return held.length > 0 ? 3 : 0;
   }
+  const others = nodes.filter((node) => !matchesAnyGlob(stored.spec.nodes, node));
+  if (others.length > 0)
+    throw usageError(
+      `nothing was ended, because the maintenance ${stored.metadata.name} is not for ${abbreviateList(others)}: to end it anyway, name no node.`,
+    );
   const metadata = { ...stored.metadata, deletionTimestamp: formatTime(clock.now()) };
   const engine = createLocalEngine(
     run,

@@ -1,3 +1,4 @@
+import { GATES, isGateAhead } from '../../api/gates.ts';
 import { ACTIONS, isKnownAction } from '../../api/maintenance-actions.ts';
 import { traitsOfState } from '../../api/node-states.ts';
 import { isSuspended } from '../../api/suspension.ts';
@@ -19,6 +20,9 @@ export function nodesHeldBy(maintenance: Maintenance): readonly string[] {
     isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
   return (maintenance.status?.nodes ?? [])
     .filter((node) => {
+      // A node is fit for guests only once the user's step after its reboot has succeeded.
+      if (node.state === GATES.AfterReboot.state && isGateAhead(maintenance, 'AfterReboot', node.name))
+        return true;
       const { isHeld } = traitsOfState(node);
       return isHeld === 'Always' || (isHeld === 'UnlessSuspended' && !isReleased);
     })

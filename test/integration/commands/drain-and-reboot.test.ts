@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
@@ -151,6 +151,36 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(reboots()).to.deep.equal(['pve1']);
   });
 
+  it('hold a node until its --after-reboot has passed, and claim no return of guests', async () => {
+    const { cslb } = await open(ordinaryCluster(guestsOn(vm, [1])));
+    const hasRun = join(labs.folder, 'has-run');
+    const words = `reboot pve1 --yes --after-reboot >${hasRun}`;
+    const { text } = await cslb(words, { stopsWhen: () => existsSync(hasRun) });
+    expect(text).to.include('pve1 is back.').and.not.to.include('getting its guests back');
+    const elsewhere = await cslb(`reboot --end --state ${join(labs.folder, 'other.json')}`);
+    expect(elsewhere.text).to.include('pve1 is held');
+    expect((await cslb(words)).code).to.equal(0);
+    expect((await cslb('reboot --end')).text).not.to.include('is held');
+  });
+
+  it('say that the steps were not completed for a node that somebody else has rebooted', async () => {
+    const { cslb, control, clock } = await open(ordinaryCluster(guestsOn(vm, [1])));
+    await cslb('reboot pve1 --yes --before-reboot false');
+    control.reboot('pve1');
+    await clock.advance(900_000);
+    const { text } = await cslb('reboot pve1 --yes --before-reboot false');
+    expect(text).to.include('This maintenance has not rebooted pve1, so your steps may be missing there.');
+  });
+
+  it('end no drain of another node than the one that --end is given', async () => {
+    const { cslb } = await open(ordinaryCluster(guestsOn(vm, [1])));
+    await cslb('drain pve3 --yes');
+    const { code, text } = await cslb('drain pve2 --end');
+    expect(code, text).to.equal(2);
+    expect(text).to.include('is not for pve2');
+    expect((await cslb('drain pve3 --end')).text).to.include('Ended the maintenance drain-lab-pve3.');
+  });
+
   it('refuse to reboot the node that they run on, and say how to split the work', async () => {
     const { cslb, cluster } = await open(SKEWED);
     const mountPoint = join(labs.folder, 'pve');
@@ -159,10 +189,11 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
       join(mountPoint, '.members'),
       JSON.stringify({ nodename: 'pve2', cluster: { name: 'lab', quorate: 1 } }),
     );
-    const { code, text } = await cslb(`reboot --yes --shared-state ${mountPoint}`);
+    const { code, text } = await cslb(`reboot --yes --before-reboot true --shared-state ${mountPoint}`);
     expect(code).to.equal(2);
     expect(text).to.include(`run \`cslb reboot pve1 pve3 --shared-state ${mountPoint}\` here`);
     expect(text).to.include(`\`cslb reboot pve2 --shared-state ${mountPoint}\` on another node`);
+    expect(text).to.include('Add your other options to each command.');
     expect(cluster.tasks()).to.deep.equal([]);
   });
 
