@@ -127,7 +127,14 @@ describe('kubectl cslb during a maintenance', () => {
 
   it('calls a guest shut down in `why` only if the node has received its reboot request', async () => {
     const since = minutesAgo(6);
-    const reboot = { node: 'pve1', identity: 'lab', intentTime: since, requests: 1, guests: [201] };
+    const reboot = {
+      node: 'pve1',
+      identity: 'lab',
+      intentTime: since,
+      requests: 1,
+      guests: [201],
+      storages: [],
+    };
     const whyWhile = (state: 'Rebooting' | 'Drained') => {
       server.put(demoMaintenance({ node: 'pve1', nodes: [{ name: 'pve1', state, since }], reboot }));
       return output('why', '201');
