@@ -39,12 +39,16 @@ describe('the documentation', () => {
 });
 
 describe('README.md', () => {
-  it('has the trace results of docs/benchmarks.md', () => {
-    const benchmarks = read('docs/benchmarks.md');
-    const rows = [...read('README.md').matchAll(/^\| (\S+) \| ([\d.]+) \| ([\d.]+) \| (\d+) \|$/gm)];
-    expect(rows).to.not.be.empty;
-    expect(benchmarks).to.include(rows.map((row) => row[1]).join(' | '));
-    expect(benchmarks).to.include(rows.map((row) => `${row[2]} / 0`).join(' | '));
-    expect(benchmarks).to.include(rows.map((row) => `${row[3]} / ${row[4]}`).join(' | '));
+  it('has the results of docs/benchmarks.md, with the simple rule and the mixes that were not used for tuning', () => {
+    const resultsOf = (page: string, label: string) =>
+      read(page)
+        .split('\n')
+        .filter((line) => line.startsWith(`| ${label}`))
+        .map((line) => line.match(/[\d.]+ \/ \d+/g) ?? []);
+    const measured = (label: string) => resultsOf('docs/benchmarks.md', label)[0] ?? [];
+    const balancers = ['none', 'simple rule', '`Optimize`'].map(measured);
+    const traces = [0, 1, 2].map((trace) => balancers.map((results) => results[trace]));
+    const shown = resultsOf('README.md', '').filter((results) => results.length > 0);
+    expect(shown).to.deep.equal([...traces, measured('**all nine**'), measured('**24 other mixes**')]);
   });
 });
