@@ -29,7 +29,7 @@ describe('the manual', () => {
     const commands = matchesOf(
       /^kubectl (?!cslb|delete crd).*\b(bpol|nmaint|balancepolicy|pvecluster|guestreports)\b.*/gm,
     );
-    expect(commands.filter(({ text }) => !/--namespace|--all-namespaces/.test(text))).to.deep.equal([]);
+    expect(commands.filter(({ text }) => !/--namespace| -n |--all-namespaces/.test(text))).to.deep.equal([]);
   });
 
   it('calls the Proxmox user cslb@pve, as init does', () => {
