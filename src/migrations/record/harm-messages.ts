@@ -51,7 +51,7 @@ export function describeState({ state, locked, node }: HarmOnNode): string {
 }
 
 /** Returns the command line that brings the guest up on its node. Undefined if the guest needs none. */
-export function repairCommand({ vmid, type, state, locked }: HarmOnNode): string | undefined {
+function repairCommand({ vmid, type, state, locked }: HarmOnNode): string | undefined {
   const tool = type === 'qemu' ? 'qm' : 'pct';
   const subcommands = present([locked && 'unlock', ...HARM_KINDS[state].subcommands]);
   const commands = [

@@ -17,7 +17,7 @@ export interface LookContext extends Pick<MigrationContext, 'proxmox' | 'signal'
   inventory(): Promise<Inventory>;
 }
 
-export type Finding =
+export type GuestFinding =
   /** `hasHeartbeat` says that the VM's balloon driver reports. */
   | { readonly kind: 'Well'; readonly hasHeartbeat: boolean }
   /** The guest is deleted, or a user has taken it down. */
@@ -36,7 +36,7 @@ export type Finding =
     };
 
 export interface Look {
-  readonly finding: Finding;
+  readonly finding: GuestFinding;
   readonly heartbeatTime: number | undefined;
   readonly proxmoxTime: number;
 }
@@ -83,7 +83,7 @@ async function locate(
   { proxmox, signal, inventory }: LookContext,
   guest: WatchedGuest | HarmedGuest,
   isAbsent: boolean,
-): Promise<Finding> {
+): Promise<GuestFinding> {
   const { guests, unreadable } = (await inventory()).cluster;
   const node = [...guests, ...unreadable].find(({ vmid }) => vmid === guest.vmid)?.node;
   if (node === undefined) return { kind: isAbsent ? 'Released' : 'Unreadable' };
@@ -119,8 +119,8 @@ async function judge(
   guest: WatchedGuest | HarmedGuest,
   reading: PresentGuest,
   last: Sighting | undefined,
-): Promise<Finding> {
-  const suspect = (harm: GuestHarm, confirmMs: number): Finding => ({
+): Promise<GuestFinding> {
+  const suspect = (harm: GuestHarm, confirmMs: number): GuestFinding => ({
     kind: 'Suspect',
     harm,
     confirmMs,
@@ -173,8 +173,8 @@ function hasAdvanced(reading: PresentGuest, { heartbeatTime }: Sighting): boolea
 async function withOtherTasks(
   { inventory }: LookContext,
   { vmid }: WatchedGuest | HarmedGuest,
-  finding: Finding,
-): Promise<Finding> {
+  finding: GuestFinding,
+): Promise<GuestFinding> {
   if (finding.kind !== 'Suspect' || finding.harm.state === 'Restarted') return finding;
   const { activeTask, mayAwaitBackup } =
     (await inventory()).cluster.guests.find((each) => each.vmid === vmid) ?? {};
