@@ -15,10 +15,10 @@ import { maintenancePicture } from '../terminal/maintenance-picture.ts';
 import { styleFor } from '../terminal/style.ts';
 import { printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
 
-/** Shows a maintenance's progress: as one live picture on a terminal, and as one line per change elsewhere. */
 const WIDTH = 79;
 const MAX_NAMED_GUESTS = 24;
 
+/** Shows a maintenance's progress: as one live picture on a terminal, and as one line per change elsewhere. */
 export function createProgressDisplay(io: CommandIo) {
   const style = styleFor(io);
   const isLive = canRedraw(io);

@@ -220,7 +220,7 @@ function finish(
     case 'Complete':
       say(
         reboots
-          ? 'Complete: every node has rebooted.'
+          ? 'Complete: every selected node has rebooted.'
           : `Complete: ${spec.nodes.join(', ')} is drained, and is kept empty.`,
       );
       if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);

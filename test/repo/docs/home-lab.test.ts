@@ -84,7 +84,7 @@ describe('docs/guides/home-lab.md', function () {
 
     expect(await type('cslb drain pve3 --dry-run', [], 3)).to.include(drainPreview);
     expect(await type('cslb reboot --dry-run')).to.include(rebootPreview);
-    expect(await type('cslb reboot')).to.include('every node has rebooted');
+    expect(await type('cslb reboot')).to.include('every selected node has rebooted');
     expect(simulator.cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
   });
 });
