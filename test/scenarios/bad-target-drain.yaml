@@ -9,7 +9,7 @@ policies: {lab: {interval: 30s, strategy: Optimize, migration: {containers: Rest
 steps:
   - wait: {within: 1m, resting: [101]}
   - run: 5m
-  - wait: {within: 1m, conditions: {Balanced: False StrategyExhausted, Drained: False GuestsLeft}}
+  - wait: {within: 1m, conditions: {Stalled: True GuestHarmed, Drained: Unknown GuestHarmed}}
 expect:
   tasks: [101 pve1 pve2 migration problems]
   history: [101 Failed]

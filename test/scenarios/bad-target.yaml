@@ -11,7 +11,10 @@ proxmox:
 policies: {lab: {interval: 30s, migration: {containers: Restart}}}
 steps:
   - wait: {within: 1m, resting: [101]}
-  - wait: {within: 10m, conditions: {Balanced: True Balanced}, message: "pve2 receives no guests until one starts there, because guest 101 is down"}
+  - wait: {within: 10m, conditions: {Stalled: True GuestHarmed}, message: "It did not start .*`pct start 101` on pve2"}
+  - run: 5m
+  - acceptHarm: lab
+  - wait: {within: 15m, conditions: {Balanced: True Balanced}, message: "pve2 receives no guests"}
   - run: 2m
 expect:
   tasks: [101 pve1 pve2 migration problems, 104 pve1 pve3 OK, 105 pve1 pve4 OK]

@@ -1,9 +1,9 @@
 import type { ScenarioFile } from './document.ts';
 
-/** Returns the condition reasons that a scenario waits for, and therefore covers. */
+/** Returns the reasons of conditions and nodes that a scenario waits for, and therefore covers. */
 export function reasonsOf({ steps }: ScenarioFile): readonly string[] {
   return steps.flatMap(({ wait }) =>
-    Object.values(wait?.conditions ?? {}).flatMap((state) => state.split(' ').slice(1)),
+    Object.values({ ...wait?.conditions, ...wait?.nodes }).flatMap((state) => state.split(' ').slice(1)),
   );
 }
 

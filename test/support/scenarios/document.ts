@@ -114,6 +114,10 @@ export interface StepKinds {
   readonly deleteMaintenance: string;
   /** Requests a retry of this NodeMaintenance's failed nodes. */
   readonly retry: string;
+  /** Passes the gate at which a node of this NodeMaintenance waits. */
+  readonly passGate: string;
+  /** Accepts the harmed guests of this PveCluster. */
+  readonly acceptHarm: string;
   readonly annotate: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** Approves the plan that the policy shows. */
   readonly approve: string;
@@ -148,7 +152,7 @@ export interface Wait {
   readonly roles?: Readonly<Record<string, string>>;
   /** States of migrations by VMID. */
   readonly migrations?: Readonly<Record<string, string>>;
-  /** States of nodes in a NodeMaintenance, by name. */
+  /** States of nodes in a NodeMaintenance, by name. A reason may follow, as in `Failed GateFailed`. */
   readonly nodes?: Readonly<Record<string, string>>;
   /** The VMIDs in cooldown. */
   readonly resting?: readonly number[];

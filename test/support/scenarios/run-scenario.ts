@@ -2,7 +2,8 @@ import { config, expect } from 'chai';
 import { applyEvent } from '../../../simulator/events.ts';
 import { EVENT, type EventDocument } from '../../../simulator/scenario/event-document.ts';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
-import { APPROVE, RETRY_NODES } from '../../../src/api/resource.ts';
+import { ACCEPT_HARM, APPROVE, PASS_GATE, RETRY_NODES } from '../../../src/api/resource.ts';
+import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { parseDuration } from '../../../src/lib/duration.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
@@ -88,6 +89,16 @@ const ACTIONS: {
   retry: (name, world) => {
     const annotations = { [RETRY_NODES]: String(world.clock.now()) };
     return world.patch(NODE_MAINTENANCES, name, { metadata: { annotations } });
+  },
+  passGate: async (name, world) => {
+    const { client, namespace } = world;
+    const stored = await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, NEVER_ABORTED);
+    const annotations = { [PASS_GATE]: stored?.status?.gate?.id };
+    await world.patch(NODE_MAINTENANCES, name, { metadata: { annotations } });
+  },
+  acceptHarm: (name, world) => {
+    const annotations = { [ACCEPT_HARM]: new Date(world.clock.now()).toISOString() };
+    return world.patch(PVE_CLUSTERS, name, { metadata: { annotations } });
   },
   annotate: (annotations, world) =>
     each(annotations, (name, values) =>
@@ -191,9 +202,10 @@ function differences({ object }: StoredState, wait: Wait): readonly string[] {
     differs(vmid, status.migrations?.find((entry) => String(entry.vmid) === vmid)?.state, state),
   );
   const maintained = (object as StoredMaintenance).status?.nodes ?? [];
-  const nodes = Object.entries(wait.nodes ?? {}).flatMap(([name, state]) =>
-    differs(name, maintained.find((node) => node.name === name)?.state, state),
-  );
+  const nodes = Object.entries(wait.nodes ?? {}).flatMap(([name, expected]) => {
+    const node = maintained.find((each) => each.name === name);
+    return differs(name, expected.includes(' ') ? `${node?.state} ${node?.reason}` : node?.state, expected);
+  });
   const resting = (status.cooldowns ?? []).map(({ vmid }) => vmid).toSorted();
   return [
     ...conditions,

@@ -73,6 +73,8 @@ const STEPS: Readonly<Record<keyof StepKinds, object>> = {
   maintenance: byName(OBJECT),
   deleteMaintenance: NAME,
   retry: NAME,
+  passGate: NAME,
+  acceptHarm: NAME,
   annotate: byName(byName({ type: 'string' })),
   approve: NAME,
   createPolicy: byName(OBJECT),
