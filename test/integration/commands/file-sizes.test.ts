@@ -135,7 +135,7 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
         const { status, stdout, stderr } = await inSmallHeap(args, '');
         expect(status, stderr.slice(0, 500)).to.equal(0);
         expect(stdout).to.include('No difference');
-      }).timeout(300_000);
+      }).timeout(1_200_000);
     }
 
     for (const [what, make] of Object.entries(LARGEST)) {

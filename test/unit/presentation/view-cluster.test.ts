@@ -110,7 +110,7 @@ describe('what the web UI reports about a cluster', () => {
     const found = view({ conditions: BALANCED }, {}, { maintenances: [maintenance] });
     expect(found).to.include({
       indicator: 'Working',
-      headline: 'pve2 of lab is in maintenance.',
+      headline: 'pve2 of lab is in maintenance (node 2 of 3).',
       why: 'pve2 reboots.',
     });
     const steps = found.maintenances[0]?.nodes.map(({ name, state, done }) => `${name} ${state}: ${done}`);
