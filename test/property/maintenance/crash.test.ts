@@ -27,11 +27,12 @@ async function callsUndisturbed(): Promise<number> {
 }
 
 describe('an operator that is killed while it reboots nodes', () => {
-  for (const when of ['After', 'Late'] as const) {
-    it(`reboots each node and restarts its guests exactly once, whichever call it was killed at (${when.toLowerCase()})`, async () => {
+  // Each test tries every fifth call, so that none takes long. Reconcile timeouts are rare, and get only one test.
+  const SLICES = [...[1, 2, 3, 4, 5].map((first) => ['After', first] as const), ['Late', 1] as const];
+  for (const [when, first] of SLICES) {
+    it(`reboots each node and restarts its guests exactly once, whichever call it was killed at (${when.toLowerCase()}, every fifth from call ${first})`, async () => {
       const calls = await callsUndisturbed();
-      // Reconcile timeouts are rare, so only every fifth call is tried.
-      for (let at = 1; at <= calls; at += when === 'Late' ? 5 : 1) {
+      for (let at = first; at <= calls; at += 5) {
         const world = begin();
         world.crashAt({ at, when });
         expect(await world.run(6 * HOUR, () => isComplete(world)), `complete after ${at}`).to.equal(true);
