@@ -93,7 +93,7 @@ describe('cslb through pvesh', function () {
       expect(plan).to.deep.equal(planned);
       expect({ code, stderr }).to.deep.equal({ code: 0, stderr: '' });
       expect(stdout).to.match(
-        /qemu\/101 'db-1' pve1 → pve3: Migrated\. Downtime: \d+ms\.\n1 of 1 migration succeeded\.\n$/,
+        /qemu\/101 'db-1' pve1 → pve3: Migrated\. Downtime: \d+ms\.\nWaiting until guests have run for 90 s: 101 on pve3\.\n1 of 1 migration succeeded\.\n$/,
       );
       // The migration runs on pve1, so it survives the loss of pve2 or of the connection.
       expect(on.node.units()).to.deep.equal(['pve1']);

@@ -134,7 +134,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     await world.pass(5 * MINUTE_MS);
     expect(condition('Stalled')?.message)
       .to.include('private network vmbr1')
-      .and.include('ignoreTies: [LocalNetwork] lets them part))');
+      .and.include('ignoreTies: [LocalNetwork] lets them part)');
     expect(guestsOn('pve1')).to.deep.equal([100, 101]);
     world.maintain({
       clusterRef: { name: 'soak' },

@@ -216,6 +216,10 @@ export const declaredShapes: Readonly<Record<string, object>> = {
     type: 'array',
     items: record({ iface: TEXT, ...INTERFACE }, ['iface', 'type']),
   }),
+  'GET /nodes/{node}/sdn/zones': data({
+    type: 'array',
+    items: record({ zone: TEXT, status: TEXT }, ['zone', 'status']),
+  }),
   'GET /nodes/{node}/sdn/zones/{zone}/content': data({
     type: 'array',
     items: record({ vnet: TEXT, status: TEXT, statusmsg: TEXT }, ['vnet']),
