@@ -27,11 +27,16 @@ export function optimizePredictor(document: ScenarioDocument): Predictor {
     if (!isWide || now.spread - tolerance < share(spec.stabilization.minimumGain) + SLACK) {
       return { balanced, due: undefined };
     }
+    // Optimize breaks no preferred rule for CPU load (docs/guides/placement.md).
+    const mayBreakPreferences = now.cpuSpread <= tolerance;
     const even = walk(
       moment,
       { ...task, left: nodesLeft(tasks, time) },
       spec.maxMigrations,
-      (worth) => worth.spread < tolerance - SLACK && worth.unmet <= now.unmet,
+      (worth) =>
+        worth.spread < tolerance - SLACK &&
+        worth.unmet <= now.unmet &&
+        (mayBreakPreferences || worth.unfulfilled <= now.unfulfilled),
     );
     return { balanced, due: even && `${even} would bring the cluster within tolerance` };
   };
@@ -66,6 +71,7 @@ interface Worth {
   readonly unfulfilled: number;
   /** The largest spread among the resources being balanced. */
   readonly spread: number;
+  readonly cpuSpread: number;
   /** The overall imbalance. */
   readonly variance: number;
 }
@@ -93,9 +99,14 @@ function worthOf({ guests, nodes }: Moment, { document, spec, rules }: Task): Wo
   return {
     unmet: undrained.length + breaches('Required'),
     unfulfilled: breaches('Preferred'),
-    spread: Math.max(...resources.map((shares) => Math.max(...shares) - Math.min(...shares))),
+    spread: Math.max(...resources.map(spreadOf)),
+    cpuSpread: cpu > 0 ? spreadOf(counted.map((node) => node.cpu)) : 0,
     variance: resources.reduce((sum, shares) => sum + varianceOf(shares), 0),
   };
+}
+
+function spreadOf(shares: readonly number[]): number {
+  return Math.max(...shares) - Math.min(...shares);
 }
 
 function varianceOf(shares: readonly number[]): number {
