@@ -35,6 +35,8 @@ const HAZARDS: Readonly<Record<string, (world: PolicyWorld) => unknown>> = {
 
 /** Without its own object the operator can store no condition, so a fault of this read always ends. */
 const OWN_OBJECT = 'get NodeMaintenance';
+/** A reconcile goes no further until it has stored a moved guest in the PveCluster, so this fault always ends too. */
+const WATCH_LIST = 'get PveCluster';
 
 interface Trial {
   readonly read: string;
@@ -160,9 +162,9 @@ function pickCall(pick: Choose, states: readonly string[]): number {
 
 describe('a maintenance of which one read fails, goes stale or comes back partial', () => {
   it('requests no reboot that the true state forbids', () =>
-    tryEachFault((pick, states) => ({
+    tryEachFault((pick, states, read) => ({
       from: pick([0, Math.max(0, states.indexOf('Drained'))]),
-      count: Number.POSITIVE_INFINITY,
+      count: read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
       hazard: pick(Object.keys(HAZARDS)),
     })));
 
@@ -172,6 +174,6 @@ describe('a maintenance of which one read fails, goes stale or comes back partia
   it('leaves nothing cordoned, locked or stopped without Stalled if the fault stays', () =>
     tryEachFault((pick, states, read) => ({
       from: pickCall(pick, states),
-      count: read === OWN_OBJECT ? 6 : Number.POSITIVE_INFINITY,
+      count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
     })));
 });
