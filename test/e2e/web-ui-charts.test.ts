@@ -55,7 +55,7 @@ describe("the web UI's charts, in a real browser,", () => {
       message: text,
     };
     const preview = {
-      turns: [{ node: 'pve1', outcomes: [], isEmpty: true, notes: [text] }],
+      turns: [{ node: 'pve1', outcomes: [], causes: [text], targets: [], isEmpty: true, notes: [text] }],
       remedies: [{ advice: text, blockers: [text], needsPerson: true }],
     };
     const maintenance = {
