@@ -24,7 +24,7 @@ RUN mkdir -p /image/usr/local/bin \
  && mv dist /image/app \
  && mv LICENSE /image/app/ \
  && sed -i '1s|^.*$|#!/usr/local/bin/node --max-semi-space-size=1|' /image/app/cslb.mjs \
- && for name in cslb kubectl-cslb pve-cslb; do ln -s /app/cslb.mjs /image/usr/local/bin/$name; done \
+ && for name in cslb kubectl-cslb kubectl_complete-cslb pve-cslb; do ln -s /app/cslb.mjs /image/usr/local/bin/$name; done \
  && chmod -R go-w /image
 
 FROM ${BASE_IMAGE}

@@ -6,7 +6,7 @@ import { Writable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { pveCslbArguments } from './commands/balance/pve-cslb-arguments.ts';
 import type { ExitCode, ProcessIo } from './commands/command.ts';
-import { runCommandLine } from './commands/command-line.ts';
+import { COMPLETE_COMMAND, runCommandLine } from './commands/command-line.ts';
 import { COMMANDS } from './commands/commands.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from './commands/kubectl/kubectl-commands.ts';
 import { systemClock } from './lib/clock.ts';
@@ -78,7 +78,7 @@ for (const stream of OUTPUTS) {
 }
 
 const [, program = '', ...args] = process.argv;
-let exitCode = await run(basename(program));
+let exitCode = await run(basename(program, '.mjs'));
 await flush(OUTPUTS);
 // Wait one tick, so that the error handler above runs if the last write failed.
 await setImmediate();
@@ -90,9 +90,11 @@ if (outputError) {
 if (stop) process.exit(exitCode);
 process.exitCode = exitCode;
 
-/** Runs the program that matches the name of the executable. */
+/** Runs the program that matches the name of the executable, or of its launcher in `bin/`. */
 function run(name: string): Promise<ExitCode> {
   if (name === 'kubectl-cslb') return runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
+  if (name === 'kubectl_complete-cslb')
+    return runCommandLine([COMPLETE_COMMAND, ...args], io, KUBECTL_COMMANDS, KUBECTL_CSLB);
   // As `pve-cslb`, the program accepts the options of the tool that it replaces.
   const given = name === 'pve-cslb' ? pveCslbArguments(args, process.env, existsSync) : args;
   return runCommandLine(given, io, COMMANDS);

@@ -24,6 +24,7 @@ const CONFIG_FILE = 'etc/cslb/cslb.yaml';
 const LINKS = {
   'usr/bin/pve-cslb': 'cslb',
   'usr/bin/kubectl-cslb': 'cslb',
+  'usr/bin/kubectl_complete-cslb': 'cslb',
   'usr/share/bash-completion/completions/pve-cslb': 'cslb',
   'usr/share/man/man1/pve-cslb.1.gz': 'cslb-balance.1.gz',
   'usr/share/fish/vendor_completions.d/pve-cslb.fish': 'cslb.fish',

@@ -1,11 +1,16 @@
 import type { Command, CommandEntry } from '../../src/commands/command.ts';
 import { CSLB, type Program } from '../../src/commands/command-line.ts';
 import { COMMANDS } from '../../src/commands/commands.ts';
+import { exampleLines, type Help } from '../../src/commands/help.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { usageOf } from '../../src/commands/option-table.ts';
+import { wrapText } from '../../src/commands/terminal/table.ts';
 
 /** The lines of roff under each heading of a page. */
 type Sections = Readonly<Record<string, readonly string[]>>;
+
+/** The room for lines that roff does not wrap, inside the margins of a page of 80 columns. */
+const VERBATIM_WIDTH = 71;
 
 const PROGRAMS = [
   [CSLB, COMMANDS],
@@ -37,17 +42,22 @@ function programSections({ name: program }: Program, commands: readonly CommandE
   };
 }
 
-/** The option table replaces the paragraphs of the help that list options. */
-function commandSections(program: Program, { help, options }: Command): Sections {
-  const [usage = '', ...paragraphs] = help.trim().split(/\n\n+/);
+function commandSections(program: Program, { help: { usage, body, examples } }: Command): Sections {
+  const firstGroup = body.findIndex((part) => typeof part !== 'string');
+  const description = firstGroup < 0 ? body : body.slice(0, firstGroup);
   return {
-    SYNOPSIS: verbatim(usage.replace(/^(Usage:| ) */gm, '')),
-    DESCRIPTION: paragraphs
-      .filter((text) => options === undefined || !/^ {2}-/m.test(text))
-      .flatMap((text) => ['.PP', ...(text.includes('\n ') ? verbatim(text) : [roff(text)])]),
-    OPTIONS: Object.entries(options ?? {}).flatMap(([name, each]) => item(usageOf(name, each), each.help)),
+    SYNOPSIS: verbatim(usage.flatMap((line) => wrapText(line, VERBATIM_WIDTH)).join('\n')),
+    DESCRIPTION: description.flatMap(bodyLines),
+    OPTIONS: body.slice(description.length).flatMap(bodyLines),
+    EXAMPLES: verbatim(examples.flatMap((each) => exampleLines(each, VERBATIM_WIDTH)).join('\n')),
     'SEE ALSO': [reference(program.name)],
   };
+}
+
+function bodyLines(part: Help['body'][number]): readonly string[] {
+  if (typeof part === 'string') return ['.PP', roff(part)];
+  const items = Object.entries(part.options).flatMap(([name, each]) => item(usageOf(name, each), each.help));
+  return part.title === 'Options' ? items : ['.PP', roff(`${part.title}:`), ...items];
 }
 
 function render(name: string, version: string, sections: Sections): string {

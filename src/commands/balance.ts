@@ -34,7 +34,7 @@ import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
 import { readText } from './files/manifest-file.ts';
 import { parsePolicy } from './files/policy-file.ts';
-import { describeOptions, mergeOptions, outputFormat } from './option-table.ts';
+import { mergeOptions, outputFormat } from './option-table.ts';
 import { writeReport } from './plan/plan-report.ts';
 import { canRedraw } from './terminal/live-screen.ts';
 import { tableViewOf } from './terminal/plan-lines.ts';
@@ -47,33 +47,28 @@ const UNASKED_WARNING =
   'cslb: warning: mode Approve needs a terminal to ask, so this run migrates without approval: use mode DryRun or Automatic.\n';
 
 export const balance: Command = {
-  help: `Usage: cslb balance [OPTIONS]
-       pve-cslb [OPTIONS]
-
-Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no Kubernetes. Without
---policy it decides as pve-cslb does. A run that was killed leaves nothing behind: the next one follows its migrations to
-their end before it plans. Only one run at a time works on a cluster.
-
-The run:
-${describeOptions(RUN_OPTIONS)}
-
-What is balanced, and how:
-${describeOptions(BALANCE_OPTIONS)}
-
-The cluster; default: root@pam on localhost:
-${describeOptions(CONNECTION_OPTIONS)}
-
-Balancing and cluster options can also be set in the file (max_migrations for --max-migrations) and in the environment
-(CSLB_MAX_MIGRATIONS). The command line overrides the environment, which overrides the file. If any source asks for a
-dry run, nothing is migrated.
-
-Exit code: 0 done, 2 invalid input, 1 a failed migration, a harmed guest, a concurrent run or any other error.
-
-Examples:
-  cslb balance --dry-run --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
-  cslb balance --dry-run --proxmox-backend local
-  pve-cslb -c /etc/cslb.yaml
-`,
+  help: {
+    usage: ['cslb balance [OPTIONS]', 'pve-cslb [OPTIONS]'],
+    body: [
+      'Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no ' +
+        'Kubernetes. Without --policy it decides as pve-cslb does. A run that was killed leaves nothing ' +
+        'behind: the next one follows its migrations to their end before it plans. Only one run at a time ' +
+        'works on a cluster.',
+      { title: 'The run', options: RUN_OPTIONS },
+      { title: 'What is balanced, and how', options: BALANCE_OPTIONS },
+      { title: 'The cluster; default: root@pam on localhost', options: CONNECTION_OPTIONS },
+      'Balancing and cluster options can also be set in the file (max_migrations for --max-migrations) ' +
+        'and in the environment (CSLB_MAX_MIGRATIONS). The command line overrides the environment, which ' +
+        'overrides the file. If any source asks for a dry run, nothing is migrated.',
+      'Exit code: 0 done, 2 invalid input, 1 a failed migration, a harmed guest, a concurrent run or ' +
+        'any other error.',
+    ],
+    examples: [
+      "cslb balance --dry-run --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem",
+      'cslb balance --dry-run --proxmox-backend local',
+      'pve-cslb -c /etc/cslb.yaml',
+    ],
+  },
   options: { ...RUN_OPTIONS, ...BALANCE_OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const options = await readBalanceOptions(args, io);

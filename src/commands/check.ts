@@ -36,21 +36,21 @@ const OPTIONS = {
 } as const;
 
 export const check: Command = {
-  help: `Usage: cslb check [OPTIONS]
-       cslb check --snapshot FILE [OPTIONS]
-
-Checks whether all guests can restart if a node fails, given quorum, Ceph, Proxmox HA and free memory. Nothing is changed.
-
-${describeClusterOptions(OPTIONS)}
-
-Exit code: 0 yes, 3 no, 2 invalid input, 1 unknown or any other error.
-
-Examples:
-  cslb check
-  cslb check --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
-  cslb check --snapshot lab.json --without pve3
-  cslb check --snapshot lab.json --growth 20% --with-node memory=256Gi,cpus=32
-`,
+  help: {
+    usage: ['cslb check [OPTIONS]', 'cslb check --snapshot FILE [OPTIONS]'],
+    body: [
+      'Checks whether all guests can restart if a node fails, given quorum, Ceph, Proxmox HA and free ' +
+        'memory. Nothing is changed.',
+      ...describeClusterOptions(OPTIONS),
+      'Exit code: 0 yes, 3 no, 2 invalid input, 1 unknown or any other error.',
+    ],
+    examples: [
+      'cslb check',
+      "cslb check --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem",
+      'cslb check --snapshot lab.json --without pve3',
+      'cslb check --snapshot lab.json --growth 20% --with-node memory=256Gi,cpus=32',
+    ],
+  },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });

@@ -1,9 +1,11 @@
 import project from '../../package.json' with { type: 'json' };
 import { isOperatorError, messageOf, usageError } from '../lib/errors.ts';
 import type { CommandEntry, ExitCode, ProcessIo } from './command.ts';
+import { completePlugin } from './completion/plugin-completion.ts';
+import { definitionLines, helpSections, helpWidth, usageLines } from './help.ts';
 import type { OptionTable } from './option-table.ts';
 import { screenSizeOf } from './terminal/live-screen.ts';
-import { printable } from './terminal/table.ts';
+import { paragraphs, printable, wrapText } from './terminal/table.ts';
 
 /** The name and purpose of a program with subcommands. */
 export interface Program {
@@ -22,6 +24,9 @@ export const CSLB: Program = {
   pluginCommands: ['why', 'status', 'history'],
 };
 
+/** The hidden subcommand that prints completions. It has Cobra's name, which other tools expect of a plugin. */
+export const COMPLETE_COMMAND = '__complete';
+
 /** Runs the subcommand named by the first argument. Never throws. */
 export async function runCommandLine(
   args: readonly string[],
@@ -33,22 +38,28 @@ export async function runCommandLine(
   let isVerbose = hasFlag(rest, '--verbose', '-v');
   try {
     if (name === undefined) {
-      io.stderr.write(overview(program, commands));
+      io.stderr.write(overview(program, commands, helpWidth(io)));
       return 2;
     }
+    if (name === 'help' && commands.some((each) => each.name === rest[0]))
+      return await runCommandLine([...rest, '--help'], io, commands, program);
     if (name === '--help' || name === '-h' || name === 'help') {
-      io.stdout.write(overview(program, commands));
+      io.stdout.write(overview(program, commands, helpWidth(io)));
       return 0;
     }
     if (name === '--version' || name === 'version') {
       io.stdout.write(`cslb ${project.version}\n`);
       return 0;
     }
+    if (name === COMPLETE_COMMAND) {
+      io.stdout.write(await completePlugin(rest, commands));
+      return 0;
+    }
     if (program.pluginCommands?.includes(name))
       throw usageError(`'${name}' shows what the operator knows: run \`kubectl cslb ${name}\`.`);
     const command = await find(name, commands).load();
     if (hasFlag(rest, '--help', '-h')) {
-      io.stdout.write(command.help);
+      io.stdout.write(paragraphs(helpSections(command.help, helpWidth(io))));
       return 0;
     }
     isVerbose ||= hasCombinedVerboseFlag(rest, command.options);
@@ -83,17 +94,20 @@ function hasCombinedVerboseFlag(args: readonly string[], options: OptionTable = 
   return args.some((arg) => new RegExp(`^-[${switches.join('')}]*v`).test(arg));
 }
 
-function overview({ name: program, purpose, seeAlso }: Program, commands: readonly CommandEntry[]): string {
-  const width = Math.max(...commands.map(({ name }) => name.length));
-  const list = commands.map(({ name, summary }) => `  ${name.padEnd(width)}  ${summary}`).join('\n');
-  return `${program} ${purpose}.
-
-Usage: ${program} COMMAND [OPTIONS]
-
-Commands:
-${list}
-
-\`${program} COMMAND --help\` describes a command, and \`${program} --version\` prints the version.
-With --verbose, a command also prints its requests and the stack trace of an error.
-${seeAlso === undefined ? '' : `\n${seeAlso}\n`}`;
+function overview(
+  { name: program, purpose, seeAlso }: Program,
+  commands: readonly CommandEntry[],
+  width: number,
+): string {
+  const summaries = commands.map(({ name, summary }) => [name, summary] as const);
+  const hints =
+    `\`${program} COMMAND --help\` describes a command, and \`${program} --version\` prints the version. ` +
+    'With --verbose, a command also prints its requests and the stack trace of an error.';
+  return paragraphs([
+    wrapText(`${program} ${purpose}.`, width),
+    usageLines([`${program} COMMAND [OPTIONS]`], width),
+    ['Commands:', ...definitionLines(summaries, width)],
+    wrapText(hints, width),
+    seeAlso === undefined ? [] : wrapText(seeAlso, width),
+  ]);
 }

@@ -2,6 +2,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { Environment } from '../lib/environment.ts';
 import type { FileLimit } from '../lib/limited-file.ts';
 import type { ShellResult } from '../lib/run-shell.ts';
+import type { Help } from './help.ts';
 import type { Option, OptionTable } from './option-table.ts';
 
 /**
@@ -59,8 +60,8 @@ export interface TextSink {
 export type Operand = Pick<Option, 'value' | 'choices'>;
 
 export interface Command {
-  /** Printed by `cslb NAME --help`: usage, what the command does, options, an example. */
-  readonly help: string;
+  /** Printed by `cslb NAME --help`. */
+  readonly help: Help;
   /** All options, for the documentation and for completion. */
   readonly options?: OptionTable;
   /** The positional argument, for shell completion. */

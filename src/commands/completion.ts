@@ -17,16 +17,18 @@ export function completionOf(program: CompletedProgram): Command {
   const { name, aliases = {} } = program;
   const programs = [name, ...Object.keys(aliases)].join(' and ');
   return {
-    help: `Usage: ${name} completion bash|zsh|fish
-
-Prints a shell completion script for ${programs}: commands, options, their values, and files.
-Regenerate it after each update.
-
-Examples:
-  ${name} completion bash > /etc/bash_completion.d/${name}
-  ${name} completion zsh > /usr/local/share/zsh/site-functions/_${name}
-  ${name} completion fish > ~/.config/fish/conf.d/${name}.fish
-`,
+    help: {
+      usage: [`${name} completion bash|zsh|fish`],
+      body: [
+        `Prints a shell completion script for ${programs}: commands, options, their values, and files. ` +
+          'Regenerate it after each update.',
+      ],
+      examples: [
+        `${name} completion bash > /etc/bash_completion.d/${name}`,
+        `${name} completion zsh > /usr/local/share/zsh/site-functions/_${name}`,
+        `${name} completion fish > ~/.config/fish/conf.d/${name}.fish`,
+      ],
+    },
     operand: { value: 'SHELL', choices: [...SHELLS.keys()] },
     async run(args, io) {
       const { positionals } = parseOptions(args, {}, { allowPositionals: true });

@@ -6,7 +6,7 @@ import { printDryRun } from './init/dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from './init/init-options.ts';
 import { defaultFile } from './init/private-file.ts';
 import { runInit } from './init/run-init.ts';
-import { describeOptions, parseOptions } from './option-table.ts';
+import { parseOptions } from './option-table.ts';
 
 const OPTIONS = {
   ...INIT_OPTIONS,
@@ -16,23 +16,22 @@ const OPTIONS = {
 const ALL_OPTIONS = { ...OPTIONS, ...LOGIN_OPTIONS };
 
 export const init: Command = {
-  help: `Usage: cslb init HOST [OPTIONS]
-
-Sets up \`cslb balance\` for a Proxmox VE cluster, and prints the first plan. It creates a least-privilege role, user and
-token, and a private configuration file. It asks before it changes anything, and is safe to run again. For the
-operator, use \`kubectl cslb init\`.
-
-Options:
-${describeOptions(OPTIONS)}
-
-${LOGIN_HELP}
-${describeOptions(LOGIN_OPTIONS)}
-
-Examples:
-  cslb init pve1.example
-  cslb init --proxmox-backend local --yes
-  cslb init pve1.example --dry-run
-`,
+  help: {
+    usage: ['cslb init HOST [OPTIONS]'],
+    body: [
+      'Sets up `cslb balance` for a Proxmox VE cluster, and prints the first plan. It creates a ' +
+        'least-privilege role, user and token, and a private configuration file. It asks before it ' +
+        'changes anything, and is safe to run again. For the operator, use `kubectl cslb init`.',
+      { title: 'Options', options: OPTIONS },
+      LOGIN_HELP,
+      { title: 'The login', options: LOGIN_OPTIONS },
+    ],
+    examples: [
+      'cslb init pve1.example',
+      'cslb init --proxmox-backend local --yes',
+      'cslb init pve1.example --dry-run',
+    ],
+  },
   options: ALL_OPTIONS,
   async run(args, io) {
     const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });

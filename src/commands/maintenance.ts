@@ -13,8 +13,9 @@ import { backendOf, CONNECTION_OPTIONS, namesCluster } from './connection/connec
 import type { LiveCluster } from './connection/live-cluster.ts';
 import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
 import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
+import type { Help } from './help.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
-import { describeOptions, type OptionTable, type OptionValues, parseOptions } from './option-table.ts';
+import { type OptionTable, type OptionValues, parseOptions } from './option-table.ts';
 import { endLocally, type LocalWish, maintainLocally } from './standalone/file-home.ts';
 import type { LocalRun } from './standalone/local-engine.ts';
 import { findOwnNode } from './standalone/own-node.ts';
@@ -50,34 +51,30 @@ const REBOOT_OPTIONS = { ...SHARED_REBOOT_OPTIONS, ...OWN_OPTIONS } as const;
 
 type Values = OptionValues<typeof REBOOT_OPTIONS & typeof CONNECTION_OPTIONS>;
 
-const ABOUT = `It needs no Kubernetes. It shows what happens to each guest, proposes the
-settings that this needs, and asks once. If it is stopped or killed, the same
-command continues. It cannot evict pods from guests that it shuts down.
+const ABOUT = [
+  'It needs no Kubernetes. It shows what happens to each guest, proposes the settings that this ' +
+    'needs, and asks once. If it is stopped or killed, the same command continues. It cannot evict ' +
+    'pods from guests that it shuts down.',
+  'Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.',
+];
 
-Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.`;
-
-function describeAll(options: OptionTable): string {
-  return `Options:
-${describeOptions(options)}
-
-The cluster; default: the one that \`cslb init\` has set up:
-${describeOptions(CONNECTION_OPTIONS)}`;
+function describeAll(options: OptionTable): Help['body'] {
+  return [
+    { title: 'Options', options },
+    { title: 'The cluster; default: the one that `cslb init` has set up', options: CONNECTION_OPTIONS },
+  ];
 }
 
 export const drain: Command = {
-  help: `Usage: cslb drain NODE [OPTIONS]
-       cslb drain --end
-
-Moves all guests off a node, and keeps balancing away until you end the drain.
-${ABOUT}
-
-${describeAll(DRAIN_OPTIONS)}
-
-Examples:
-  cslb drain pve3
-  cslb drain pve3 --yes --restart-containers
-  cslb drain --end
-`,
+  help: {
+    usage: ['cslb drain NODE [OPTIONS]', 'cslb drain --end'],
+    body: [
+      'Moves all guests off a node, and keeps balancing away until you end the drain.',
+      ...ABOUT,
+      ...describeAll(DRAIN_OPTIONS),
+    ],
+    examples: ['cslb drain pve3', 'cslb drain pve3 --yes --restart-containers', 'cslb drain --end'],
+  },
   options: { ...DRAIN_OPTIONS, ...CONNECTION_OPTIONS },
   run: (args, io) =>
     maintain(
@@ -88,19 +85,19 @@ Examples:
 };
 
 export const reboot: Command = {
-  help: `Usage: cslb reboot [NODE...] [OPTIONS]
-       cslb reboot --end
-
-Drains and reboots the named nodes, or else all nodes, one at a time.
-${ABOUT}
-
-${describeAll(REBOOT_OPTIONS)}
-
-Examples:
-  cslb reboot --dry-run
-  cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests
-  cslb reboot --end
-`,
+  help: {
+    usage: ['cslb reboot [NODE...] [OPTIONS]', 'cslb reboot --end'],
+    body: [
+      'Drains and reboots the named nodes, or else all nodes, one at a time.',
+      ...ABOUT,
+      ...describeAll(REBOOT_OPTIONS),
+    ],
+    examples: [
+      'cslb reboot --dry-run',
+      'cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests',
+      'cslb reboot --end',
+    ],
+  },
   options: { ...REBOOT_OPTIONS, ...CONNECTION_OPTIONS },
   run: (args, io) =>
     maintain(

@@ -27,27 +27,26 @@ import { FLAGS, type OperatorFlags, readFlags } from './operator/flags.ts';
 import { healthRoutes, monitorEventLoop } from './operator/health.ts';
 import { type HttpRoutes, type HttpServer, type ListenAddress, serve } from './operator/http-server.ts';
 import { tuneV8 } from './operator/v8-flags.ts';
-import { describeOptions } from './option-table.ts';
 
 /** How long work in progress may continue after SIGTERM or SIGINT. Kubernetes sends SIGKILL after 30 s. */
 const GRACE_MS = 20_000;
 const API_TIMEOUT_MS = 15_000;
 
 export const operator: Command = {
-  help: `Usage: cslb operator [OPTIONS]
-
-Runs the controllers until SIGINT or SIGTERM; a second signal exits immediately. Migrations in flight continue in
-Proxmox VE, and the next start resumes tracking them. Replicas elect a leader through a Lease. Logs are JSON lines on stdout.
-
-Options:
-${describeOptions(FLAGS)}
-
-Each can be set in the environment, --log-level as LOG_LEVEL, but --context as KUBE_CONTEXT.
-
-Examples:
-  cslb operator --leader-election-namespace pve-cslb-system
-  cslb operator --leader-elect=false --watch-namespaces proxmox --log-level debug
-`,
+  help: {
+    usage: ['cslb operator [OPTIONS]'],
+    body: [
+      'Runs the controllers until SIGINT or SIGTERM; a second signal exits immediately. Migrations in ' +
+        'flight continue in Proxmox VE, and the next start resumes tracking them. Replicas elect a leader ' +
+        'through a Lease. Logs are JSON lines on stdout.',
+      { title: 'Options', options: FLAGS },
+      'Each can be set in the environment, --log-level as LOG_LEVEL, but --context as KUBE_CONTEXT.',
+    ],
+    examples: [
+      'cslb operator --leader-election-namespace pve-cslb-system',
+      'cslb operator --leader-elect=false --watch-namespaces proxmox --log-level debug',
+    ],
+  },
   options: FLAGS,
   async run(args, io) {
     const flags = readFlags(args, io.env);

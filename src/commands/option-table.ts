@@ -2,7 +2,6 @@ import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { Environment } from '../lib/environment.ts';
 import { messageOf, usageError } from '../lib/errors.ts';
 import { unquoted } from '../lib/text/unquoted.ts';
-import { wrapWithPrefix } from './terminal/table.ts';
 
 /**
  * A command-line option. Parsing, help, documentation and environment variables all derive from one table of
@@ -11,7 +10,7 @@ import { wrapWithPrefix } from './terminal/table.ts';
 export interface Option {
   /** The value's placeholder in the help, such as `FILE`. A boolean flag has none. */
   readonly value?: string;
-  /** The allowed values, for shell completion. If `value` is `FILE`, shells complete file names instead. */
+  /** The allowed values, for shell completion. For `FILE` and `DIR`, shells complete paths instead. */
   readonly choices?: readonly string[];
   readonly short?: string;
   /** Whether the option can be repeated or given a list separated by commas or spaces. */
@@ -218,17 +217,6 @@ export function mergeOptions<T extends OptionTable>(
     for (const name of given) merged.set(name, source[name]);
   }
   return Object.fromEntries(merged) as OptionValues<T>;
-}
-
-const HELP_WIDTH = 118;
-
-/** Formats the options for a command's help. */
-export function describeOptions(table: OptionTable): string {
-  const options = Object.entries(table).map(([name, option]) => [`  ${usageOf(name, option)}`, option.help]);
-  const column = Math.max(...options.map(([usage = '']) => usage.length)) + 2;
-  return options
-    .flatMap(([usage = '', help = '']) => wrapWithPrefix(usage.padEnd(column), help, HELP_WIDTH))
-    .join('\n');
 }
 
 /** Returns an option's usage, such as `-o, --output FORM`. */

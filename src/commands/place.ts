@@ -53,24 +53,26 @@ const OPTIONS = {
 } as const;
 
 export const place: Command = {
-  help: `Usage: cslb place --memory SIZE --cpus NUMBER [OPTIONS]
-       cslb place --like VMID [OPTIONS]
-       cslb place --clone VMID [OPTIONS]
-
-Finds the best node for a new guest, or for each of several, and explains why not the others; nothing is created. The
-strategy Optimize would leave the guest there.
-
-${describeClusterOptions(OPTIONS)}
-
-Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the guest or has capacity
-only after migrations, or when the guest uses up the capacity for placement.failures, 1 when no node can take it,
-or anything else.
-
-Examples:
-  cslb place --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem --memory 16Gi --cpus 4
-  cslb place --snapshot lab.json --like 104 --output json
-  cslb place --snapshot lab.json --like 104 --count 5
-`,
+  help: {
+    usage: [
+      'cslb place --memory SIZE --cpus NUMBER [OPTIONS]',
+      'cslb place --like VMID [OPTIONS]',
+      'cslb place --clone VMID [OPTIONS]',
+    ],
+    body: [
+      'Finds the best node for a new guest, or for each of several, and explains why not the others; ' +
+        'nothing is created. The strategy Optimize would leave the guest there.',
+      ...describeClusterOptions(OPTIONS),
+      'Exit code: 0 done, 2 invalid input, 3 when the best node would be above relieveAbove with the ' +
+        'guest or has capacity only after migrations, or when the guest uses up the capacity for ' +
+        'placement.failures, 1 when no node can take it, or anything else.',
+    ],
+    examples: [
+      "cslb place --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem --memory 16Gi --cpus 4",
+      'cslb place --snapshot lab.json --like 104 --output json',
+      'cslb place --snapshot lab.json --like 104 --count 5',
+    ],
+  },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });

@@ -50,25 +50,24 @@ const OPTIONS = {
 } as const;
 
 export const plan: Command = {
-  help: `Usage: cslb plan [OPTIONS]
-       cslb plan --snapshot FILE [OPTIONS]
-
-Plans migrations for a Proxmox VE cluster, live or recorded, and explains them; nothing is migrated.
-
-${describeClusterOptions(OPTIONS)} FILE may be - for standard input,
-once.
-
-Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are proposed, 4 with --strict on warnings,
-1 anything else.
-
-Examples:
-  cslb plan
-  cslb plan --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
-  cslb plan --proxmox-backend ssh --proxmox-node pve1.example
-  cslb plan --snapshot lab.json --policy policy.yaml
-  cslb plan --snapshot lab.json --policy new.yaml --compare old.yaml --strict --output markdown
-  cslb plan --snapshot lab.json --output html > lab.html
-`,
+  help: {
+    usage: ['cslb plan [OPTIONS]', 'cslb plan --snapshot FILE [OPTIONS]'],
+    body: [
+      'Plans migrations for a Proxmox VE cluster, live or recorded, and explains them; nothing is migrated.',
+      ...describeClusterOptions(OPTIONS),
+      'FILE may be - for standard input, once.',
+      'Exit code: 0 done, 2 invalid input, 3 with --exit-code when migrations are proposed, 4 with ' +
+        '--strict on warnings, 1 anything else.',
+    ],
+    examples: [
+      'cslb plan',
+      "cslb plan --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem",
+      'cslb plan --proxmox-backend ssh --proxmox-node pve1.example',
+      'cslb plan --snapshot lab.json --policy policy.yaml',
+      'cslb plan --snapshot lab.json --policy new.yaml --compare old.yaml --strict --output markdown',
+      'cslb plan --snapshot lab.json --output html > lab.html',
+    ],
+  },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });

@@ -7,7 +7,7 @@ import { readLimitedFile } from '../lib/limited-file.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
 import type { Command } from './command.ts';
 import { parseAddress } from './operator/http-server.ts';
-import { describeOptions, parseOptions, patternFormat } from './option-table.ts';
+import { parseOptions, patternFormat } from './option-table.ts';
 
 const SPEED = {
   name: 'a number above 0 and at most 100000',
@@ -37,17 +37,19 @@ const OPTIONS = {
 } as const;
 
 export const simulate: Command = {
-  help: `Usage: cslb simulate --scenario FILE [--listen HOST:PORT] [--speed N] [--ca-out FILE] [--output text|json]
-
-Serves the simulated Proxmox VE cluster of a scenario over HTTPS, with the real API, until it is stopped
-with SIGINT or SIGTERM. docs/reference/simulator.md describes scenarios.
-
-Options:
-${describeOptions(OPTIONS)}
-
-Example:
-  cslb simulate --scenario examples/skewed.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem
-`,
+  help: {
+    usage: [
+      'cslb simulate --scenario FILE [--listen HOST:PORT] [--speed N] [--ca-out FILE] [--output text|json]',
+    ],
+    body: [
+      'Serves the simulated Proxmox VE cluster of a scenario over HTTPS, with the real API, until it is ' +
+        'stopped with SIGINT or SIGTERM. docs/reference/simulator.md describes scenarios.',
+      { title: 'Options', options: OPTIONS },
+    ],
+    examples: [
+      'cslb simulate --scenario examples/skewed.yaml --listen 127.0.0.1:0 --speed 30 --ca-out /tmp/ca.pem',
+    ],
+  },
   options: OPTIONS,
   async run(args, io) {
     const { values } = parseOptions(args, OPTIONS);

@@ -8,7 +8,7 @@ import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { anonymiseWithPolicy } from './files/anonymise-policy.ts';
 import { readPolicyFile } from './files/policy-file.ts';
 import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
-import { describeOptions, parseOptions } from './option-table.ts';
+import { parseOptions } from './option-table.ts';
 
 const OPTIONS = {
   ...SET_UP_OPTION,
@@ -26,25 +26,22 @@ const OPTIONS = {
 const ALL_OPTIONS = { ...OPTIONS, ...CONNECTION_OPTIONS } as const;
 
 export const snapshot: Command = {
-  help: `Usage: cslb snapshot [OPTIONS] [FILE]
-
-Records everything about a Proxmox VE cluster that a plan needs. \`cslb plan --snapshot FILE\` then makes the same plans as
-on the live cluster. Without FILE, or with -, it goes to standard output.
-
-Options:
-${describeOptions(OPTIONS)}
-
-The cluster:
-${describeOptions(CONNECTION_OPTIONS)}
-
-Each of these can be set in the environment, --token-id as CSLB_TOKEN_ID.
-
-Exit code: 0 done, 2 invalid input, 1 anything else.
-
-Examples:
-  cslb snapshot --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem lab.json
-  cslb snapshot --anonymise --policy policy.yaml bug.json
-`,
+  help: {
+    usage: ['cslb snapshot [OPTIONS] [FILE]'],
+    body: [
+      'Records everything about a Proxmox VE cluster that a plan needs. `cslb plan --snapshot FILE` ' +
+        'then makes the same plans as on the live cluster. Without FILE, or with -, it goes to standard ' +
+        'output.',
+      { title: 'Options', options: OPTIONS },
+      { title: 'The cluster', options: CONNECTION_OPTIONS },
+      'Each of these can be set in the environment, --token-id as CSLB_TOKEN_ID.',
+      'Exit code: 0 done, 2 invalid input, 1 anything else.',
+    ],
+    examples: [
+      "cslb snapshot --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem lab.json",
+      'cslb snapshot --anonymise --policy policy.yaml bug.json',
+    ],
+  },
   options: ALL_OPTIONS,
   operand: { value: 'FILE' },
   async run(args, io) {

@@ -4,7 +4,7 @@ import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import type { LiveCluster } from './connection/live-cluster.ts';
 import { withSetUpCluster } from './files/set-up.ts';
-import { describeOptions, parseOptions } from './option-table.ts';
+import { parseOptions } from './option-table.ts';
 import {
   clusterSource,
   PLANNED_CLUSTER_OPTIONS,
@@ -24,23 +24,21 @@ import { portOf, serveUi, UI_OPTIONS, type UiOptionValues } from './ui/serve-ui.
 const OPTIONS = { ...PLANNED_CLUSTER_OPTIONS, ...UI_OPTIONS } as const;
 
 export const ui: Command = {
-  help: `Usage: cslb ui [OPTIONS]
-       cslb ui --snapshot FILE [OPTIONS]
-
-Shows a cluster in a browser: the load of each node, which migrations a policy asks for, and why every other guest stays. The
-web UI is read-only, and only you can open it. With the operator, use \`kubectl cslb ui\`.
-
-Options:
-${describeOptions(OPTIONS)}
-
-A live cluster, which is read every 30 seconds:
-${describeOptions(CONNECTION_OPTIONS)}
-
-Examples:
-  cslb ui
-  cslb ui --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem
-  cslb ui --snapshot lab.json --strategy Optimize
-`,
+  help: {
+    usage: ['cslb ui [OPTIONS]', 'cslb ui --snapshot FILE [OPTIONS]'],
+    body: [
+      'Shows a cluster in a browser: the load of each node, which migrations a policy asks for, and why ' +
+        'every other guest stays. The web UI is read-only, and only you can open it. With the operator, ' +
+        'use `kubectl cslb ui`.',
+      { title: 'Options', options: OPTIONS },
+      { title: 'A live cluster, which is read every 30 seconds', options: CONNECTION_OPTIONS },
+    ],
+    examples: [
+      'cslb ui',
+      "cslb ui --proxmox-node pve1.example --token-id 'cslb@pve!operator' --ca-file pve-root-ca.pem",
+      'cslb ui --snapshot lab.json --strategy Optimize',
+    ],
+  },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
   async run(args, io) {
     const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });

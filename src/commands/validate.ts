@@ -12,22 +12,23 @@ import { isOurs, KIND_NAMES, titleOfDocument } from './files/own-manifests.ts';
 import { parseOptions } from './option-table.ts';
 
 export const validate: Command = {
-  help: `Usage: cslb validate FILE...
-
-Checks YAML or JSON files as \`kubectl apply\` would, without a Kubernetes cluster: fields, bounds and rules of the CRDs.
-It also finds schedules that never match. A file may have several documents or lists; \`-\` is standard input.
-A directory stands for the files in and below it, except Helm charts and Kustomize patches: render those first.
-
-It checks these kinds and skips all others: ${KIND_NAMES.join(', ')}. It does not check what
-depends on other objects, or on an earlier version of the object.
-
-Exit code: 0 when everything is valid, 2 when something is not or the input has no Kubernetes object.
-
-Examples:
-  cslb validate apps
-  kubectl kustomize apps/proxmox | cslb validate -
-  helm template policies ./helm/pve-cslb-policies | cslb validate -
-`,
+  help: {
+    usage: ['cslb validate FILE...'],
+    body: [
+      'Checks YAML or JSON files as `kubectl apply` would, without a Kubernetes cluster: fields, bounds ' +
+        'and rules of the CRDs. It also finds schedules that never match. A file may have several ' +
+        'documents or lists; `-` is standard input. A directory stands for the files in and below it, ' +
+        'except Helm charts and Kustomize patches: render those first.',
+      `It checks these kinds and skips all others: ${KIND_NAMES.join(', ')}. It does not check what ` +
+        'depends on other objects, or on an earlier version of the object.',
+      'Exit code: 0 when everything is valid, 2 when something is not or the input has no Kubernetes object.',
+    ],
+    examples: [
+      'cslb validate apps',
+      'kubectl kustomize apps/proxmox | cslb validate -',
+      'helm template policies ./helm/pve-cslb-policies | cslb validate -',
+    ],
+  },
   operand: { value: 'FILE' },
   async run(args, io) {
     const { positionals: files } = parseOptions(args, {}, { allowPositionals: true });

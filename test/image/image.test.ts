@@ -75,6 +75,7 @@ describe('the image', () => {
     expect(readdirSync(locate('usr/local/bin'))).to.have.members([
       'cslb',
       'kubectl-cslb',
+      'kubectl_complete-cslb',
       'node',
       'pve-cslb',
     ]);

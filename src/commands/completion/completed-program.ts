@@ -29,17 +29,23 @@ const COMMON_OPTIONS: OptionTable = {
 
 /** Loads all commands of a program, with the options and operands that a shell can complete. */
 export async function loadCompletionSpec({ name, commands, aliases = {} }: CompletedProgram) {
-  const completed = commands.map(async ({ name, summary, load }) => {
-    const { options, operand } = await load();
-    const all = Object.entries<Option>({ ...options, ...COMMON_OPTIONS });
-    return { name, summary, operand, options: all.map(([option, about]) => ({ ...about, name: option })) };
-  });
-  return { name, aliases, commands: await Promise.all(completed) };
+  return { name, aliases, commands: await Promise.all(commands.map(loadCommandSpec)) };
 }
 
-export function valueScript({ value, choices }: Operand = {}, { files, words, any }: ValueScripts): string {
-  if (choices !== undefined) return words(choices.join(' '));
-  return value === 'FILE' ? files : any;
+/** Loads what can be completed after one command. The shell scripts and kubectl both work from this. */
+export async function loadCommandSpec({ name, summary, load }: CommandEntry) {
+  const { options, operand } = await load();
+  const all = Object.entries<Option>({ ...options, ...COMMON_OPTIONS });
+  return { name, summary, operand, options: all.map(([option, about]) => ({ ...about, name: option })) };
+}
+
+export function takesPath({ value }: Operand): boolean {
+  return value === 'FILE' || value === 'DIR';
+}
+
+export function valueScript(operand: Operand = {}, { files, words, any }: ValueScripts): string {
+  if (operand.choices !== undefined) return words(operand.choices.join(' '));
+  return takesPath(operand) ? files : any;
 }
 
 /** Returns the shell patterns for each option that takes a value: `'plan --output'`, `'plan -o'`. */

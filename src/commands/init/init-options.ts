@@ -52,8 +52,10 @@ export const LOGIN_OPTIONS = loginOptions;
 
 const DEFAULT_LOGIN = { 'proxmox-user': 'root@pam' };
 
-export const LOGIN_HELP = `The login is root@pam by default. A token that can manage users or permissions is used like an admin's password, and
-is not stored. Any other token is stored as it is, and nothing is created in Proxmox VE.`;
+export const LOGIN_HELP =
+  'The login is root@pam by default. A token that can manage users or permissions is used like an ' +
+  "admin's password, and is not stored. Any other token is stored as it is, and nothing is created " +
+  'in Proxmox VE.';
 
 export type InitOptions = ReturnType<typeof readInitOptions>;
 

@@ -11,7 +11,7 @@ import { selectedPolicy } from './shared/selection.ts';
 
 export const approve = policyCommand({
   name: 'approve',
-  about: `Approves the pending plan for one run. \`kubectl cslb plan\` shows it.`,
+  about: ['Approves the pending plan for one run. `kubectl cslb plan` shows it.'],
   options: { plan: { value: 'ID', help: 'approve only this plan; default: the pending one' } },
   examples: ['approve', 'approve lab --plan 1-31fe5a8bf287'],
   async execute(request) {

@@ -14,8 +14,10 @@ const NOT_CONFIGURED = {
 
 export const check = policyCommand({
   name: 'check',
-  about: `Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.
-Exit code: 0 yes, 3 no, 1 unknown.`,
+  about: [
+    "Reports whether the guests can restart if a node is lost, as of the operator's last evaluation.",
+    'Exit code: 0 yes, 3 no, 1 unknown.',
+  ],
   examples: ['check', 'check lab --output json'],
   async execute(request) {
     const { style, io } = request;

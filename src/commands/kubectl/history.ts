@@ -11,8 +11,10 @@ import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 
 export const history = policyCommand({
   name: 'history',
-  about: `Lists the finished migrations of policies and maintenances, newest last. A policy keeps \`historyLimit\` entries.
-Times are those of the Proxmox VE cluster, in UTC.`,
+  about: [
+    'Lists the finished migrations of policies and maintenances, newest last. A policy keeps ' +
+      '`historyLimit` entries. Times are those of the Proxmox VE cluster, in UTC.',
+  ],
   options: {
     since: { value: 'DURATION', help: 'only those that ended in this time, such as 7d or 12h; default: all' },
   },

@@ -8,7 +8,7 @@ import {
   SHARED_REBOOT_OPTIONS,
   wishOf,
 } from '../maintain/maintenance-options.ts';
-import { describeOptions, type OptionValues, parseOptions } from '../option-table.ts';
+import { type OptionValues, parseOptions } from '../option-table.ts';
 import { kubernetesHome } from './maintain/kubernetes-home.ts';
 import { type CommandClient, KUBERNETES_OPTIONS, withKubernetes } from './shared/kubernetes-options.ts';
 import { findNamespace, listObjects } from './shared/objects.ts';
@@ -24,44 +24,42 @@ const PLUGIN_OPTIONS = {
 const DRAIN_OPTIONS = { ...SHARED_DRAIN_OPTIONS, ...PLUGIN_OPTIONS } as const;
 const REBOOT_OPTIONS = { ...SHARED_REBOOT_OPTIONS, ...PLUGIN_OPTIONS } as const;
 
-const ABOUT = `It shows what happens to each guest, proposes the settings that this needs, and
-asks once. Then it creates a NodeMaintenance and follows it. Ctrl-C only stops
-watching; the same command watches again.
-
-Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.`;
+const ABOUT = [
+  'It shows what happens to each guest, proposes the settings that this needs, and asks once. Then ' +
+    'it creates a NodeMaintenance and follows it. Ctrl-C only stops watching; the same command ' +
+    'watches again.',
+  'Exit code: 0 done, 3 blocked or stalled, 2 declined or invalid, 1 anything else.',
+];
 
 export const drain: Command = {
-  help: `Usage: kubectl cslb drain NODE [OPTIONS]
-
-Moves all guests off a node, and keeps it empty until you end the drain.
-${ABOUT}
-
-Options:
-${describeOptions(DRAIN_OPTIONS)}
-
-Examples:
-  kubectl cslb drain pve3
-  kubectl cslb drain pve3 --yes --restart-containers
-`,
+  help: {
+    usage: ['kubectl cslb drain NODE [OPTIONS]'],
+    body: [
+      'Moves all guests off a node, and keeps it empty until you end the drain.',
+      ...ABOUT,
+      { title: 'Options', options: DRAIN_OPTIONS },
+    ],
+    examples: ['kubectl cslb drain pve3', 'kubectl cslb drain pve3 --yes --restart-containers'],
+  },
   options: DRAIN_OPTIONS,
   run: (args, io) => maintain('Drain', parseOptions(args, DRAIN_OPTIONS, { allowPositionals: true }), io),
 };
 
 export const reboot: Command = {
-  help: `Usage: kubectl cslb reboot [NODE...] [OPTIONS]
-
-Drains and reboots the named nodes, or else all nodes, one at a time.
-${ABOUT}
-
-Options:
-${describeOptions(REBOOT_OPTIONS)}
-
-Examples:
-  kubectl cslb reboot --dry-run
-  kubectl cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests
-  kubectl cslb reboot --before-reboot 'ssh root@$CSLB_NODE apt-get -y dist-upgrade'
-  kubectl cslb reboot --export > reboot.yaml
-`,
+  help: {
+    usage: ['kubectl cslb reboot [NODE...] [OPTIONS]'],
+    body: [
+      'Drains and reboots the named nodes, or else all nodes, one at a time.',
+      ...ABOUT,
+      { title: 'Options', options: REBOOT_OPTIONS },
+    ],
+    examples: [
+      'kubectl cslb reboot --dry-run',
+      'kubectl cslb reboot pve1 pve2 --yes --restart-containers --shut-down-guests',
+      "kubectl cslb reboot --before-reboot 'ssh root@$CSLB_NODE apt-get -y dist-upgrade'",
+      'kubectl cslb reboot --export > reboot.yaml',
+    ],
+  },
   options: REBOOT_OPTIONS,
   run: (args, io) => maintain('Reboot', parseOptions(args, REBOOT_OPTIONS, { allowPositionals: true }), io),
 };

@@ -17,7 +17,9 @@ const MAX_MIGRATIONS = 12;
 
 export const currentPlan = policyCommand({
   name: 'plan',
-  about: `Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.`,
+  about: [
+    'Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.',
+  ],
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
     const objects = await readPoliciesAndMaintenances(request);

@@ -9,7 +9,10 @@ import { selectedPolicy } from './shared/selection.ts';
 
 export const run = policyCommand({
   name: 'run',
-  about: `Asks the operator to evaluate the cluster immediately, and migrate what the policy then allows. Mode, windows, cooldowns and \`suspend\` still apply.`,
+  about: [
+    'Asks the operator to evaluate the cluster immediately, and migrate what the policy then allows. ' +
+      'Mode, windows, cooldowns and `suspend` still apply.',
+  ],
   options: { 'retry-nodes': { help: 'retry the nodes to which migrations failed, once they are fixed' } },
   examples: ['run', 'run lab --retry-nodes'],
   async execute(request) {

@@ -35,7 +35,10 @@ const REFRESH_MS = 2_000;
 
 export const status = policyCommand({
   name: 'status',
-  about: `Shows a cluster's problems, what its policy is doing, the node loads and the latest migrations. Several policies get a line each.`,
+  about: [
+    "Shows a cluster's problems, what its policy is doing, the node loads and the latest migrations. " +
+      'Several policies get a line each.',
+  ],
   options: { watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' } },
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
   execute: (request) => (request.values.watch ? watch(request) : read(request)),

@@ -36,8 +36,11 @@ type Request = PolicyCommandInput<typeof OPTIONS>;
 
 export const suspend = policyCommand({
   name: 'suspend',
-  about: `Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in flight finish.
-This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits ten seconds for the operator to confirm.`,
+  about: [
+    'Suspends a policy or a maintenance, so that it starts no more migrations or reboots. Those in ' +
+      'flight finish. This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits ' +
+      'ten seconds for the operator to confirm.',
+  ],
   options: OPTIONS,
   examples: ['suspend', 'suspend lab --namespace proxmox', 'suspend --maintenance kernel'],
   async execute(request) {
@@ -68,9 +71,12 @@ This holds until you resume it, whatever Flux, Argo CD or Helm apply. It waits t
 
 export const resume = policyCommand({
   name: 'resume',
-  about: `Resumes a suspended policy or maintenance. The operator makes a new plan immediately.
-With --all, it resumes everything that is suspended, whoever suspended it. An object that Git suspends stays suspended.
-Exit code: 1 if anything stays suspended.`,
+  about: [
+    'Resumes a suspended policy or maintenance. The operator makes a new plan immediately. With ' +
+      '--all, it resumes everything that is suspended, whoever suspended it. An object that Git ' +
+      'suspends stays suspended.',
+    'Exit code: 1 if anything stays suspended.',
+  ],
   options: {
     ...OPTIONS,
     all: { help: 'resume all policies and maintenances, in all namespaces unless --namespace is given' },
@@ -99,10 +105,13 @@ Exit code: 1 if anything stays suspended.`,
 export const stop = policyCommand({
   name: 'stop',
   words: [],
-  about: `Suspends every policy and every NodeMaintenance that you may change, in all namespaces or the one that --namespace names, and lists the
-migrations and reboots that still run. The stop holds until you resume it, whatever Flux, Argo CD or Helm apply.
-It waits ten seconds for the operator to confirm. If the API server does not respond, it retries for five minutes.
-Exit code: 1 when something could not be suspended.`,
+  about: [
+    'Suspends every policy and every NodeMaintenance that you may change, in all namespaces or the ' +
+      'one that --namespace names, and lists the migrations and reboots that still run. The stop holds ' +
+      'until you resume it, whatever Flux, Argo CD or Helm apply. It waits ten seconds for the operator ' +
+      'to confirm. If the API server does not respond, it retries for five minutes.',
+    'Exit code: 1 when something could not be suspended.',
+  ],
   options: { all: { help: 'required, to prevent stopping everything by mistake' } },
   examples: ['stop --all'],
   spansNamespaces: () => true,

@@ -2,7 +2,7 @@ import { loadKubeConfig } from '../../kubernetes/kubeconfig/load-kubeconfig.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { type ActionResult, failedAction, type UiAction } from '../../presentation/ui-data.ts';
 import type { Command, CommandIo } from '../command.ts';
-import { describeOptions, parseOptions } from '../option-table.ts';
+import { parseOptions } from '../option-table.ts';
 import { printable } from '../terminal/table.ts';
 import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
 import { portOf, serveUi, UI_OPTIONS } from '../ui/serve-ui.ts';
@@ -20,18 +20,15 @@ import { resume, stop, suspend } from './suspension.ts';
 const OPTIONS = { ...UI_OPTIONS, ...KUBERNETES_OPTIONS } as const;
 
 export const ui: Command = {
-  help: `Usage: kubectl cslb ui [OPTIONS]
-
-Shows every cluster, policy and maintenance that you may see in a browser, live. Buttons act with your own kubeconfig.
-Only you can open the web UI.
-
-Options:
-${describeOptions(OPTIONS)}
-
-Examples:
-  kubectl cslb ui
-  kubectl cslb ui --namespace proxmox --no-browser --port 8080
-`,
+  help: {
+    usage: ['kubectl cslb ui [OPTIONS]'],
+    body: [
+      'Shows every cluster, policy and maintenance that you may see in a browser, live. Buttons act ' +
+        'with your own kubeconfig. Only you can open the web UI.',
+      { title: 'Options', options: OPTIONS },
+    ],
+    examples: ['kubectl cslb ui', 'kubectl cslb ui --namespace proxmox --no-browser --port 8080'],
+  },
   options: OPTIONS,
   async run(args, io) {
     const { values } = parseOptions(args, OPTIONS);

@@ -13,8 +13,10 @@ import { selectedClusters, unreadableNotes } from './shared/selection.ts';
 export const undo = policyCommand({
   name: 'undo',
   words: ['GUEST', '[POLICY]'],
-  about: `Prints the Proxmox VE command that reverts a guest's last migration by a policy or maintenance, and migrates nothing.
-GUEST is a VMID or a name.`,
+  about: [
+    "Prints the Proxmox VE command that reverts a guest's last migration by a policy or maintenance, " +
+      'and migrates nothing. GUEST is a VMID or a name.',
+  ],
   examples: ['undo 104', 'undo web-1'],
   async execute(request) {
     const { io, wrap, commandFor } = request;

@@ -36,7 +36,10 @@ import { readPoliciesAndMaintenances } from './shared/selection.ts';
 export const why = policyCommand({
   name: 'why',
   words: ['GUEST', '[POLICY]'],
-  about: `Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID or its name.`,
+  about: [
+    'Explains why a guest is migrated, or why it stays, and where else it could go. GUEST is its VMID ' +
+      'or its name.',
+  ],
   examples: ['why 104', 'why web-1 lab --namespace proxmox'],
   async execute(request) {
     const { guest = '', io, style, wrap } = request;

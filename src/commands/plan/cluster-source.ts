@@ -16,7 +16,8 @@ import {
   type SetUpOptions,
   withSetUpCluster,
 } from '../files/set-up.ts';
-import { describeOptions, type OptionTable, type OptionValues } from '../option-table.ts';
+import type { Help } from '../help.ts';
+import type { OptionTable, OptionValues } from '../option-table.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot, settingsOf } from './loaded-cluster.ts';
@@ -53,15 +54,13 @@ export function inspectionOptions(parts: string) {
   } as const;
 }
 
-/** Formats the help text for a command's own options and the connection options. */
-export function describeClusterOptions(own: OptionTable): string {
-  return `Options:
-${describeOptions(own)}
-
-A live cluster:
-${describeOptions(CONNECTION_OPTIONS)}
-
-Each option of a live cluster can be set in the environment, --token-id as CSLB_TOKEN_ID.`;
+/** Returns the help for a command's own options and the connection options. */
+export function describeClusterOptions(own: OptionTable): Help['body'] {
+  return [
+    { title: 'Options', options: own },
+    { title: 'A live cluster', options: CONNECTION_OPTIONS },
+    'Each option of a live cluster can be set in the environment, --token-id as CSLB_TOKEN_ID.',
+  ];
 }
 
 /**

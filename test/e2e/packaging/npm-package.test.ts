@@ -1,6 +1,6 @@
 // @extended: It builds or installs something first.
 
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,6 +18,7 @@ const COPIED = [
   'package-lock.json',
   'LICENSE',
   'README.md',
+  'bin',
   'crds',
   'scripts',
   'simulator',
@@ -90,14 +91,19 @@ for (const { version, name, install } of CASES) {
     });
     after(() => rmSync(folder, { recursive: true }));
 
-    it('has the three commands, and needs no other package', () => {
-      expect(readdirSync(commands)).to.have.members(['cslb', 'kubectl-cslb', 'pve-cslb']);
+    it('has all commands, and needs no other package', () => {
+      expect(readdirSync(commands)).to.have.members([
+        'cslb',
+        'kubectl-cslb',
+        'kubectl_complete-cslb',
+        'pve-cslb',
+      ]);
       const root = join(installed, 'lib', 'node_modules');
       expect(readdirSync(root).filter((entry) => !entry.startsWith('.'))).to.deep.equal([
         'pve-cslb-operator',
       ]);
       expect(readdirSync(join(root, 'pve-cslb-operator'))).to.have.members([
-        ...['LICENSE', 'README.md', 'dist', 'package.json'],
+        ...['LICENSE', 'README.md', 'bin', 'dist', 'package.json'],
       ]);
     });
 
@@ -132,6 +138,15 @@ for (const { version, name, install } of CASES) {
     it('is a plugin that kubectl finds', async () => {
       const kubectl = join(process.env.KUBEBUILDER_ASSETS ?? '', 'kubectl');
       expect(await run(kubectl, ['cslb', '--help'], searchPath)).to.match(/^kubectl cslb /);
+      expect(await run(kubectl, ['__complete', 'cslb', 'reb'], searchPath)).to.match(/^reboot\t/);
+    });
+
+    it('knows each of its names if a wrapper script starts the file, as on Windows', async () => {
+      const start = (name: string, word: string) =>
+        run('node', [realpathSync(join(commands, name)), word], searchPath);
+      expect(await start('kubectl-cslb', '--help')).to.match(/^kubectl cslb /);
+      expect(await start('kubectl_complete-cslb', 'reb')).to.match(/^reboot\t/);
+      expect(await start('pve-cslb', '--help')).to.match(/^Usage: cslb balance/);
     });
   });
 }

@@ -95,6 +95,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
     expect(await run(join(root, 'usr/bin/cslb'), '--version')).to.match(/^cslb \d/);
     expect(await run(join(root, 'usr/bin/pve-cslb'), '--help')).to.match(/^Usage: cslb balance/);
     expect(await run(join(root, 'usr/bin/kubectl-cslb'), '--help')).to.match(/^kubectl cslb /);
+    expect(await run(join(root, 'usr/bin/kubectl_complete-cslb'), 'reb')).to.match(/^reboot\t/);
     for (const file of [
       'bash-completion/completions/pve-cslb',
       'zsh/vendor-completions/_cslb',

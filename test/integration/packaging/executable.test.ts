@@ -24,7 +24,8 @@ describe('the single executable file, without Node on the PATH', () => {
     buildExecutable(join(folder, 'program'), executable);
     // The executable must not depend on the build directory.
     rmSync(join(folder, 'program'), { recursive: true });
-    for (const name of ['pve-cslb', 'kubectl-cslb']) symlinkSync('cslb', join(folder, name));
+    for (const name of ['pve-cslb', 'kubectl-cslb', 'kubectl_complete-cslb'])
+      symlinkSync('cslb', join(folder, name));
   });
   after(() => rmSync(folder, { recursive: true }));
 
@@ -40,6 +41,7 @@ describe('the single executable file, without Node on the PATH', () => {
   it('selects the command by its invocation name', async () => {
     expect((await run('pve-cslb', ['--help'])).stdout).to.match(/^Usage: cslb balance/);
     expect((await run('kubectl-cslb', ['--help'])).stdout).to.match(/^kubectl cslb /);
+    expect((await run('kubectl_complete-cslb', ['reb'])).stdout).to.match(/^reboot\t/);
   });
 
   it('plans from a snapshot, with a policy that it checks by its CRD', async () => {

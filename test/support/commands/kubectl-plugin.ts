@@ -15,7 +15,8 @@ export interface PluginShell {
 
 export async function openPluginShell(kubeconfig: string): Promise<PluginShell> {
   const folder = mkdtempSync(join(tmpdir(), 'pve-cslb-plugin-'));
-  symlinkSync(await builtMain(), join(folder, 'kubectl-cslb'));
+  const main = await builtMain();
+  for (const name of ['kubectl-cslb', 'kubectl_complete-cslb']) symlinkSync(main, join(folder, name));
   const path = [folder, await ensureControlPlane(process.env), dirname(process.execPath), process.env.PATH];
   const environment = { PATH: path.join(delimiter), KUBECONFIG: kubeconfig, HOME: folder, KUBERC: 'off' };
   return {

@@ -6,7 +6,11 @@ import { recordedIo } from '../../support/commands/command-io.ts';
 
 describe('the command line', () => {
   function entry(name: string, run: (args: readonly string[]) => Promise<ExitCode>): CommandEntry {
-    return { name, summary: `does ${name}`, load: async () => ({ help: `Usage: cslb ${name}\n`, run }) };
+    return {
+      name,
+      summary: `does ${name}`,
+      load: async () => ({ help: { usage: [`cslb ${name}`], body: [], examples: [] }, run }),
+    };
   }
 
   const commands: readonly CommandEntry[] = [
@@ -32,7 +36,7 @@ describe('the command line', () => {
     const measure = {
       ...entry('measure', async () => 0),
       load: async () => ({
-        help: '',
+        help: { usage: [], body: [], examples: [] },
         run: async (_: readonly string[], io: CommandIo): Promise<ExitCode> => {
           sizes.push(io.screenSize());
           return 0;
@@ -115,7 +119,7 @@ describe('the command line', () => {
       output: { short: 'o', value: 'FORM', help: '' },
     } as const;
     const load = async () => ({
-      help: '',
+      help: { usage: [], body: [], examples: [] },
       options,
       run: async (_: readonly string[], { isVerbose }: CommandIo): Promise<ExitCode> => (isVerbose ? 3 : 0),
     });

@@ -146,7 +146,7 @@ describe('cslb completion', () => {
         name: 'why',
         summary: "tells a guest's story",
         load: async () => ({
-          help: '',
+          help: { usage: [], body: [], examples: [] },
           options: { since: { value: 'TIME', help: "not 'now' \\" } },
           run: async () => 0,
         }),

@@ -6,7 +6,7 @@ import {
   repeatedFlags,
   withKubernetes,
 } from '../../kubectl/shared/kubernetes-options.ts';
-import { describeOptions, parseOptions, patternFormat } from '../../option-table.ts';
+import { parseOptions, patternFormat } from '../../option-table.ts';
 import { printDryRun } from '../dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from '../init-options.ts';
 import { runInit } from '../run-init.ts';
@@ -50,22 +50,22 @@ const OPTIONS = {
 const ALL_OPTIONS = { ...OPTIONS, ...LOGIN_OPTIONS };
 
 export const kubectlInit: Command = {
-  help: `Usage: kubectl cslb init HOST [OPTIONS]
-
-Connects a Proxmox VE cluster to the operator, and prints the first plan. It creates a least-privilege role, user and
-token, a Secret, a PveCluster and a DryRun policy. It asks before it changes anything, and is safe to run again.
-
-Options:
-${describeOptions(OPTIONS)}
-
-${LOGIN_HELP}
-${describeOptions(LOGIN_OPTIONS)}
-
-Examples:
-  kubectl cslb init pve1.example --namespace pve-cslb-system
-  kubectl cslb init pve1.example --proxmox-backend ssh --maintenance --yes
-  kubectl cslb init pve1.example --export > lab.yaml
-`,
+  help: {
+    usage: ['kubectl cslb init HOST [OPTIONS]'],
+    body: [
+      'Connects a Proxmox VE cluster to the operator, and prints the first plan. It creates a ' +
+        'least-privilege role, user and token, a Secret, a PveCluster and a DryRun policy. It asks before ' +
+        'it changes anything, and is safe to run again.',
+      { title: 'Options', options: OPTIONS },
+      LOGIN_HELP,
+      { title: 'The login', options: LOGIN_OPTIONS },
+    ],
+    examples: [
+      'kubectl cslb init pve1.example --namespace pve-cslb-system',
+      'kubectl cslb init pve1.example --proxmox-backend ssh --maintenance --yes',
+      'kubectl cslb init pve1.example --export > lab.yaml',
+    ],
+  },
   options: ALL_OPTIONS,
   async run(args, io) {
     const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });

@@ -4,13 +4,7 @@ import type { ActionLine, ActionResult } from '../../../presentation/ui-data.ts'
 import type { StoredMaintenance, StoredPolicy } from '../../../resources/kinds.ts';
 import { pluginCommand } from '../../../resources/suspension-status.ts';
 import type { Command, CommandIo, ExitCode } from '../../command.ts';
-import {
-  describeOptions,
-  type OptionTable,
-  type OptionValues,
-  outputFormat,
-  parseOptions,
-} from '../../option-table.ts';
+import { type OptionTable, type OptionValues, outputFormat, parseOptions } from '../../option-table.ts';
 import { type Style, styleFor } from '../../terminal/style.ts';
 import { printable, wrapText } from '../../terminal/table.ts';
 import {
@@ -22,9 +16,11 @@ import {
 import { findNamespace } from './objects.ts';
 import type { Selection } from './selection.ts';
 
+const FORMATS = ['text', 'json'] as const;
+
 /** The options of every subcommand. */
 export const SHARED_OPTIONS = {
-  output: { value: 'FORM', short: 'o', help: 'text (the default) or json' },
+  output: { value: 'FORM', short: 'o', choices: FORMATS, help: 'text (the default) or json' },
   ...KUBERNETES_OPTIONS,
 } as const;
 
@@ -69,7 +65,8 @@ interface Definition<T extends OptionTable> {
   readonly name: string;
   /** The positional arguments, with optional ones in brackets. The default is `[POLICY]`. */
   readonly words?: readonly ('GUEST' | '[POLICY]')[];
-  readonly about: string;
+  /** The paragraphs of the help. */
+  readonly about: readonly string[];
   readonly options?: T;
   readonly examples: readonly string[];
   /** Whether these options make the command act on every namespace, so that it needs none of its own. */
@@ -86,7 +83,7 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
   async function perform(args: readonly string[], io: CommandIo) {
     const parsed = parseOptions<OptionTable>(args, options, { allowPositionals: true });
     const values = parsed.values as OptionValues<T> & OptionValues<typeof SHARED_OPTIONS>;
-    const format = outputFormat(values.output, ['text', 'json']);
+    const format = outputFormat(values.output, FORMATS);
     const given = parsed.positionals;
     const needed = words.filter((word) => !word.startsWith('['));
     if (given.length < needed.length || given.length > words.length) {
@@ -113,15 +110,11 @@ export function policyCommand<const T extends OptionTable>(definition: Definitio
   }
 
   return {
-    help: `Usage: ${usage}
-
-${about}
-
-Options:
-${describeOptions(options)}
-
-Examples:
-${examples.map((example) => `  kubectl cslb ${example}\n`).join('')}`,
+    help: {
+      usage: [usage],
+      body: [...about, { title: 'Options', options: options }],
+      examples: examples.map((example) => `kubectl cslb ${example}`),
+    },
     options,
     perform,
     async run(args, io) {
