@@ -26,7 +26,7 @@ async function run(command: string, gate: Partial<GateStatus> = {}, env = {}) {
 }
 
 describe("a user's command at a gate", () => {
-  it('gets the node and the environment, but none of our variables', async () => {
+  it("gets the node's name, its address and the environment, but not the credentials of cslb", async () => {
     const ours = { CSLB_TOKEN_SECRET: 'hush', CSLB_PROXMOX_PASS: 'hush', CSLB_PASSWORD_FILE: 'hush' };
     const { result, stdout } = await run('env', {}, { ...ours, SSH_AUTH_SOCK: '/agent' });
     expect(result).to.deep.equal({ kind: 'Succeeded' });
@@ -39,19 +39,19 @@ describe("a user's command at a gate", () => {
   });
 
   for (const address of ['-v', '192.0.2.1 true', 'pve1.example', ''])
-    it(`gets no address if the status has '${address}', not even an inherited one`, async () => {
+    it(`gets no CSLB_NODE_ADDRESS, not even an inherited one, if the status has the invalid address '${address}'`, async () => {
       const { stdout } = await run('env', { address }, { CSLB_NODE_ADDRESS: '192.0.2.9' });
       expect(stdout).to.not.include('CSLB_NODE_ADDRESS');
     });
 
   for (const node of ['-v', 'pve1 pve2', 'pve1\n', ''])
-    it(`does not run for the node name ${JSON.stringify(node)}`, async () => {
+    it(`does not run if the status has the invalid node name ${JSON.stringify(node)}`, async () => {
       const { result, stdout } = await run('echo ran', { node });
       expect(result.kind).to.equal('Failed');
       expect(stdout).to.equal('');
     });
 
-  it('survives the signal of Ctrl-C, also in the programs that it starts', async () => {
+  it('ignores SIGINT, as do the programs that it starts', async () => {
     const { result, stdout } = await run(`kill -INT $$; sh -c 'kill -INT $$; echo installed'`);
     expect(result).to.deep.equal({ kind: 'Succeeded' });
     expect(stdout).to.include('installed');
@@ -72,13 +72,13 @@ describe("a user's command at a gate", () => {
     ['kill -TERM $$', 'was ended by SIGTERM'],
     ['if', 'exited with code 2'],
   ] as const)
-    it(`fails the gate if it is '${command}'`, async () => {
+    it(`fails the gate, and the message says how the command ended, if the command is '${command}'`, async () => {
       const message = `--before-reboot for pve1 ${problem}.`;
       expect((await run(command)).result).to.deep.equal({ kind: 'Failed', message });
     });
 });
 
-describe('the flags for steps', () => {
+describe('the flags for steps at gates', () => {
   for (const [values, says] of [
     [{ 'before-reboot': ' ' }, '--before-reboot is empty'],
     [{ 'before-reboot': 'true', 'confirm-each': true }, 'exclude each other'],
@@ -86,7 +86,7 @@ describe('the flags for steps', () => {
     [{ 'after-reboot': 'true', export: true }, 'with --export'],
     [{ 'after-reboot': 'true', 'no-wait': true }, 'with --no-wait'],
   ] as const)
-    it(`are refused as ${JSON.stringify(values)}`, () => {
+    it(`are rejected with '${says}' for ${JSON.stringify(values)}`, () => {
       expect(() => gateStepsOf(values, { canPrompt: false })).to.throw(says);
     });
 
@@ -105,7 +105,7 @@ describe('the flags for steps', () => {
   });
 });
 
-describe('a command that attends a gate', () => {
+describe("a cslb command that runs the user's step at a gate", () => {
   function atGate() {
     const world = createPolicyWorld();
     world.maintain({ gates: ['BeforeReboot'] });
@@ -133,7 +133,7 @@ describe('a command that attends a gate', () => {
     expect(calls).to.deep.equal(['read', 'read', 'request']);
   });
 
-  it('repeats its answer after an outage of the API server, but not the step', async () => {
+  it('repeats its answer after an outage of the API server, but does not repeat the step', async () => {
     const maintenance = atGate();
     const requests: object[] = [];
     const home: Pick<MaintenanceHome, 'read' | 'request'> = {

@@ -14,8 +14,8 @@ function withDraft(value = 'kubectl cslb', suspend = true): PolicyWorld {
   return world;
 }
 
-describe('a draft that no command has deleted', () => {
-  it('is kept while a command may wait for it, and advises no resume', async () => {
+describe('a draft maintenance that its command has left behind', () => {
+  it('is kept for the first 90 seconds, and its status does not suggest resuming it', async () => {
     const world = withDraft();
     await world.run(1.5 * MINUTE);
     const { preview, suspension } = world.maintenance('draft').status ?? {};
@@ -32,7 +32,7 @@ describe('a draft that no command has deleted', () => {
     });
   }
 
-  it('is suspended and loses its nodes if the role of the operator allows no deletion', async () => {
+  it('is suspended, and its nodes are cleared, if the operator may not delete it', async () => {
     const world = withDraft('kubectl cslb', false);
     world.api.failKind('delete', 'NodeMaintenance', apiError(403));
     await world.run(50 * MINUTE);
@@ -40,26 +40,26 @@ describe('a draft that no command has deleted', () => {
     expect(world.api.calls.filter(({ call }) => call === 'delete')).to.have.length(1);
   });
 
-  it('is kept if a user has written it', async () => {
+  it('is kept if a user, not a command, has set the draft annotation', async () => {
     const world = withDraft('true');
     await world.run(120 * MINUTE);
     expect(world.api.all('NodeMaintenance')).to.have.length(1);
   });
 });
 
-describe('the annotation with the nodes of a draft', () => {
+describe("the annotation that lists a draft's nodes", () => {
   const read = (annotations: object) =>
     NODE_MAINTENANCES.read?.({ metadata: { annotations }, spec: { nodes: ['_none_'] } }).spec;
 
-  it('selects the nodes of a draft', () => {
+  it('selects those nodes while the maintenance is a draft', () => {
     expect(read({ [DRAFT]: '', [DRAFT_NODES]: '["*"]' })).to.deep.include({ nodes: ['*'] });
   });
 
-  it('selects no node once the maintenance is no draft', () => {
+  it('selects no node once the maintenance is no longer a draft', () => {
     expect(read({ [DRAFT_NODES]: '["*"]' })).to.deep.include({ nodes: ['_none_'] });
   });
 
-  it('selects no node unless it is a short list of names', () => {
+  it('selects no node unless its value is a list of at most 64 names', () => {
     for (const value of ['*', '"*"', '[1]', '[""]', JSON.stringify(Array(65).fill('pve1'))])
       expect(read({ [DRAFT]: '', [DRAFT_NODES]: value })).to.deep.include({ nodes: ['_none_'] });
   });

@@ -23,7 +23,7 @@ describe('a guest that is a Machine of Cluster API', () => {
     ['other', 'own'],
     ['other', 'other'],
   ] as const) {
-    it(`is spared remediation with its Node in the ${nodeIn} and its Machine in the ${machineIn} cluster`, async () => {
+    it(`has skip-remediation set during its host's reboot, with its Node in the ${nodeIn} cluster and its Machine in the ${machineIn} cluster`, async () => {
       const world = worldWithGuest();
       const apis = { own: world.api, other: addOtherCluster(world).client };
       addKubernetesNode(apis[nodeIn], 'blue-1', 900, {
@@ -37,7 +37,7 @@ describe('a guest that is a Machine of Cluster API', () => {
     });
   }
 
-  it("keeps a user's annotation", async () => {
+  it('keeps a skip-remediation annotation that a user has set', async () => {
     const world = worldWithGuest();
     const annotations = addMachine(world.api, 'blue-1', 900, { [SKIP]: '' });
     addKubernetesNode(world.api, 'blue-1', 900, { annotations });
@@ -60,7 +60,7 @@ describe('a guest that is a Machine of Cluster API', () => {
     expect(messageOf(world, 'Stalled')).to.include('may not patch machines');
   });
 
-  it('waits for consent if its Machine is in a cluster that the operator does not know', async () => {
+  it('is shut down only with unreachableMachines: Shutdown if its Machine is in an unknown cluster', async () => {
     const world = worldWithGuest();
     const annotations = addMachine(createPolicyWorld(1, 1).api, 'blue-1', 900);
     addKubernetesNode(world.api, 'blue-1', 900, { annotations });
@@ -88,13 +88,13 @@ describe('a guest that is a Machine of Cluster API', () => {
     return nodesStatus(world.kubernetesNodes, 'lab/lab');
   }
 
-  it('is found in v1beta2 first, then in v1beta1', async () => {
+  it('is found through the API version v1beta2, or through v1beta1 if v1beta2 is not served', async () => {
     const found = { nodes: [{ name: 'blue-1', cluster: 'capi/blue', vmid: 900 }] };
     for (const failures of [{ v1beta1: 404 }, { v1beta1: 500 }, { v1beta2: 404 }])
       expect(await statusWith(failures)).to.deep.equal(found);
   });
 
-  it('is unknown while Machines cannot be listed, unless Cluster API is not installed', async () => {
+  it('is reported as a problem while Machines cannot be listed, unless Cluster API is not installed', async () => {
     expect((await statusWith({ v1beta2: 500 }))?.problem).to.include('could not list machines');
     expect((await statusWith({ v1beta2: 403 }))?.problem).to.include('may not list machines');
     expect(await statusWith({ v1beta2: 403 }, false)).to.equal(undefined);

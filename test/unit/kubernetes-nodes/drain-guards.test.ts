@@ -21,8 +21,8 @@ function changePod({ api }: PolicyWorld, name: string, metadata: object): void {
   api.put({ ...pod, metadata: { ...pod.metadata, ...metadata } });
 }
 
-describe("the guards of a Kubernetes node's drain", () => {
-  it('wait for an evicted pod that is still terminating', async () => {
+describe('a maintenance that drains a Kubernetes Node', () => {
+  it('waits for an evicted pod that is still terminating', async () => {
     const world = worldWithWorker();
     world.api.evict = async ({ name }, _signal, { dryRun = false } = {}) => {
       if (!dryRun) changePod(world, name, { deletionTimestamp: new Date(world.clock.now()).toISOString() });
@@ -34,7 +34,7 @@ describe("the guards of a Kubernetes node's drain", () => {
     await finish(world);
   });
 
-  it('do not evict a pod without a controller that appears after the cordon', async () => {
+  it('does not evict a pod without a controller that appears after the cordon', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => cordonedNodes(world.api).length > 0);
@@ -46,7 +46,7 @@ describe("the guards of a Kubernetes node's drain", () => {
     expect(rebooted(world)).to.deep.equal([]);
   });
 
-  it('leave a static pod on its node', async () => {
+  it('leaves a static pod on its Node', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'proxy', 'worker-1', { owner: 'Node' });
     changePod(world, 'proxy', { annotations: { 'kubernetes.io/config.mirror': '5ac2fb4e' } });
@@ -54,7 +54,7 @@ describe("the guards of a Kubernetes node's drain", () => {
     expect(podNames(world.api)).to.deep.equal(['logs', 'proxy']);
   });
 
-  it("evict a pod that arrives after the reboot's intent, before they send the request", async () => {
+  it("evicts a pod that arrives after the reboot's intent was stored, before it requests the reboot", async () => {
     const world = worldWithWorker();
     let hasArrived = false;
     let podsAtReboot: readonly string[] = [];
@@ -69,14 +69,14 @@ describe("the guards of a Kubernetes node's drain", () => {
     expect(podsAtReboot).to.deep.equal(['logs']);
   });
 
-  it('do not shut down a guest whose system UUID two Nodes have', async () => {
+  it("does not shut down a guest if two Nodes have the guest's system UUID", async () => {
     const world = worldWithWorker();
     addKubernetesNode(world.api, 'clone', 900);
     await expectUntouched(world, 'it may be the Kubernetes node worker-1');
     expect(messageOf(world, 'Stalled')).to.include('The node clone has the same system UUID');
   });
 
-  it('do not migrate a drained guest while a restarted operator still searches for it', async () => {
+  it('does not migrate the guest of a drained Node while a restarted operator is still matching Nodes to guests', async () => {
     const world = worldWithWorker();
     const { proxmox } = world;
     await runUntil(world, () => !podNames(world.api).includes('web'));

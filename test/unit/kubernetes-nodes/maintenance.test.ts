@@ -40,8 +40,8 @@ function attach({ api }: PolicyWorld, name: string): void {
   });
 }
 
-describe('a maintenance that shuts down a Kubernetes node', () => {
-  it('has its pods leave first, and makes it usable again afterwards', async () => {
+describe('a maintenance that shuts down a Kubernetes Node', () => {
+  it('cordons the Node and evicts its pods before the reboot, and releases the Node afterwards', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'elsewhere', 'worker-2');
     await runUntil(world, () => rebooted(world).length > 0);
@@ -70,7 +70,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
       'shop/web (HTTP 403: an admission webhook or policy keeps it)',
     ],
   ] as const) {
-    it(`names ${text.replace(/\)?$/, ')')}, evicts the others, and gives up after timeouts.drain`, async () => {
+    it(`reports ${text.replace(/\)?$/, ')')}, evicts the other pods, and gives up after timeouts.drain`, async () => {
       const world = worldWithWorker();
       addPod(world.api, 'cache', 'worker-1');
       world.api.rejectedEvictions.set('shop/web', error);
@@ -90,7 +90,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     });
   }
 
-  it('names the permission if it may not cordon, and evicts nothing', async () => {
+  it('names the missing permission, and evicts nothing, if it may not cordon the Node', async () => {
     const world = worldWithWorker();
     world.api.failKind('patch', 'Node', apiError(403));
     await world.run(10 * MINUTE);
@@ -125,14 +125,14 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(messageOf(world, 'Stalled')).to.include('may not create pods/eviction');
   });
 
-  it('leaves it to a user to delete pods that nothing would start again', async () => {
+  it('stalls until a user deletes a pod that has no controller', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'by-hand', 'worker-1', { owner: null });
     await expectUntouched(world, 'Delete them: shop/by-hand');
     expect(messageOf(world, 'Stalled')).to.include('`kubectl delete pod --namespace shop by-hand`');
   });
 
-  it('evicts a pod that tolerates the cordon once, also across a restart', async () => {
+  it('evicts a pod that tolerates the cordon only once, even across restarts', async () => {
     const world = worldWithWorker();
     const spec = { tolerations: [{ operator: 'Exists' }] };
     let created = 0;
@@ -148,7 +148,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(created).to.equal(2);
   });
 
-  it('cordons the node again after a user has uncordoned it, and reports it', async () => {
+  it('cordons the Node again, with a warning, after a user has uncordoned it', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => isCordoned(world));
@@ -162,7 +162,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
       .and.include('kubectl cslb suspend');
   });
 
-  it('waits for the volumes of evicted pods, and not for those of a DaemonSet', async () => {
+  it("waits until the volumes of evicted pods are detached, but not for a DaemonSet's volumes", async () => {
     const world = worldWithWorker();
     const volumes = [{ name: 'logs', persistentVolumeClaim: { claimName: 'logs' } }];
     addPod(world.api, 'logs', 'worker-1', { owner: 'DaemonSet', spec: { volumes } });
@@ -181,7 +181,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     await finish(world);
   });
 
-  it('shuts it down although its only local volume has left with its pod', async () => {
+  it('still shuts the guest down after its only local volume has left with an evicted pod', async () => {
     const world = worldWithWorker();
     await runUntil(world, () => !podNames(world.api).includes('web'));
     world.proxmox.withLocalDisks.delete(900);
@@ -193,7 +193,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(world.proxmox.guests.get(900)?.node).to.equal('pve3');
   });
 
-  it('leaves a node cordoned that a user has cordoned', async () => {
+  it('leaves a Node cordoned if a user had cordoned it before', async () => {
     const world = worldWithWorker();
     addKubernetesNode(world.api, 'worker-1', 900, { spec: { unschedulable: true } });
     await runUntil(world, () => isComplete(world));
@@ -202,7 +202,7 @@ describe('a maintenance that shuts down a Kubernetes node', () => {
     expect(nodeOf(world).metadata.annotations).to.deep.equal({});
   });
 
-  it('comes to the same end when the operator is killed after any of its calls @extended', async () => {
+  it('completes without harm if the operator is killed after any one of its calls @extended', async () => {
     const whole = worldWithWorker();
     await runUntil(whole, () => stateOf(whole, 'pve3') === 'Drained');
     const first = whole.ioCalls;

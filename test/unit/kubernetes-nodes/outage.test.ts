@@ -34,20 +34,20 @@ function worldWith(members: readonly (readonly [string, ...string[]])[]): Policy
 
 const controlPlanesOn = (...hosts: readonly string[]) => worldWith(hosts.map((host) => [host, CP]));
 
-describe('the reboot of a host with control-plane nodes', () => {
-  it('takes down one of three, or two of five', async () => {
+describe('the reboot of a host with control-plane Nodes', () => {
+  it('completes if it takes down one of three etcd members, or two of five', async () => {
     await finish(controlPlanesOn('pve3', 'pve4', 'pve4'));
     await finish(controlPlanesOn('pve3', 'pve3', 'pve1', 'pve2', 'pve4'));
   });
 
-  it('does not start with two of three, nor with one of two', async () => {
+  it('does not start if it would take down two of three etcd members, or one of two', async () => {
     const world = controlPlanesOn('pve3', 'pve3', 'pve4');
     await expectUntouched(world, 'Without server-0, server-1, this Kubernetes cluster would have 1 of its 3');
     expect(messageOf(world, 'Stalled')).to.include('run more etcd members on other hosts');
     await expectUntouched(controlPlanesOn('pve3', 'pve4'), '1 of its 2 etcd members and needs 2');
   });
 
-  it('counts etcd members and API servers by role', async () => {
+  it("counts etcd members and API servers separately, by the Nodes' roles", async () => {
     await expectUntouched(
       worldWith([
         ['pve3', 'etcd'],
@@ -79,7 +79,7 @@ describe('the reboot of a host with control-plane nodes', () => {
     expect(messageOf(world, 'Stalled')).to.equal(undefined);
   });
 
-  it('checks again between the last eviction and the request', async () => {
+  it('is not requested if another control-plane Node fails after the last eviction', async () => {
     const world = controlPlanesOn('pve3', 'pve1', 'pve4');
     const { applyStatus } = world.api;
     world.api.applyStatus = (kind, object, ...rest) => {
@@ -94,7 +94,7 @@ describe('the reboot of a host with control-plane nodes', () => {
   });
 
   for (const kind of ['Node', 'Machine', 'Pod', 'VolumeAttachment']) {
-    it(`waits while it cannot list the kind ${kind}`, async () => {
+    it(`waits while the operator cannot list objects of the kind ${kind}`, async () => {
       const world = controlPlanesOn('pve3', 'pve1', 'pve4');
       world.api.failKind('list', kind, apiError(500));
       await expectUntouched(
@@ -135,12 +135,12 @@ describe("the reboot of the host with the operator's own pod", () => {
     ['has no capacity left (memory)', { allocatable: { memory: '1Gi' } }, requesting('128Mi')],
   ];
   for (const [obstacle, node, pod] of obstacles) {
-    it(`does not start if the other node ${obstacle}`, async () => {
+    it(`does not start if the only other Node ${obstacle}`, async () => {
       await expectUntouched(begin(node, pod), `can take its pod (worker-2 ${obstacle}`);
     });
   }
 
-  it('does not start if the other node goes down too', async () => {
+  it('does not start if the only other Node is on the same host', async () => {
     const world = begin({}, {}, 'pve3');
     await expectUntouched(
       world,
@@ -149,7 +149,7 @@ describe("the reboot of the host with the operator's own pod", () => {
     expect(messageOf(world, 'Stalled')).to.include('add a worker on another host');
   });
 
-  it('moves that pod before any other', async () => {
+  it("evicts the operator's pod before any other pod", async () => {
     const world = begin(
       { ...TAINTED, labels: { zone: 'a' }, allocatable: { memory: '1Gi' } },
       { ...needing('In'), ...requesting('128M'), tolerations: [{ key: 'dedicated' }] },
@@ -159,7 +159,7 @@ describe("the reboot of the host with the operator's own pod", () => {
     await finish(world);
   });
 
-  it('stops if that pod comes back despite the cordon', async () => {
+  it("stalls if the operator's pod returns to the Node despite the cordon", async () => {
     const spec = { tolerations: [{ operator: 'Exists' }] };
     const world = begin({}, spec);
     await runUntil(world, () => !podNames(world.api).includes(OWN_POD.name));
@@ -169,7 +169,7 @@ describe("the reboot of the host with the operator's own pod", () => {
     expect(messageOf(world, 'Stalled')).to.include('came back to worker-1');
   });
 
-  describe('with constraints that depend on other pods', () => {
+  describe('with scheduling constraints between pods,', () => {
     const term = { topologyKey: 'zone', labelSelector: {} };
     const required = (kind: string, more = {}) => ({
       affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: [{ ...term, ...more }] } },
@@ -179,17 +179,29 @@ describe("the reboot of the host with the operator's own pod", () => {
     });
     const absent = { labelSelector: { matchLabels: { app: 'absent' } } };
     const cases: readonly (readonly [title: string, own: object, obstacle?: string, neighbour?: object])[] = [
-      ['an anti-affinity', required('podAntiAffinity'), 'violates its pod anti-affinity'],
-      ['an anti-affinity for another namespace', required('podAntiAffinity', { namespaces: ['other'] })],
-      ['an affinity', required('podAffinity')],
-      ['an affinity without a partner', required('podAffinity', absent), 'violates its pod affinity'],
-      ['a spread that counts the cordoned node', spread(), 'violates its topology spread'],
-      ['a spread that honours taints', spread({ nodeTaintsPolicy: 'Honor' })],
-      ['a soft spread', spread({ whenUnsatisfiable: 'ScheduleAnyway' })],
-      ["a neighbour's anti-affinity", {}, 'whose anti-affinity excludes it', required('podAntiAffinity')],
+      [
+        'an anti-affinity to a pod on the other Node',
+        required('podAntiAffinity'),
+        'violates its pod anti-affinity',
+      ],
+      [
+        'an anti-affinity that concerns another namespace',
+        required('podAntiAffinity', { namespaces: ['other'] }),
+      ],
+      ['an affinity that the other Node satisfies', required('podAffinity')],
+      ['an affinity that no pod satisfies', required('podAffinity', absent), 'violates its pod affinity'],
+      ['a topology spread that counts the cordoned Node', spread(), 'violates its topology spread'],
+      ['a topology spread that honours taints', spread({ nodeTaintsPolicy: 'Honor' })],
+      ['a topology spread with ScheduleAnyway', spread({ whenUnsatisfiable: 'ScheduleAnyway' })],
+      [
+        'a neighbour on the other Node whose anti-affinity excludes it',
+        {},
+        'whose anti-affinity excludes it',
+        required('podAntiAffinity'),
+      ],
     ];
     for (const [title, own, obstacle, spec = {}] of cases) {
-      it(`${obstacle ? 'waits' : 'reboots'} with ${title}`, async () => {
+      it(`${obstacle ? 'waits' : 'completes'} if the operator's pod has ${title}`, async () => {
         const world = begin({ labels: { zone: 'b' } }, own);
         addKubernetesNode(world.api, 'worker-1', 900, { labels: { zone: 'a' } });
         addPod(world.api, 'neighbour', 'worker-2', { namespace: OWN_POD.namespace, spec });
@@ -235,7 +247,7 @@ describe('the reboot of a host that runs a kubelet itself', () => {
     await finish(world);
   });
 
-  it('reboots the only control-plane node, and says what stops', async () => {
+  it('completes for the only control-plane Node, and an Event says that etcd goes down', async () => {
     const world = worldWithKubelets(3);
     await finish(world);
     expect(world.events.map(({ message }) => message).join()).to.match(

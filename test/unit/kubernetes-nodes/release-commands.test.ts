@@ -52,7 +52,7 @@ function loseAccess(world: PolicyWorld): void {
   world.restart();
 }
 
-describe('the commands that release Kubernetes nodes by hand', () => {
+describe('the commands that Stalled gives for releasing Kubernetes Nodes', () => {
   it("remove skip-remediation from a Machine in the Node's cluster", async () => {
     const { world, client } = await cordoned(['blue-0'], {});
     client.failKind('patch', 'Machine', apiError(403));
@@ -62,7 +62,7 @@ describe('the commands that release Kubernetes nodes by hand', () => {
     );
   });
 
-  it("keep a user's skip-remediation", async () => {
+  it('leave a skip-remediation annotation that a user has set', async () => {
     const { world, client } = await cordoned(['blue-0'], { [SKIP]: '' });
     client.failKind('patch', 'Node', apiError(403));
     expect(await stalledAfterSuspending(world))
@@ -70,7 +70,7 @@ describe('the commands that release Kubernetes nodes by hand', () => {
       .and.not.include(SKIP);
   });
 
-  it("remove the skip-remediation that replaced a user's during the drain", async () => {
+  it('remove skip-remediation if the operator set it after a user removed theirs during the drain', async () => {
     const { world, client } = await cordoned(['blue-0'], { [SKIP]: '' });
     addMachine(client, 'blue-0', 900);
     await world.run(MINUTE);
@@ -78,7 +78,7 @@ describe('the commands that release Kubernetes nodes by hand', () => {
     expect(await stalledAfterSuspending(world)).to.include(`blue-0 ${SKIP}-`);
   });
 
-  it('name the annotation of Machines if the access to their cluster is lost', async () => {
+  it("name the Machines' annotation if the operator has lost access to their cluster", async () => {
     const { world } = await cordoned(['blue-0'], {});
     loseAccess(world);
     expect(await stalledAfterSuspending(world)).to.include(`${SKIP}=pve-cslb-operator:lab/kernel`);
@@ -92,7 +92,7 @@ describe('the commands that release Kubernetes nodes by hand', () => {
     );
   });
 
-  it("keep a user's cordon", async () => {
+  it('do not uncordon a Node that a user had cordoned', async () => {
     const world = worldWithGuest();
     addBoundGuest(world, 901, 'pve3');
     addKubernetesNode(world.api, 'worker-1', 900, { spec: { unschedulable: true } });
@@ -106,7 +106,7 @@ describe('the commands that release Kubernetes nodes by hand', () => {
   });
 
   for (const cause of ['list', 'patch', 'access'] as const) {
-    it(`are never cut, and point to the Nodes that do not fit, without ${cause}`, async () => {
+    it(`are never cut off, and say that more Nodes remain, if the operator is denied ${cause}`, async () => {
       const { world, client } = await cordoned(MANY, {});
       if (cause === 'access') loseAccess(world);
       else client.failKind(cause, 'Node', apiError(403));

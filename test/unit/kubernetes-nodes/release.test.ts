@@ -41,13 +41,13 @@ function markedBy(by: string, more: object = {}): NodeTraits {
   return { annotations: { [MARK]: mark }, spec: { unschedulable: true } };
 }
 
-describe('a Kubernetes node that a maintenance has cordoned', () => {
+describe('a Kubernetes Node that a maintenance has cordoned', () => {
   const endings: Readonly<Record<string, (world: PolicyWorld) => void>> = {
     'is suspended': (world) => world.maintain({ ...REBOOT_PVE3, suspend: true }),
-    'names another host': (world) => world.maintain({ ...REBOOT_PVE3, nodes: ['pve1'] }),
+    'is changed to another host': (world) => world.maintain({ ...REBOOT_PVE3, nodes: ['pve1'] }),
     'is deleted': (world) => world.removeMaintenance(),
     'loses its PveCluster': (world) => world.removeCluster(),
-    'is deleted after its PveCluster and the Secret': (world) => {
+    "is deleted after its PveCluster and the kubeconfig's Secret": (world) => {
       world.api.remove('Secret', 'lab/blue');
       world.removeCluster();
       world.removeMaintenance();
@@ -72,7 +72,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     });
   }
 
-  it('is released before the maintenance is Complete, whenever that started', async () => {
+  it('is uncordoned before the maintenance is Complete, whatever minute the maintenance started at', async () => {
     for (let minute = 0; minute < 10; minute += 1) {
       const world = worldWithWorker();
       world.removeMaintenance();
@@ -86,7 +86,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     }
   });
 
-  it('is released after timeouts.drain, whatever the reboot waits for', async () => {
+  it('is uncordoned after timeouts.drain if an offline host or a failing pod list blocks the reboot', async () => {
     const obstacles = [
       (world: PolicyWorld) => world.proxmox.offline.add('pve1'),
       (world: PolicyWorld) => world.api.failKind('list', 'Pod', apiError(500)),
@@ -98,7 +98,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     }
   });
 
-  it('stalls the maintenance with the command while the operator may not uncordon it', async () => {
+  it('stalls the maintenance with the uncordon command while the operator may not patch Nodes', async () => {
     const { world, api } = await cordoned();
     api.failKind('patch', 'Node', apiError(403));
     world.removeMaintenance();
@@ -110,7 +110,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await runUntil(world, () => isFree(api) && !isLeaving(world), 10);
   });
 
-  it('keeps its Machine protected, and stalls the maintenance, while it does not become Ready', async () => {
+  it('keeps skip-remediation on its Machine, and stalls the maintenance, until it is Ready again', async () => {
     const { world, api } = await cordoned();
     api.protectedPods.clear();
     await runUntil(world, () => world.proxmox.power.isDown('pve3'));
@@ -122,7 +122,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await finish(world);
   });
 
-  it("keeps a deleted PveCluster's connection until it is released", async () => {
+  it('keeps the connection of a deleted PveCluster open until the Node is uncordoned', async () => {
     const { world, api, other } = await cordoned('other');
     api.failKind('list', 'Node', apiError(503));
     world.removeCluster();
@@ -131,7 +131,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await runUntil(world, () => isFree(api) && other.openConnections === 0, 10);
   });
 
-  it('is released if an earlier release has left it behind', async () => {
+  it('is uncordoned if an earlier version of the operator left it cordoned', async () => {
     const world = worldWithGuest();
     world.removeMaintenance();
     const skip = { 'cluster.x-k8s.io/skip-remediation': 'pve-cslb-operator' };
@@ -142,7 +142,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     expect(world.api.read('Machine', 'capi/worker-1')?.metadata.annotations).to.deep.equal({});
   });
 
-  it("stays cordoned for another operator's maintenance of the same name while that has the lock", async () => {
+  it("stays cordoned while another operator's maintenance of the same name has the lock", async () => {
     const world = worldWithGuest();
     world.maintain({ ...REBOOT_PVE3, suspend: true });
     const { client } = addOtherCluster(world);
@@ -154,7 +154,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     await runUntil(world, () => isFree(client), 3);
   });
 
-  it('is not suspected after a restart if the maintenance was Complete', async () => {
+  it('does not reopen a Complete maintenance if a restarted operator cannot list Nodes', async () => {
     const { world, api } = await cordoned('other');
     api.protectedPods.clear();
     await finish(world, api);
@@ -165,7 +165,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
   });
 
   for (const field of ['guestsThatCannotMove', 'haGuestsThatCannotMove']) {
-    it(`stalls a suspended maintenance with ${field} if a restarted operator cannot list it`, async () => {
+    it(`stalls a suspended maintenance with ${field}: Shutdown if a restarted operator cannot list Nodes`, async () => {
       const world = worldWithGuest();
       const { client } = addOtherCluster(world);
       const spec = { ...REBOOT_PVE3, guestsThatCannotMove: 'Wait', [field]: 'Shutdown' };
@@ -183,7 +183,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     });
   }
 
-  it('stalls the deletion with the command if a restart has lost the access to its cluster', async () => {
+  it("stalls the maintenance's deletion with the uncordon command if a restarted operator has lost access to the Node's cluster", async () => {
     const { world } = await cordoned('other');
     world.removeCluster();
     world.removeMaintenance();
@@ -194,7 +194,7 @@ describe('a Kubernetes node that a maintenance has cordoned', () => {
     );
   });
 
-  it('stalls until a user confirms the release if its cluster was removed from the PveCluster', async () => {
+  it("stalls the maintenance until a user retries if the Node's cluster was removed from the PveCluster", async () => {
     const { world } = await cordoned('other');
     world.api.put({ ...(world.api.read('PveCluster', 'lab/lab') ?? expect.fail()), spec: {} });
     world.maintain({ ...REBOOT_PVE3, suspend: true });

@@ -23,7 +23,7 @@ import {
 } from '../../support/policies/worker-reboot.ts';
 
 describe('a PveCluster outside of the trusted namespaces', () => {
-  it('cannot have a Node of the operator drained by naming a cluster that has the same guest', async () => {
+  it("cannot drain a Node of the operator's cluster by listing another cluster with the same guest", async () => {
     const world = worldWithWorker();
     world.evictsPodsFor = ['ops'];
     addKubernetesNode(addOtherCluster(world).client, 'blue-1', 900);
@@ -31,7 +31,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
     expect(world.api.calls.map(({ call }) => call)).to.not.include('evict');
   });
 
-  it("cannot have a Machine in the operator's cluster annotated", async () => {
+  it("cannot annotate a Machine in the operator's cluster", async () => {
     const world = worldWithGuest();
     world.evictsPodsFor = ['ops'];
     const { client } = addOtherCluster(world);
@@ -40,7 +40,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
     expect(world.api.read('Machine', 'capi/blue-1')?.metadata.annotations).to.deep.equal({});
   });
 
-  it('cannot end the drain of another namespace with a copy of the guest', async () => {
+  it('cannot uncordon a Node that another namespace drains by presenting a copy of the guest', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     await runUntil(world, () => cordonedNodes(world.api).length > 0);
@@ -67,7 +67,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
     expect(await namesFor('lab')).to.deep.equal(['worker-1', 'elsewhere', 'payroll']);
   });
 
-  it('drains the nodes of a cluster for which it has credentials', async () => {
+  it('may drain the Nodes of a cluster for which it has its own credentials', async () => {
     const world = worldWithGuest();
     world.evictsPodsFor = [];
     const { client } = addOtherCluster(world);
@@ -79,7 +79,7 @@ describe('a PveCluster outside of the trusted namespaces', () => {
 });
 
 describe('a cluster in kubernetesClusters', () => {
-  it('keeps every bound guest up while it cannot be read', async () => {
+  it('blocks the shutdown of every guest while its Nodes cannot be listed', async () => {
     const world = worldWithGuest();
     const { client } = addOtherCluster(world);
     client.failKind('list', 'Node', apiError(401));
@@ -87,7 +87,7 @@ describe('a cluster in kubernetesClusters', () => {
     expect(messageOf(world, 'Stalled')).to.include('docs/guides/kubernetes-nodes.md');
   });
 
-  it('keeps its known nodes from migrating while it cannot be read, also after a restart', async () => {
+  it("blocks the migration of its known Nodes' guests while it cannot be read, even after a restart", async () => {
     const world = createPolicyWorld(4, 1);
     const { client } = addOtherCluster(world);
     world.proxmox.addGuest(300, 'pve3');
@@ -105,7 +105,7 @@ describe('a cluster in kubernetesClusters', () => {
     await expectUntouched(world, 'is in a cluster that cannot be read', client);
   });
 
-  it('gets the missing permission named before anything starts', async () => {
+  it('blocks the maintenance, which names the missing permission, if its pods may not be listed', async () => {
     const world = worldWithGuest();
     const { client } = addOtherCluster(world);
     addKubernetesNode(client, 'blue-1', 900);
@@ -113,7 +113,7 @@ describe('a cluster in kubernetesClusters', () => {
     await expectUntouched(world, "may not list pods in the Kubernetes cluster 'blue'", client);
   });
 
-  it('keeps a zone label that the operator has not set', async () => {
+  it('has the zone label updated only on Nodes where the operator had set it', async () => {
     const zone = 'topology.kubernetes.io/zone';
     const world = createPolicyWorld(4, 1);
     world.nodeLabels = { namespaces: ['ops'], zone: 'Host' };
@@ -133,7 +133,7 @@ describe('a cluster in kubernetesClusters', () => {
     ]);
   });
 
-  it('loses its connection with the PveCluster', async () => {
+  it('has its connection closed when the PveCluster is deleted', async () => {
     const world = createPolicyWorld(4, 1);
     const other = addOtherCluster(world);
     world.lookForNodes();

@@ -69,9 +69,9 @@ async function expectCleanedUp(world: PolicyWorld): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('a maintenance that is deleted with its PveCluster, before the operator restarts,', () => {
+describe('a maintenance that is deleted with its PveCluster just before the operator restarts', () => {
   for (const isNamespaced of [true, false]) {
-    it(`reports its stopped guest and its lock, ${isNamespaced ? 'without' : 'with'} a finalizer`, async () => {
+    it(`reports the commands that start its stopped guest and release its lock, ${isNamespaced ? 'without' : 'with'} a finalizer`, async () => {
       const world = await rebooting((each) => Object.assign(each, { isNamespaced }));
       deleteAllAndRestart(world);
       await world.run(MINUTE);
@@ -84,14 +84,14 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     });
   }
 
-  it('reports its cordon in another Kubernetes cluster', async () => {
+  it('reports the command that uncordons its Node in another Kubernetes cluster', async () => {
     const { world } = await cordoned();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
     expect(problemOf(world)).to.include(UNCORDON).and.not.include('retry-nodes');
   });
 
-  it('keeps reporting through restarts, until a user dismisses the report', async () => {
+  it('keeps its report across further restarts, until a user dismisses the report', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -107,7 +107,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     expect(world.reconciles).to.equal(reconciles);
   });
 
-  it('does not take an emptied ConfigMap for a dismissal', async () => {
+  it('restores its report if the checkpoint ConfigMap is emptied', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -117,7 +117,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     expect(problemOf(world)).to.include(START);
   });
 
-  it('is finished once a user restores the PveCluster', async () => {
+  it('is cleaned up once a user restores the PveCluster', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(5 * HOUR);
@@ -126,7 +126,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     await expectCleanedUp(world);
   });
 
-  it('starts no guest in another Proxmox cluster of the same name', async () => {
+  it('starts no guest if a new PveCluster of the same name points to another Proxmox cluster', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     world.putCluster();
@@ -136,7 +136,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
     expect(problemOf(world)).to.include('now points to another cluster').and.include(START);
   });
 
-  it('passes its cordon on to a new maintenance of the same name', async () => {
+  it('hands its cordoned Node over to a new maintenance of the same name', async () => {
     const { world } = await cordoned();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -150,7 +150,7 @@ describe('a maintenance that is deleted with its PveCluster, before the operator
 });
 
 describe('a deleted maintenance whose PveCluster remains', () => {
-  it('has its guest started after a restart, even if the credentials cannot take the lock', async () => {
+  it('has its stopped guest started after the operator restarts, even if the token cannot take the lock', async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { mayLock: false }));
     expect(world.proxmox.power.lock).to.equal(undefined);
     world.removeMaintenance();
@@ -162,7 +162,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
   });
 
   for (const lastWrite of [1, 2]) {
-    it(`is finished from the lock if the checkpoint's write number ${lastWrite} was its last`, async () => {
+    it(`is cleaned up from the lock's record if checkpoint writes fail after write ${lastWrite}`, async () => {
       const world = await rebooting(({ ownApi }) => {
         ownApi.failNth('patch', lastWrite + 1, apiError(503));
         ownApi.fail('patch', apiError(503), { times: 1_000 });
@@ -175,7 +175,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     });
   }
 
-  it('passes a failed node with its guest on to a new maintenance of the same name', async () => {
+  it('hands a failed node and its stopped guest over to a new maintenance of the same name', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 2 * HOUR;
     await runUntil(world, 'Failed');
@@ -189,7 +189,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports without interruption that Proxmox rejects the start, and retries every five minutes', async () => {
+  it("keeps reporting that Proxmox rejects the guest's start, and retries at most every five minutes", async () => {
     const world = await rebooting();
     let requests = 0;
     world.proxmox.startGuests = async () => {
@@ -220,7 +220,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
-  it('reports its guest while the node is late, and starts it when the node is back', async () => {
+  it('reports its stopped guest while the node is overdue, and starts the guest when the node is back', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 2 * HOUR;
     world.removeMaintenance();
@@ -232,7 +232,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports its guest on an offline node, even if the statistics still show it running', async () => {
+  it('reports its guest on an offline node as stopped, even if stale statistics show the guest running', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 2 * HOUR;
     Object.assign(world.proxmox.guests.get(BOUND) ?? {}, { status: 'running' });
@@ -241,7 +241,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(problemOf(world)).to.include(START);
   });
 
-  it('keeps reporting a guest that it no longer starts, until a user has started it', async () => {
+  it('does not start its guest after a boot of 30 hours, and reports the guest until a user starts it', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 30 * HOUR;
     world.removeMaintenance();
@@ -260,7 +260,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(problemOf(world)).to.include(START);
   });
 
-  it('has its guest started after a late boot and a restart, although finalizer and lock are gone', async () => {
+  it('has its guest started after a late boot and an operator restart, although the finalizer and the lock are gone', async () => {
     const world = await rebooting((each) => Object.assign(each, { isNamespaced: false }));
     world.proxmox.power.bootMs = 30 * MINUTE;
     world.removeMaintenance();
@@ -270,14 +270,14 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('has its cordon removed immediately, because an uninstall may follow', async () => {
+  it('has its Kubernetes Node uncordoned at once, because the operator may be uninstalled next', async () => {
     const { world, other } = await cordoned();
     world.removeMaintenance();
     await world.run(1_000);
     expect(cordonedNodes(other.client)).to.deep.equal([]);
   });
 
-  it('reports a cluster that stays unreachable', async () => {
+  it('reports a Proxmox cluster that stays unreachable, and is cleaned up once the cluster is ready', async () => {
     const world = await rebooting();
     world.removeMaintenance();
     world.setCluster({ ...world.readyCluster(), kind: 'NotReady', reason: 'Unreachable', message: 'No.' });
@@ -287,7 +287,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports a lock that it cannot delete, until it can', async () => {
+  it('reports a lock that cannot be deleted, until the deletion succeeds', async () => {
     const world = await rebooting();
     world.proxmox.power.keepsLock = true;
     world.removeMaintenance();
@@ -297,7 +297,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports a Node that it may not uncordon, until it may', async () => {
+  it('reports a Kubernetes Node that the operator may not uncordon, until the permission is granted', async () => {
     const { world, other } = await cordoned();
     other.client.failKind('patch', 'Node', apiError(403));
     world.removeMaintenance();
@@ -322,7 +322,7 @@ describe('a maintenance that the operator may not read', () => {
 });
 
 describe('the checkpoint of a maintenance', () => {
-  it('names the guest before the reboot is requested, and is written a few times per node', async () => {
+  it('lists the guest to start before the reboot is requested, and is written at most eight times for one node', async () => {
     const world = boundWorld();
     let atReboot = '';
     world.proxmox.onCall = (call) => {
@@ -334,7 +334,7 @@ describe('the checkpoint of a maintenance', () => {
     expect(world.ownApi.calls.filter(({ call }) => call === 'patch').length).to.be.at.most(8);
   });
 
-  it('blocks nothing if the operator may not write it', async () => {
+  it('causes one warning, and does not block the reboot, if the operator may not write the ConfigMap', async () => {
     const world = await rebooting(({ ownApi }) => ownApi.failKind('patch', 'ConfigMap', apiError(403)));
     await expectCleanedUp(world);
     expect(isComplete(world)).to.equal(true);
@@ -342,7 +342,7 @@ describe('the checkpoint of a maintenance', () => {
     expect(warnings).to.have.length(1);
   });
 
-  it('is not reported again after a user has removed the finalizer of a stalled deletion', async () => {
+  it('is removed once a user has removed the finalizer of a stalled deletion', async () => {
     const { world } = await cordoned(false);
     deleteAllAndRestart(world);
     await world.run(15 * MINUTE);
@@ -352,7 +352,7 @@ describe('the checkpoint of a maintenance', () => {
     expect(checkpointData(world.ownApi)).to.deep.equal({});
   });
 
-  it("survives another tool's finalizer", async () => {
+  it("is kept and reported if another tool's finalizer delays the deletion", async () => {
     const world = await rebooting();
     const stored = world.maintenance();
     world.api.put({ ...stored, metadata: { ...stored.metadata, finalizers: ['foregroundDeletion'] } });
@@ -363,7 +363,7 @@ describe('the checkpoint of a maintenance', () => {
     expect(problemOf(world)).to.include(START);
   });
 
-  it('leaves entries alone that it cannot read', async () => {
+  it('is removed without touching malformed or foreign entries of the ConfigMap', async () => {
     const foreign = { 'one.json': '{"kind":"NodeMaintenance"', 'two.json': '{}', notes: 'mine' };
     const world = await rebooting();
     setCheckpoints(world.ownApi, { ...checkpointData(world.ownApi), ...foreign });

@@ -42,7 +42,7 @@ function conditionOf(world: PolicyWorld, type: 'AtGate' | 'Ready' | 'Stalled') {
 }
 
 describe('a node at the gate before its reboot', () => {
-  it('is empty, keeps the lock, and shows the wait and the request that passes it', async () => {
+  it('stays empty and locked, and the conditions show the gate and the command that passes it', async () => {
     const { world, gate } = await atFirstGate();
     const lock = world.proxmox.power.lock;
     await world.run(HOUR);
@@ -75,7 +75,7 @@ describe('a node at the gate before its reboot', () => {
     });
   }
 
-  it('loses a guest that has arrived meanwhile before it reboots', async () => {
+  it('has a newly arrived guest migrated away before the reboot', async () => {
     const { world, gate } = await atFirstGate();
     world.proxmox.addGuest(900, gate.node);
     answerGate(world, 'Pass');
@@ -84,7 +84,7 @@ describe('a node at the gate before its reboot', () => {
     expectNoHarm(world);
   });
 
-  it('reboots once, into the kernel that the step has installed', async () => {
+  it('reboots once, into the kernel that was installed at the gate', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve4', KERNELS);
     world.maintain({ gates: ['BeforeReboot'] });
@@ -101,7 +101,7 @@ describe('a node at the gate before its reboot', () => {
     });
   });
 
-  it('does not reboot for a kernel that the step has removed', async () => {
+  it('does not reboot if its new kernel was removed at the gate', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve4', KERNELS);
     world.maintain({ gates: ['BeforeReboot'] });
@@ -112,7 +112,7 @@ describe('a node at the gate before its reboot', () => {
     expect(rebooted(world)).to.deep.equal([]);
   });
 
-  it('keeps waiting during a stop, is given back after its pass, and needs a new pass after the resume', async () => {
+  it('keeps waiting while the maintenance is suspended, returns to Waiting if passed then, and needs a new pass after the resume', async () => {
     const { world, gate } = await atFirstGate({ nodes: ['pve3'] });
     world.maintain({ ...world.maintenance().spec, suspend: true });
     await world.run(10 * MINUTE);
@@ -150,7 +150,7 @@ describe('a node at the gate after its reboot', () => {
     return { world, gate: await nextGate(world) };
   }
 
-  it('keeps the lock, its guests away and the next node waiting until the pass', async () => {
+  it('keeps the lock until the pass, and only then gets its guests back and counts as done', async () => {
     const { world, gate } = await atSecondGate({ afterwards: 'Return' });
     await world.run(HOUR);
     expect(conditionOf(world, 'AtGate')).to.include({ status: 'True', reason: 'AfterReboot' });
@@ -162,7 +162,7 @@ describe('a node at the gate after its reboot', () => {
     expect(guestsOn(world, gate.node)).to.not.deep.equal([]);
   });
 
-  it('has its Kubernetes nodes uncordoned, so that the step can wait for their pods', async () => {
+  it("has its Kubernetes Nodes uncordoned, so that the user's step can wait for their pods", async () => {
     const world = worldWithWorker();
     world.maintain({ ...world.maintenance().spec, gates: ['AfterReboot'] });
     await runUntil(world, () => rebooted(world).length > 0);
@@ -196,8 +196,8 @@ describe('a node at the gate after its reboot', () => {
   });
 });
 
-describe('the answer at a gate', () => {
-  it('counts for no other gate, node or round', async () => {
+describe("a user's answer at a gate", () => {
+  it('does not apply to a later gate, node or round', async () => {
     const windows = [{ schedule: '0 1 * * *', duration: '6h' }];
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3', 'pve5'], onlyIf: 'EachWindow', windows, gates: BOTH });
@@ -216,7 +216,7 @@ describe('the answer at a gate', () => {
     expect(rebooted(world)).to.have.lengthOf(2);
   });
 
-  it('is a failure if both annotations name the gate', async () => {
+  it('fails the node if both the pass and the fail annotation name the gate', async () => {
     const { world, gate } = await atFirstGate();
     world.maintain(world.maintenance().spec, 'kernel', { [PASS_GATE]: gate.id, [FAIL_GATE]: gate.id });
     await world.run(HOUR);
@@ -224,7 +224,7 @@ describe('the answer at a gate', () => {
     expect(rebooted(world)).to.deep.equal([]);
   });
 
-  it('does not count after the timeout, which fails the node until a user retries it', async () => {
+  it('is ignored after timeouts.gate, and the node stays Failed until a user retries it', async () => {
     const { world, gate } = await atFirstGate({ timeouts: { gate: '30m' } });
     await world.run(29 * MINUTE);
     expect(gateOf(world)).to.deep.equal(gate);
@@ -241,7 +241,7 @@ describe('the answer at a gate', () => {
     expect(rebooted(world)).to.deep.equal([]);
   });
 
-  it('leads to no reboot while the maintenance is stopped', async () => {
+  it('does not start the reboot while the maintenance is under an emergency stop', async () => {
     const { world } = await atFirstGate();
     annotateMaintenance(world, STOPPED, 'now');
     answerGate(world, 'Pass');
@@ -250,10 +250,10 @@ describe('the answer at a gate', () => {
   });
 });
 
-describe('a maintenance with gates that a command has stored', () => {
+describe('a maintenance with gates that `kubectl cslb` has created', () => {
   const { metadata, spec } = gatedFields(['pve1']);
 
-  it('selects its nodes while it has its gates', () => {
+  it('selects its nodes as long as spec.gates is stored', () => {
     const stored = { metadata, spec: { ...spec, gates: BOTH } };
     expect(withAnnotatedNodes(stored).spec).to.deep.include({ nodes: ['pve1'] });
   });

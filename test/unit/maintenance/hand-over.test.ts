@@ -63,7 +63,7 @@ describe('an operator whose own namespace is deleted', () => {
     });
   }
 
-  it('leaves the reboot to the same maintenance from Git', async () => {
+  it('leaves the reboot to the same maintenance once that is applied again from Git', async () => {
     const world = await rebooting();
     await reinstall(world, MINUTE);
     world.maintain(PVE1);
@@ -72,7 +72,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(rebooted(world)).to.deep.equal(['pve1']);
   });
 
-  it("leaves a failed node's guest to the next operator, although its lock was released", async () => {
+  it("leaves the start of a failed node's guest to the next operator, although the lock was released", async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { bootMs: HOUR }));
     await world.run(30 * MINUTE);
     expect(world.proxmox.power.lock).to.equal(undefined);
@@ -93,7 +93,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(finalizersOf(world)).to.deep.equal([]);
   });
 
-  it('keeps the finalizer, and logs the command, if no lock names the stopped guest', async () => {
+  it('keeps the finalizer, and logs the start command, if no lock records the stopped guest', async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { mayLock: false }));
     putNamespace(world);
     await world.shutDown();
@@ -110,7 +110,7 @@ describe('an operator whose own namespace is deleted', () => {
   });
 });
 
-describe('an operator that only stops', () => {
+describe('an operator that shuts down during a reboot', () => {
   const cases: Readonly<Record<string, (world: PolicyWorld) => void>> = {
     'is not being deleted': (world) => putNamespace(world, {}),
     'cannot be read': (world) => {

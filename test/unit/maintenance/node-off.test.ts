@@ -23,7 +23,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is reported with the setting that unblocks the others, and is maintained when it is back', async () => {
+  it('is reported with a hint at nodesThatMayBeOff, is skipped once listed there, and is maintained when it is back', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');
@@ -42,7 +42,7 @@ describe('a node that stays off', () => {
     expectNoHarm(world);
   });
 
-  it('does not block a maintenance that has already drained it', async () => {
+  it('does not block the other nodes if it is in nodesThatMayBeOff and goes off while the lock is requested', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'takeRebootLock') world.proxmox.offline.add('pve3');
@@ -57,7 +57,7 @@ describe('a node that stays off', () => {
   });
 });
 
-describe('a node that may be off, and is late from a reboot that has shut a guest down,', () => {
+describe('a node in nodesThatMayBeOff that is overdue from a reboot that has shut a guest down', () => {
   const LISTED = { ...PVE1, nodesThatMayBeOff: ['pve1'] };
 
   async function late(): Promise<PolicyWorld> {
@@ -70,7 +70,7 @@ describe('a node that may be off, and is late from a reboot that has shut a gues
     return world;
   }
 
-  it('stalls the maintenance, and gets its guest back', async () => {
+  it('stalls the maintenance until the node is back and the guest is started', async () => {
     await expectCleanEnd(await late());
   });
 

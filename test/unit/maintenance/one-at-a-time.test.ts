@@ -36,7 +36,7 @@ async function expectBothComplete(world: PolicyWorld): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('two maintenances that know nothing of each other', () => {
+describe('two maintenances of one Proxmox cluster in different namespaces', () => {
   it('drain their nodes one after the other', async () => {
     const world = twoTenants(4);
     await runUntil(world, 'Drained');
@@ -45,7 +45,7 @@ describe('two maintenances that know nothing of each other', () => {
     expect(world.proxmox.requests).to.have.lengthOf.at.most(12);
   });
 
-  it('do so also if one migration takes longer than the lease of the lock', async () => {
+  it("still take turns if a migration lasts longer than the lock's lease", async () => {
     const world = twoTenants(1);
     world.proxmox.course(100, { milliseconds: 40 * MINUTE });
     await world.run(35 * MINUTE);
@@ -53,7 +53,7 @@ describe('two maintenances that know nothing of each other', () => {
     expect(maintenanceCondition(world, 'Stalled', 'other/kernel')).to.equal(undefined);
   });
 
-  it('do not drain into each other endlessly if the credentials may not lock', async () => {
+  it('do not move guests back and forth endlessly if the token may not take the lock', async () => {
     const world = twoTenants(4);
     world.proxmox.power.mayLock = false;
     await world.run(HOUR);
@@ -68,7 +68,7 @@ describe('two maintenances that know nothing of each other', () => {
     expect(migrations).to.be.at.most(32);
   });
 
-  it('reboot in the time slots of their nodes if the credentials may not lock', async () => {
+  it('reboot each node in its own time slot if the token may not take the lock', async () => {
     for (let offsetMs = 0; offsetMs < 3 * MINUTE; offsetMs += 35_000) {
       const world = twoTenants(0);
       world.proxmox.power.mayLock = false;
@@ -80,8 +80,8 @@ describe('two maintenances that know nothing of each other', () => {
   });
 });
 
-describe('the time slots of reboots', () => {
-  it('are half a minute apart, whenever they are computed and in whatever order nodes are listed', () => {
+describe('the time slots that replace the lock for reboots', () => {
+  it('are at least half a minute apart, regardless of the current time and the order of the nodes', () => {
     const members = ['pve10', 'a', 'pve2'];
     const times = Array.from({ length: 30 }, (_, index) => index * 7_001);
     const own = times.map((time) => nextSlot('pve2', members, time));
@@ -94,7 +94,7 @@ describe('the time slots of reboots', () => {
     expect(Math.min(...gaps)).to.equal(30_000);
   });
 
-  it('are not overrun by a slow preflight check, which stalls in the end', async () => {
+  it('let no reboot start after a preflight check that outlasts the slot, and the maintenance finally stalls', async () => {
     const world = outdatedWorld(0);
     world.proxmox.power.mayLock = false;
     world.proxmox.takes.set('readShutdownImpact', 31_000);
@@ -105,7 +105,7 @@ describe('the time slots of reboots', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('Pool.Allocate');
   });
 
-  it('are announced with the missing privilege before anything is due', async () => {
+  it('are reported in Ready with the missing privilege, even while the maintenance is suspended', async () => {
     const world = outdatedWorld();
     world.proxmox.power.mayLock = false;
     world.maintain({ suspend: true });
@@ -116,7 +116,7 @@ describe('the time slots of reboots', () => {
 
 describe('a drain to which a guest keeps returning', () => {
   for (const action of ['Reboot', 'Drain']) {
-    it(`stops and stalls until it is retried, with the action ${action}`, async () => {
+    it(`stalls until a user retries the node, with the action ${action}`, async () => {
       const world = outdatedWorld();
       const spec = { nodes: ['pve1'], action };
       world.maintain(spec);

@@ -26,7 +26,7 @@ describe('a complete maintenance whose node cannot be read', () => {
     return world;
   }
 
-  it('is not Complete if a guest has come to the drained node', async () => {
+  it('is no longer Complete if a guest has appeared on the drained node', async () => {
     const world = await completed({ action: 'Drain' });
     world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', ALWAYS);
     world.proxmox.addGuest(950, 'pve1');
@@ -50,7 +50,7 @@ describe('a complete maintenance whose node cannot be read', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('whether pve1 needs a reboot');
   });
 
-  it('is not Complete for a later bootedBefore', async () => {
+  it('is no longer Complete if bootedBefore is moved forward while the node is off', async () => {
     const world = await completed({});
     world.proxmox.offline.add('pve1');
     await world.run(HOUR);
@@ -80,8 +80,8 @@ describe('a cluster whose system reports cannot be read', () => {
   });
 });
 
-describe('a wait under the lock', () => {
-  it('stalls although a failed read interrupts it every hour', async () => {
+describe('a maintenance that waits while it has the lock', () => {
+  it('stalls with the original reason although a read fails every hour', async () => {
     const world = outdatedWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -94,7 +94,7 @@ describe('a wait under the lock', () => {
   });
 });
 
-describe('a host that reboots with a Kubernetes node', () => {
+describe('a maintenance that reboots the host of a Kubernetes Node', () => {
   async function rebooting(): Promise<PolicyWorld> {
     const world = boundWorld();
     world.evictsPodsFor = ['lab'];
@@ -112,14 +112,14 @@ describe('a host that reboots with a Kubernetes node', () => {
     });
   }
 
-  it('keeps the cordon after a restore without status, while the Node still looks Ready', async () => {
+  it('keeps the Node cordoned after a restore without status, although the Node still looks Ready', async () => {
     const world = await rebooting();
     restore(world, { spec: world.maintenance().spec });
     await world.run(MINUTE);
     expect(cordonedNodes(world.api)).to.deep.equal(['worker-1']);
   });
 
-  it('has the command that starts the guest in Stalled after a restore without status', async () => {
+  it("shows the guest's start command in Stalled after a restore without status", async () => {
     const world = await rebooting();
     await runWithKubelets(world, MINUTE);
     restore(world, { spec: world.maintenance().spec });
@@ -127,7 +127,7 @@ describe('a host that reboots with a Kubernetes node', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900');
   });
 
-  it('is not waited for if it stays off and nodesThatMayBeOff names it', async () => {
+  it('completes and uncordons the Node if the host stays off and nodesThatMayBeOff lists the host', async () => {
     const world = await rebooting();
     world.proxmox.power.broken.add('pve1');
     await runWithKubelets(world, 30 * MINUTE);

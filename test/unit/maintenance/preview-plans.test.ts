@@ -22,7 +22,7 @@ async function preview(world: PolicyWorld, spec: object = {}): Promise<readonly 
 const turnOrder = (world: PolicyWorld) => world.maintenance().status?.preview?.nodes.map(({ name }) => name);
 
 describe('the preview of a rolling reboot', () => {
-  it('plans a node with a container that may not restart only at first and at last, and lists it last', async () => {
+  it('lists a node last, and plans its drain only twice, if the node has a container that may not restart', async () => {
     const world = createPolicyWorld(6, 0);
     world.proxmox.addGuest(100, 'pve1', { type: 'lxc', memoryBytes: gib(1) });
     for (const node of [2, 3, 4, 5, 6])
@@ -34,7 +34,7 @@ describe('the preview of a rolling reboot', () => {
     expect(turnOrder(world)?.at(-1)).to.equal('pve1');
   });
 
-  it('tries a node that only lacks room again after each turn, which might have made room', async () => {
+  it("plans a node that only lacks room again after each other node's turn, because that turn may have made room", async () => {
     const world = createPolicyWorld(4, 0);
     world.proxmox.addGuest(100, 'pve1', { memoryBytes: gib(50) });
     for (const node of [2, 3, 4])

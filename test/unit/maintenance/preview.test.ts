@@ -27,7 +27,7 @@ const previewOf = (world: PolicyWorld) => world.maintenance().status?.preview;
 const remediesOf = (world: PolicyWorld) => previewOf(world)?.blockers.map(({ remedy }) => remedy);
 
 describe("a maintenance's preview", () => {
-  it('names the blocker of the last node while the first one drains, in the status and for the web UI', async () => {
+  it("names the last node's blocker in the status and the web UI while the first node drains", async () => {
     const world = withContainer();
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(HOUR, () => world.proxmox.requests.length > 0)).to.equal(true);
@@ -59,7 +59,7 @@ describe("a maintenance's preview", () => {
     ]);
   });
 
-  it('is made for a draft, which starts nothing even if it is resumed', async () => {
+  it('is made for a draft, which starts nothing even without spec.suspend', async () => {
     const world = createPolicyWorld(3, 2);
     world.maintain({ onlyIf: 'Always' }, 'kernel', { [DRAFT]: '' });
     await world.run(HOUR);
@@ -67,7 +67,7 @@ describe("a maintenance's preview", () => {
     expect([...world.proxmox.requests, ...rebooted(world)]).to.deep.equal([]);
   });
 
-  it('keeps the guests with downtime if the status cannot list all', async () => {
+  it('still lists the guests that will have downtime if the status has no room for all guests', async () => {
     const world = createPolicyWorld(3, 2);
     for (let vmid = 1_000; vmid < 1_110; vmid += 1)
       world.proxmox.addGuest(vmid, 'pve3', { memoryBytes: 2 ** 27 });
@@ -83,7 +83,7 @@ describe("a maintenance's preview", () => {
     expect(previewOf(world)?.guests.at(-1)).to.include({ vmid: 9_000, outcome: 'Restart' });
   });
 
-  it('is unknown if a read fails, which does not stop the maintenance', async () => {
+  it('has the remedy ReadAgain if a node cannot be read, and the maintenance continues', async () => {
     const world = createPolicyWorld(3, 2);
     const { readShutdownImpact } = world.proxmox;
     world.proxmox.readShutdownImpact = (node, ...rest) =>
@@ -95,7 +95,7 @@ describe("a maintenance's preview", () => {
     expect(remediesOf(world)).to.deep.equal(['ReadAgain']);
   });
 
-  it('is unknown after a minute if a read about a guest that would be shut down hangs', async () => {
+  it("fails after a minute with the remedy ReadAgain if reading a guest's UUID hangs", async () => {
     const world = createPolicyWorld(3, 1);
     addBoundGuest(world, 900, 'pve3');
     world.proxmox.readSystemUuid = async (_, signal) => {
@@ -110,7 +110,7 @@ describe("a maintenance's preview", () => {
     ]);
   });
 
-  it('shows no shutdown for a guest whose shared storage is only down on the other nodes', async () => {
+  it("says to wait, not to shut down, if a guest's shared storage is inactive on the other nodes", async () => {
     const world = createPolicyWorld(3, 1);
     const san = { name: 'san', shared: true, nodes: ['pve3'], inactiveNodes: ['pve1', 'pve2'] };
     showCluster(world.proxmox, (cluster) => ({ ...cluster, storages: [...cluster.storages, san] }));
@@ -123,7 +123,7 @@ describe("a maintenance's preview", () => {
 });
 
 describe("a maintenance's own spec.migration", () => {
-  it('lets it restart a container that the policy leaves alone, and its preview goes once it is complete', async () => {
+  it('allows a container restart that the policy forbids, and the completed maintenance shows no preview', async () => {
     const world = withContainer();
     world.apply('lab', { spec: { mode: 'DryRun' } });
     world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { containers: 'Restart' } });
@@ -133,7 +133,7 @@ describe("a maintenance's own spec.migration", () => {
     expectNoHarm(world);
   });
 
-  it('forbids a restart that the policy allows, and does not blame the policy', async () => {
+  it('forbids a container restart that the policy allows, and the message names the maintenance as the cause', async () => {
     const world = withContainer();
     world.apply('lab', { spec: { mode: 'DryRun', migration: { containers: 'Restart' } } });
     world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { containers: 'Never' } });
@@ -146,7 +146,7 @@ describe("a maintenance's own spec.migration", () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('overrides one limit of concurrency, and inherits the other', async () => {
+  it("inherits the policy's concurrency.total if it overrides only concurrency.perNode", async () => {
     const world = createPolicyWorld(5, 6);
     world.apply('lab', { spec: { mode: 'DryRun', migration: { concurrency: { total: 3 } } } });
     world.maintain({ nodes: ['pve3'], action: 'Drain', migration: { concurrency: { perNode: 5 } } });

@@ -23,7 +23,7 @@ function eventsOf(world: PolicyWorld, node: string): readonly string[] {
 }
 
 describe('a maintenance that reboots nodes', () => {
-  it('drains one after the other, reboots each once, and reports each step', async () => {
+  it('drains and reboots each node once, one at a time, and emits an Event for each step', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(3 * HOUR, () => isComplete(world))).to.equal(true);
@@ -43,7 +43,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(6);
   });
 
-  it('reboots only if a newer kernel is installed, whenever that happens', async () => {
+  it('reboots only the nodes with a newer kernel, including kernels that are installed later', async () => {
     const world = createPolicyWorld();
     const { kernels } = world.proxmox.power;
     kernels.set('pve4', KERNELS);
@@ -63,7 +63,7 @@ describe('a maintenance that reboots nodes', () => {
     expectNoHarm(world);
   });
 
-  it('does not reboot again for a kernel that a node does not boot', async () => {
+  it('stops rebooting a node that booted its old kernel again, until a user retries the node', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve4', KERNELS);
     world.proxmox.power.pinned.add('pve4');
@@ -85,7 +85,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(maintainedNode(world, 'pve4')).to.not.have.property('message');
   });
 
-  it('reboots each node once in each window, but none that a user has just rebooted', async () => {
+  it('reboots each node once per window with onlyIf: EachWindow, but not a node that a user has just rebooted', async () => {
     const world = createPolicyWorld(4, 0);
     const windows = [{ schedule: '0 1,2 * * *', duration: '3h' }];
     world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'EachWindow', windows });
@@ -136,7 +136,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.deep.equal(['pve3']);
   });
 
-  it('works on a node only within its windows, and gives one back that is half empty when they close', async () => {
+  it('drains only within its windows, and returns a half-drained node to service when the window closes', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 9 * MINUTE });
     const spec = {
@@ -169,7 +169,7 @@ describe('a maintenance that reboots nodes', () => {
     expectNoHarm(world);
   });
 
-  it('starts with no node that could not be rebooted before the window closes', async () => {
+  it('does not start a drain if the rest of the window is too short for the reboot', async () => {
     const world = createPolicyWorld(4, 2);
     const windows = [{ schedule: '0 1 1 * *', duration: '150m' }];
     const spec = { nodes: ['pve1'], onlyIf: 'Always', windows, timeouts: { drain: '2h', reboot: '20m' } };
@@ -180,7 +180,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('reboots no node again that is taken from the list and put back', async () => {
+  it('does not reboot a node again that is removed from spec.nodes and then added back', async () => {
     const world = createPolicyWorld();
     const spec = { nodes: ['pve3', 'pve4'], onlyIf: 'Always' };
     world.maintain(spec);
@@ -192,7 +192,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.members(spec.nodes);
   });
 
-  it('drains a node only once when its first request for a reboot is lost', async () => {
+  it('drains a node only once even if the first reboot request is lost', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.kernels.set('pve3', KERNELS);
     world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -210,7 +210,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(stateOf(world, 'pve3')).to.equal('Done');
   });
 
-  it('waits while others would be above relieveAbove, unless the policy allows that', async () => {
+  it('waits if the drain would fill other nodes above relieveAbove, unless the policy sets overfill: Allow', async () => {
     const world = createPolicyWorld(3, 0);
     for (const [index, node] of [...SKEWED_NODES.slice(0, 3), ...SKEWED_NODES.slice(0, 3)].entries()) {
       world.proxmox.addGuest(100 + index, node, { memoryBytes: 30 * 2 ** 30 });
@@ -243,7 +243,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.members(['pve2', 'pve3', 'pve4']);
   });
 
-  it('starts a node only if the earlier ones suggest that it will finish in time', async () => {
+  it('starts a drain only if the durations of earlier nodes suggest that it will finish within the window', async () => {
     const world = createPolicyWorld(4, 2);
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 4 * MINUTE });
     const windows = [{ schedule: '0 1 * * *', duration: '40m' }];
@@ -259,7 +259,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(rebooted(world)).to.have.lengthOf(4);
   });
 
-  it('warns of windows that open more often than intended', async () => {
+  it('warns of a cron schedule that restricts both the day of the month and the weekday', async () => {
     const world = createPolicyWorld();
     world.maintain({ windows: [{ schedule: '0 2 1-7 * 0', duration: '4h' }], onlyIf: 'Always' });
     await world.run(MINUTE);
@@ -273,7 +273,7 @@ describe('a maintenance that reboots nodes', () => {
     ['outside its windows', { windows: [{ schedule: '0 1 * * *', duration: '2h' }] }],
     ['while it is suspended', { suspend: true }],
   ] as const) {
-    it(`does not count the time ${title}, although it follows a migration then`, async () => {
+    it(`does not count the time ${title} towards timeouts.drain, even if a migration is still running`, async () => {
       const world = createPolicyWorld();
       const spec = { nodes: ['pve1'], onlyIf: 'Always', timeouts: { drain: '1h', reboot: '5m' } };
       world.proxmox.course(103, { milliseconds: 3 * HOUR });
@@ -288,7 +288,7 @@ describe('a maintenance that reboots nodes', () => {
     });
   }
 
-  it('counts the lost requests for each reboot separately', async () => {
+  it('resets the count of lost requests for each new reboot', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.kernels.set('pve3', KERNELS);
@@ -309,7 +309,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(stateOf(world, 'pve3')).to.equal('Done');
   });
 
-  it('counts only the nodes that the spec names', async () => {
+  it('counts only the nodes in spec.nodes in its progress', async () => {
     const world = createPolicyWorld();
     world.maintain();
     await world.run(HOUR, () => isComplete(world));

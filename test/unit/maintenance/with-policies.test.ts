@@ -13,8 +13,8 @@ const HOUR = 3_600_000;
 const MINUTE = 60_000;
 const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
 
-describe('policies beside a maintenance', () => {
-  it('start nothing while it works on a node, and say so', async () => {
+describe('balance policies during a maintenance', () => {
+  it('start no migration while the maintenance works on a node, and report that in Ready', async () => {
     const world = createPolicyWorld();
     world.apply('lab', BALANCING);
     world.maintain({ onlyIf: 'Always' });
@@ -35,7 +35,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('end their run when it wants a node, and it waits for what they have in flight', async () => {
+  it('drop their planned migrations when a node is due, and the drain waits for their running migrations', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE });
     world.apply('lab', {
@@ -54,7 +54,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('continue as long as something else keeps it from its node', async () => {
+  it('keep balancing while the maintenance is blocked by a guest that cannot move', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve3');
     world.proxmox.withLocalDisks.add(900);
@@ -65,7 +65,7 @@ describe('policies beside a maintenance', () => {
     expect(maintenanceCondition(world, 'Ready')).to.equal('False GuestsLeft');
   });
 
-  it('balance the other nodes while it keeps one empty, and send nothing there', async () => {
+  it('balance the other nodes while a drain keeps one node empty, and send no guest to that node', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
@@ -85,7 +85,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('end what they have in flight before it drains a node once more', async () => {
+  it('finish their running migrations before a drained node with a new guest is drained again', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
@@ -98,7 +98,7 @@ describe('policies beside a maintenance', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('use a node again that it has drained while it is suspended, and other maintenances continue', async () => {
+  it('may use a drained node again while its maintenance is suspended, and another maintenance may run too', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Drained');
@@ -112,7 +112,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('give it their rules, exclusions and limits', async () => {
+  it('block the drain of an excluded guest, even in mode DryRun', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { mode: 'DryRun', exclusions: { vmids: [300] } } });
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
@@ -126,7 +126,7 @@ describe('policies beside a maintenance', () => {
   });
 
   for (const mode of ['Automatic', 'DryRun']) {
-    it(`keep their drainNodes from receiving its guests, even as a newer policy in the mode ${mode}`, async () => {
+    it(`keep drained guests off their drainNodes, even as the newer of two policies in mode ${mode}`, async () => {
       const world = createPolicyWorld(3, 4);
       world.apply('first', { spec: { mode: 'DryRun' } });
       await world.run(MINUTE);
@@ -141,7 +141,7 @@ describe('policies beside a maintenance', () => {
     });
   }
 
-  it('let it drain one of their drainNodes, and get no guests back there', async () => {
+  it('let the maintenance drain a node in their drainNodes, and no guest returns to that node', async () => {
     const world = createPolicyWorld(3, 4);
     world.apply('lab', {
       spec: { mode: 'DryRun', strategy: 'Optimize', placement: { drainNodes: ['pve1'] } },
@@ -151,7 +151,7 @@ describe('policies beside a maintenance', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal([]);
   });
 
-  it('continue when it was deleted, although a foreign finalizer keeps the object', async () => {
+  it("resume once the maintenance is deleted, although another tool's finalizer keeps the object", async () => {
     const world = createPolicyWorld();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 2 * MINUTE });
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
@@ -163,7 +163,7 @@ describe('policies beside a maintenance', () => {
     expect(await world.run(2 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('count before it starts, also those of a PveCluster that is not probed yet', async () => {
+  it('delay the maintenance while their PveCluster is not probed yet, so that their exclusions apply', async () => {
     const world = createPolicyWorld();
     world.putCluster('other');
     world.setCluster('Ready', 'other');
@@ -181,7 +181,7 @@ describe('policies beside a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('of a PveCluster that is being deleted do not keep it waiting', async () => {
+  it('do not delay the maintenance if their PveCluster is being deleted', async () => {
     const world = createPolicyWorld();
     world.putCluster('old', { deletionTimestamp: new Date(world.clock.now()).toISOString() });
     world.apply('old', { spec: { clusterRef: { name: 'old' }, mode: 'DryRun' } });

@@ -39,7 +39,7 @@ describe('kubectl cslb during a maintenance', () => {
       .and.not.include('No migration');
   });
 
-  it('suspends and resumes only the maintenance', async () => {
+  it('suspends and resumes only the maintenance with --maintenance', async () => {
     server.put(policyWith());
     expect(await output('suspend', '--maintenance', 'kernel')).to.include('resume --maintenance kernel');
     expect(suspended()).to.deep.equal([false, true]);
@@ -47,7 +47,7 @@ describe('kubectl cslb during a maintenance', () => {
     expect(suspended()).to.deep.equal([false, false]);
   });
 
-  it('resumes everything that is suspended, and reports what it could not', async () => {
+  it('resumes every suspended object with `resume --all`, and reports an object that it may not resume', async () => {
     server.put(policyWith());
     await run('stop', '--all');
     expect(await run('resume', '--all')).to.include({ code: 0 });
@@ -82,7 +82,7 @@ describe('kubectl cslb during a maintenance', () => {
       .and.not.include('8.0%');
   });
 
-  it('merges the histories by time, and keeps them apart in JSON', async () => {
+  it("merges the policy's and the maintenance's history by time, but keeps the two apart in JSON", async () => {
     server.put(policyWith({ history: [endedEntry(101, { endTime: minutesAgo(10) })] }));
     expect((await run('history')).stdout).to.match(
       /qemu\/200 .*\n +Requested by NodeMaintenance kernel\.\n.*qemu\/101 .*\n.*qemu\/201 .*\n +Requested by NodeMaintenance kernel\.\n/,
@@ -91,14 +91,14 @@ describe('kubectl cslb during a maintenance', () => {
     expect([policies[0].history.length, maintenances[0].history.length]).to.deep.equal([1, 2]);
   });
 
-  it("undoes the maintenance's migration, with or without a policy", async () => {
+  it('prints the command that undoes a migration of the maintenance, with or without a policy', async () => {
     const expected = /Wait: maintenance kernel is not done with pve1.*qm migrate 201 pve1 --online/;
     expect(await output('undo', 'vm-201')).to.match(expected);
     server.put(policyWith({ history: [endedEntry(201, { source: 'pve3', target: 'pve1' })] }));
     expect(await output('undo', '201')).to.match(expected);
   });
 
-  it('undoes by name only in the cluster that has a guest of that name', async () => {
+  it("resolves a guest's name in `undo` only within the cluster that has that guest", async () => {
     server.put(policyWith(), reportWith([{ vmid: 201, name: 'mail', node: 'pve2', reason: 'NotNeeded' }]));
     expect((await run('undo', 'mai')).stderr).to.include('Did you mean mail?');
     const other = policyWith({ history: [endedEntry(201, { source: 'pve9', endTime: minutesAgo(0) })] });
@@ -106,7 +106,7 @@ describe('kubectl cslb during a maintenance', () => {
     expect(await output('undo', 'mail', '-A')).to.include('qm migrate 201 pve1 ');
   });
 
-  it('names the cluster to undo in, and warns if another one migrated the same VMID', async () => {
+  it('names the cluster in the output of `undo`, and warns if another cluster migrated the same VMID', async () => {
     const other = policyWith({ history: [endedEntry(201, { source: 'pve9', endTime: minutesAgo(0) })] });
     server.put({ ...other, metadata: { ...other.metadata, namespace: 'other' } });
     expect(await output('undo', '201', '-A')).to.match(

@@ -35,15 +35,15 @@ function addKubernetesNode(world: PolicyWorld, name: string, fields: object = {}
 
 const statusOf = ({ proxmox }: PolicyWorld, vmid: number) => proxmox.guests.get(vmid)?.status;
 
-describe('a maintenance of a node with guests that cannot leave it', () => {
-  it('waits for a user, unless it is told otherwise', async () => {
+describe('a reboot of a node with guests that cannot move', () => {
+  it('waits with GuestsLeft by default', async () => {
     const world = begin({});
     await world.run(3 * HOUR);
     expect(rebooted(world)).to.deep.equal([]);
     expect(maintenanceCondition(world, 'Ready')).to.equal('False GuestsLeft');
   });
 
-  it('has the reboot shut them down if it may, and starts those that Proxmox does not', async () => {
+  it('shuts those guests down with guestsThatCannotMove: Shutdown, and then starts the guests that lack onboot', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting')).to.equal(true);
     expect(world.maintenance().status?.reboot?.guests).to.have.members([900, 901]);
@@ -57,7 +57,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
   });
 
   for (const state of ['Rebooting', 'Settling'] as const) {
-    it(`starts them even if it is deleted and the operator restarts while the node is ${state}`, async () => {
+    it(`starts the stopped guests even if the maintenance is deleted and the operator restarts while the node is ${state}`, async () => {
       const world = begin();
       expect(await world.run(HOUR, () => stateOf(world, 'pve3') === state)).to.equal(true);
       world.removeMaintenance();
@@ -69,7 +69,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('is gone immediately when it is deleted at any other time, or with its cluster', async () => {
+  it('does not delay the deletion of the maintenance while the node is Draining or Done, or if the PveCluster is deleted too', async () => {
     for (const state of ['Draining', 'Rebooting', 'Done']) {
       const world = begin();
       expect(await world.run(HOUR, () => stateOf(world, 'pve3') === state)).to.equal(true);
@@ -81,7 +81,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     }
   });
 
-  it('does not start a guest again that a user stops afterwards', async () => {
+  it('starts a guest only once, even if a user then stops that guest', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => world.proxmox.power.starts.length > 0)).to.equal(true);
     const guest = world.proxmox.guests.get(900);
@@ -91,7 +91,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(world.proxmox.power.starts).to.deep.equal([900]);
   });
 
-  it('asks again when the request to start them is lost', async () => {
+  it('repeats the request to start the guests if the first request is lost', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling')).to.equal(true);
     world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -100,7 +100,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expectNoHarm(world);
   });
 
-  it('fails when one does not start again, names it, and starts with no other node', async () => {
+  it('fails the node and names the guest if a guest does not start again, and reboots no other node until a retry', async () => {
     const world = begin({ guestsThatCannotMove: 'Shutdown', nodes: ['pve3', 'pve4'] });
     world.proxmox.power.failingStarts.add(900);
     expect(await world.run(3 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -114,7 +114,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(statusOf(world, 900)).to.equal('running');
   });
 
-  it('names those that are down when the node does not come back, and starts them when it continues', async () => {
+  it('names the stopped guests if the node does not come back, and starts them after a retry', async () => {
     const world = begin();
     world.proxmox.power.broken.add('pve3');
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -127,7 +127,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(world.proxmox.power.starts).to.deep.equal([900]);
   });
 
-  it('fails when Proxmox refuses to start them', async () => {
+  it('fails the node if Proxmox refuses to start the guests again', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling')).to.equal(true);
     world.proxmox.power.faults.set('pve3', 'Refused');
@@ -149,7 +149,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     'by its name': (world) => addKubernetesNode(world, 'vm-900.example.org'),
   };
   for (const [how, add] of Object.entries(nodes)) {
-    it(`never shuts down a node of the Kubernetes cluster, known ${how}`, async () => {
+    it(`never shuts down a guest that is a Kubernetes Node, recognized ${how}`, async () => {
       const world = begin();
       add(world);
       await world.run(HOUR);
@@ -161,7 +161,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('does not shut down a container that may run such a node under another name', async () => {
+  it('does not shut down a container that may be a Kubernetes Node with another name', async () => {
     const world = begin();
     // Only trusted namespaces are told the names of nodes that are not their guests.
     world.evictsPodsFor = ['lab'];
@@ -181,7 +181,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('does not shut down a VM without a UUID, which may be such a node', async () => {
+  it('does not shut down a VM without an SMBIOS UUID, because the VM may be a Kubernetes Node', async () => {
     const world = begin();
     world.proxmox.readSystemUuid = async () => undefined;
     addKubernetesNode(world, 'worker');
@@ -190,7 +190,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('because it has no SMBIOS UUID');
   });
 
-  it('shuts no guest down while it may not list the Kubernetes nodes, and reports that', async () => {
+  it('shuts no guest down while the operator may not list Kubernetes Nodes, and reports the missing permission', async () => {
     const world = begin();
     world.api.failKind('list', 'Node', apiError(403));
     await world.run(HOUR);
@@ -220,7 +220,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     'has no room': ({ proxmox }) => proxmox.addGuest(250, 'pve2', { memoryBytes: 88 * 2 ** 30 }),
   };
   for (const [title, happens] of Object.entries(passing)) {
-    it(`does not shut down a guest whose only other node ${title}`, async () => {
+    it(`does not shut down a guest whose only possible target ${title}`, async () => {
       const world = createPolicyWorld();
       showCluster(world.proxmox, (cluster) => ({
         ...cluster,
@@ -236,7 +236,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     });
   }
 
-  it('shuts one down even if the other nodes could not run it anyway', async () => {
+  it('shuts down a guest with a local disk even if the guest also has too many CPUs for the other nodes', async () => {
     const world = begin();
     showCluster(world.proxmox, (cluster) => ({
       ...cluster,
@@ -246,7 +246,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(world.maintenance().status?.reboot?.guests).to.deep.equal([900, 901]);
   });
 
-  it('does not care in which order a response has them', async () => {
+  it('completes even if Proxmox lists the guests in a different order each time', async () => {
     const world = begin();
     let isTurned = false;
     showCluster(world.proxmox, (cluster) => {
@@ -256,7 +256,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('gives them time to start after the node has been up long enough', async () => {
+  it('waits for a guest that is still starting, even after timeouts.reboot has passed', async () => {
     const world = begin({ guestsThatCannotMove: 'Shutdown', timeouts: { reboot: '5m' } });
     world.proxmox.power.bootMs = 4 * 60_000;
     expect(await world.run(HOUR, () => world.proxmox.power.starts.length > 0)).to.equal(true);
@@ -270,7 +270,7 @@ describe('a maintenance of a node with guests that cannot leave it', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('examines them concurrently, because a reconcile times out after minutes', async () => {
+  it('examines the guests concurrently, so that a reconcile with 40 guests per node takes less than a minute', async () => {
     const world = createPolicyWorld(4, 40);
     showCluster(world.proxmox, (cluster) => ({
       ...cluster,

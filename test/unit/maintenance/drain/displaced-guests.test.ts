@@ -27,9 +27,9 @@ async function afterDeletedDrain(spec: object): Promise<PolicyWorld> {
   return world;
 }
 
-describe('a guest that a drain has moved despite a tie', () => {
+describe('a guest that a drain has moved away from the node that it is tied to', () => {
   for (const spec of [{ mode: 'DryRun' }, { mode: 'Approve', strategy: 'Cslb' }]) {
-    it(`is named by a policy in mode ${spec.mode} once the drain is deleted, until it is home`, async () => {
+    it(`is named in GuestsDisplaced of a policy in mode ${spec.mode} after the drain is deleted, until the guest is back`, async () => {
       const world = await afterDeletedDrain(spec);
       expect(policyCondition(world)?.message).to.include('(100) may get no backups while away from pve1');
       Object.assign(world.proxmox.guests.get(100) ?? {}, { node: 'pve1' });
@@ -38,7 +38,7 @@ describe('a guest that a drain has moved despite a tie', () => {
     });
   }
 
-  it('breaks no tie in the preview of a later drain, which takes it home', async () => {
+  it('is moved back by a later drain, whose preview does not warn of a broken tie', async () => {
     const world = await afterDeletedDrain({ mode: 'DryRun' });
     const host = world.proxmox.guests.get(100)?.node ?? '';
     // Like a snippet or a private bridge, the tie now seems to be one to its present node.
@@ -50,7 +50,7 @@ describe('a guest that a drain has moved despite a tie', () => {
     expect(await world.run(HOUR, () => world.proxmox.guests.get(100)?.node === 'pve1')).to.equal(true);
   });
 
-  it('may be missing from a full record, as the condition says', () => {
+  it('may be missing from a full status.displaced, and the condition then says that the list is full', () => {
     const world = createPolicyWorld(3, 1);
     world.maintain(DRAIN);
     const messageFor = (count: number) => {

@@ -227,10 +227,10 @@ function judge(kind: BlockKind, situation: Situation) {
   return { block, nature, fate: fate.kind };
 }
 
-describe('the fate of a guest in a reboot that may shut guests down', () => {
+describe('in a reboot that may shut guests down, the fate of a guest', () => {
   for (const [kind, [nature, cause]] of Object.entries(ROWS) as [BlockKind, Row][]) {
     if ('ofGuest' in cause || 'ofTarget' in cause) {
-      it(`is Stays if only the planner finds ${kind}, whose nature is ${nature}`, () => {
+      it(`is Stays if only the planner finds the block ${kind}, which is classified as ${nature}`, () => {
         const traits =
           'ofGuest' in cause ? traitsOfGuestBlock(cause.ofGuest) : traitsOfTargetBlock(cause.ofTarget);
         expect(traits.nature).to.equal(nature);
@@ -240,13 +240,13 @@ describe('the fate of a guest in a reboot that may shut guests down', () => {
     }
     // A shutdown is already the alternative to copying the guest's disks.
     const fate = kind === 'StorageFull' ? 'ShutDown' : FATES[nature];
-    it(`is ${fate} for ${kind}, whose nature is ${nature}`, () => {
+    it(`is ${fate} if the guest is blocked by ${kind}, which is classified as ${nature}`, () => {
       expect(judge(kind, cause)).to.deep.equal({ block: kind, nature, fate });
     });
   }
 
   for (const [title, kind, nature, situation] of EXCEPTIONS) {
-    it(`is ${FATES[nature]} for ${title}`, () => {
+    it(`is ${FATES[nature]} if the guest is blocked by ${title}`, () => {
       expect(judge(kind, situation)).to.deep.equal({ block: kind, nature, fate: FATES[nature] });
     });
   }

@@ -3,9 +3,9 @@ import { HOUR, MINUTE } from '../../../support/maintenance/recovery-world.ts';
 import { guestsOn } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 
-describe('the guests that a draining node lists', () => {
+describe('the status of a draining node', () => {
   for (const restarts of [false, true]) {
-    it(`include one whose migration has failed, while others migrate${restarts ? ' and the operator restarts' : ''}`, async () => {
+    it(`lists a guest whose migration has failed while another guest still migrates${restarts ? ', also after the operator restarts' : ''}`, async () => {
       const world = createPolicyWorld(3, 3);
       const [first = 0, failing = 0, slow = 0] = guestsOn(world, 'pve1');
       world.proxmox.course(first, { milliseconds: MINUTE });

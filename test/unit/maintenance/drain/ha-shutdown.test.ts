@@ -17,7 +17,7 @@ function begin(haOnReboot: HaOnReboot): PolicyWorld {
 }
 
 describe('a reboot that may shut down HA guests that cannot move', () => {
-  it('starts if HA freezes them, because they then start again on the same node', async () => {
+  it("starts if HA's shutdown policy is Freeze, because the guests then start again on the same node", async () => {
     const world = begin('Freeze');
     await world.run(HALF_AN_HOUR, () => rebooted(world).length > 0);
     expect(rebooted(world)).to.deep.equal(['pve3']);

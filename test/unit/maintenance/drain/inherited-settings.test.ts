@@ -19,7 +19,7 @@ function fillWithCache({ proxmox }: PolicyWorld): void {
 }
 
 describe("a maintenance that inherits a policy's settings", () => {
-  it('counts load.zfsCache as free memory', async () => {
+  it("counts the policy's load.zfsCache as free memory on its targets", async () => {
     const world = outdatedWorld();
     world.proxmox.addGuest(150, 'pve1', { memoryBytes: gib(16) });
     fillWithCache(world);

@@ -63,7 +63,7 @@ async function outcomeOf(cluster: Cluster, traits: DrainTraits) {
 describe('a reboot whose guests do not all fit on the other nodes', () => {
   const mixed = withRoom([2, 9], [localVm(106, 7), container(206, 5), container(208, 0.2)]);
 
-  it('shuts down one container, moves the others, and takes two plans', async () => {
+  it('shuts down one container and moves the other guests, after only two runs of the planner', async () => {
     const { shutDown, shutDownReasons, plans } = await decidedDrain(mixed, { spec: SHUTDOWN });
     expect({ shutDown, plans }).to.deep.equal({ shutDown: [206], plans: 2 });
     expect(shutDownReasons.get(206)).to.equal(
@@ -71,11 +71,11 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     );
   });
 
-  it('shuts down the guest that the preview has announced, although another would now do as well', async () => {
+  it('shuts down the guest that the preview announced, even if shutting down another guest would also suffice', async () => {
     expect((await decidedDrain(mixed, { spec: SHUTDOWN, announced: [106] })).shutDown).to.deep.equal([106]);
   });
 
-  it("counts a target's ZFS cache as room", async () => {
+  it("counts a target's ZFS cache as free memory", async () => {
     const guests = mixed.guests.filter(({ node }) => node === 'pve1');
     const cluster = withStats(withRoom([8, 15], guests), ({ stats }) => ({
       memoryUsedBytes: stats.memoryUsedBytes + gib(12),
@@ -84,7 +84,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     expect((await decidedDrain(cluster, { spec: SHUTDOWN })).shutDown).to.deep.equal([206]);
   });
 
-  it('moves an announced guest if it fits by now', async () => {
+  it('migrates a guest whose shutdown was announced if the guest now fits', async () => {
     const roomy = withRoom([20, 20], [container(206, 5)]);
     expect(await outcomeOf(roomy, { spec: SHUTDOWN, announced: [206] })).to.deep.include({
       down: [],
@@ -92,7 +92,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it('chooses another guest if Kubernetes does not let the first one go down', async () => {
+  it('shuts down another guest if Kubernetes forbids shutting down the first choice', async () => {
     expect(await outcomeOf(mixed, { spec: SHUTDOWN, kept: [206] })).to.deep.equal({
       down: [106],
       moved: [206, 208],
@@ -106,7 +106,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     ]);
   });
 
-  it('shuts down two containers rather than a VM that nobody has named', async () => {
+  it('shuts down two containers rather than a VM, unless guestsThatMayShutDown lists the VM', async () => {
     const cluster = withRoom(
       [9],
       [liveVm(100, 8), container(200, 4), container(201, 3), container(202, 0.5)],
@@ -120,7 +120,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     expect((await outcomeOf(cluster, { spec: named })).down).to.deep.equal([100]);
   });
 
-  it('proposes a VM that could migrate, and shuts it down only once the spec names it', async () => {
+  it('proposes to shut down a VM that could migrate, but waits until guestsThatMayShutDown lists the VM', async () => {
     const cluster = withRoom([3, 9], [liveVm(100, 8), liveVm(101, 6), liveVm(102, 2)]);
     const { shutDown, proposed, guests } = await decidedDrain(cluster, { spec: SHUTDOWN });
     expect({ shutDown, proposed }).to.deep.equal({ shutDown: [], proposed: [100] });
@@ -130,7 +130,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
   });
 
   for (const haOnReboot of ['Failover', 'Migrate'] as const) {
-    it(`neither proposes nor shuts down a named HA guest if HA's policy is ${haOnReboot}`, async () => {
+    it(`neither proposes nor shuts down an HA guest in guestsThatMayShutDown if HA's shutdown policy is ${haOnReboot}`, async () => {
       const cluster = withRoom([3], [liveVm(100, 8, { ha })]);
       const { shutDown, proposed } = await decidedDrain(cluster, {
         spec: { guestsThatMayShutDown: [100] },
@@ -140,12 +140,12 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   }
 
-  it('never shuts down an excluded guest, even if the spec names it', async () => {
+  it('never shuts down an excluded guest, even if guestsThatMayShutDown lists the guest', async () => {
     const cluster = withRoom([3], [liveVm(100, 8, { tags: ['pve-cslb-ignore'] })]);
     expect((await outcomeOf(cluster, { spec: { guestsThatMayShutDown: [100] } })).down).to.deep.equal([]);
   });
 
-  it('shuts down the guests that HA keeps together only as a whole', async () => {
+  it('shuts down all guests of a positive HA affinity rule together', async () => {
     const rules = [
       { kind: 'ResourceAffinity', name: 'pair', vmids: [100, 101], affinity: 'Positive' },
     ] as const;
@@ -175,19 +175,19 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     ).to.deep.equal([206]);
   });
 
-  it('keeps the room for a VM that a backup has locked', async () => {
+  it("reserves a target's memory for a VM that a backup has locked, and shuts down a container instead", async () => {
     const cluster = withRoom([9], [liveVm(100, 8, { lock: 'backup' }), container(200, 4)]);
     expect(await outcomeOf(cluster, { spec: SHUTDOWN })).to.deep.include({ down: [200], moved: [] });
   });
 
-  it('does not shut down a locked container that would not fit, but waits for it', async () => {
+  it('waits for a locked container that would not fit, instead of shutting the container down', async () => {
     const cluster = withRoom([3], [container(200, 4, { lock: 'backup' })]);
     const { down, stuck } = await outcomeOf(cluster, { spec: SHUTDOWN });
     expect({ down, stuck: stuck.length }).to.deep.equal({ down: [], stuck: 1 });
     expect(stuck[0]).to.include('locked (backup)');
   });
 
-  it('shuts down one of two VMs that a rule keeps apart on the only target, and no container for it', async () => {
+  it('shuts down one of two anti-affine VMs if there is only one target, and only as many containers as memory requires', async () => {
     const cluster = withRoom([9], [liveVm(100, 6), liveVm(101, 5), container(200, 3), container(201, 2)]);
     const placement: NonNullable<DrainTraits['placement']> = {
       rules: [
@@ -229,7 +229,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it('shuts down no guest if all fit only where the CPUs are busy, and gives the drain as the purpose', async () => {
+  it("shuts down no guest if all guests fit only by using a target with busy CPUs, and names the drain as each migration's purpose", async () => {
     const busy = { cpuUsedShare: 1 };
     const full = withRoom([8, 7.9], [container(200, 4, busy), container(201, 4, busy), container(202, 7.5)]);
     const cluster = withStats(full, ({ name }) => ({ cpuUsedShare: name === 'pve2' ? 0.95 : 0 }));
@@ -240,7 +240,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     );
   });
 
-  it('takes at most four plans for 50 guests and 63 targets', async () => {
+  it('runs the planner at most four times for 50 guests and 63 targets', async () => {
     const guests = Array.from({ length: 50 }, (_, at) => container(100 + at, 1 + (at % 5) / 4));
     const room = Array.from({ length: 63 }, (_, at) => (at < 20 ? 3.1 : 0.5));
     const {
@@ -255,7 +255,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
 });
 
 describe('a drain whose guests do not all fit on the other nodes', () => {
-  it('blames one guest with the shortfall, and neither a small nor a stopped guest', async () => {
+  it('reports the missing memory on one guest, and still moves the small guest and the stopped guest', async () => {
     const guests = [
       localVm(106, 7),
       localVm(107, 4, 1, { status: 'stopped' }),
@@ -271,18 +271,18 @@ describe('a drain whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it('says what the best target lacks for a guest that fits nowhere even alone', async () => {
+  it('reports how much memory the best target lacks for a guest that is too large for every node', async () => {
     expect((await outcomeOf(withRoom([5, 6], [liveVm(100, 8)]), { spec: DRAIN })).stuck[0]).to.include(
       'lack at least 2Gi of memory',
     );
   });
 
-  it('says what the last guest lacks if each guest fits alone and the room suffices in sum', async () => {
+  it('reports how much memory the last guest lacks if the total suffices but is split across the targets', async () => {
     const cluster = withRoom([8, 8], [liveVm(100, 5), liveVm(101, 5), liveVm(102, 5)]);
     expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include('lack 2Gi of memory');
   });
 
-  it('speaks of free memory if nodes may be filled above relieveAbove', async () => {
+  it('reports the shortfall as free memory if placement.overfill is Allow', async () => {
     const { stuck } = await outcomeOf(withRoom([5], [liveVm(100, 18)]), {
       spec: DRAIN,
       placement: { overfill: 'Allow' },

@@ -9,7 +9,7 @@ import {
 import { guestsOn, maintainedNode, rebooted } from '../../../support/policies/maintenance-assertions.ts';
 
 describe('a guest that is migrating to a drained node', () => {
-  it('counts as a guest of that node, and leaves again before the reboot', async () => {
+  it('puts the node back into Draining, and is moved away again before the reboot', async () => {
     const world = outdatedWorld();
     world.maintain({ nodes: ['pve1'] });
     await runUntil(world, 'Drained');

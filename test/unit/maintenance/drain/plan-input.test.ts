@@ -4,8 +4,8 @@ import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
 
 const HOUR = 3_600_000;
 
-describe("a maintenance's plans", () => {
-  it('spread the guests of a drained node over both other nodes of a small cluster', async () => {
+describe('a maintenance', () => {
+  it('spreads the guests of a drained node over both other nodes of a small cluster', async () => {
     const world = createPolicyWorld(3, 2);
     world.setCluster('Ready');
     world.maintain({ nodes: ['pve1'], action: 'Drain' });
@@ -13,7 +13,7 @@ describe("a maintenance's plans", () => {
     expect(['pve1', 'pve2', 'pve3'].map((node) => guestsOn(world, node).length)).to.deep.equal([0, 3, 3]);
   });
 
-  it('do not pause a VM a second time just to return it, and say so', async () => {
+  it('does not return a VM whose first migration paused it for a long time, and says why the VM stays', async () => {
     const world = createPolicyWorld(3, 1);
     const { readTask } = world.proxmox;
     world.proxmox.readTask = async (upid, signal) => ({
@@ -28,7 +28,7 @@ describe("a maintenance's plans", () => {
     expect(maintainedNode(world, 'pve1')?.message).to.match(/\(100\) stays on pve\d: .*migrat/);
   });
 
-  it("are not held to the policy's daily limit", async () => {
+  it("is not limited by the policy's maxMigrationsPerDay", async () => {
     const world = createPolicyWorld(3, 3);
     world.setCluster('Ready');
     world.apply('lab', { spec: { mode: 'DryRun', maxMigrationsPerDay: 1 } });

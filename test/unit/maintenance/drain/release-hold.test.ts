@@ -43,11 +43,11 @@ describe('the lock and the cordons of a maintenance', () => {
   const restart = (world: PolicyWorld) => world.restart();
   const breakInventory = (world: PolicyWorld) => world.proxmox.fail('readInventory', 'ServerError', 999);
   for (const [what, ...steps] of [
-    ['it is suspended', suspend],
-    ['it is suspended while the inventory is unreadable', breakInventory, suspend],
-    ['it is deleted and the operator restarts', remove, restart],
-    ['its PveCluster is deleted', removeCluster],
-    ['its PveCluster is deleted with it', removeCluster, remove],
+    ['the maintenance is suspended', suspend],
+    ['the maintenance is suspended while the inventory is unreadable', breakInventory, suspend],
+    ['the maintenance is deleted and the operator restarts', remove, restart],
+    ['the PveCluster is deleted', removeCluster],
+    ['the maintenance and its PveCluster are deleted together', removeCluster, remove],
   ] as const) {
     it(`are released if ${what}`, async () => {
       const world = await holdEverything();
@@ -59,7 +59,7 @@ describe('the lock and the cordons of a maintenance', () => {
     });
   }
 
-  it('are mentioned in Stalled with a command that no sync undoes, if reconciles keep failing', async () => {
+  it('can be released with `kubectl cslb suspend`, which Stalled suggests if reconciles keep failing', async () => {
     const world = await holdEverything();
     breakInventory(world);
     await world.run(HOUR);
@@ -68,7 +68,7 @@ describe('the lock and the cordons of a maintenance', () => {
     );
   });
 
-  it('keep a deleted object, which stalls with the commands, until they can be released', async () => {
+  it('delay the deletion of the object until they are released, and Stalled gives the commands to release them by hand', async () => {
     const world = await holdEverything();
     world.proxmox.power.keepsLock = true;
     world.removeMaintenance();
@@ -79,7 +79,7 @@ describe('the lock and the cordons of a maintenance', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('keep it from Complete, and stall it, if a node cannot be uncordoned', async () => {
+  it('keep the maintenance from completing, and stall it, if a Kubernetes Node cannot be uncordoned', async () => {
     const world = await holdEverything();
     world.api.protectedPods.clear();
     await runUntil(world, 'Rebooting');
@@ -88,7 +88,7 @@ describe('the lock and the cordons of a maintenance', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('kubectl uncordon worker');
   });
 
-  it('keep it from Complete, and stall it, if the pool cannot be deleted', async () => {
+  it("keep the maintenance from completing, and stall it, if the lock's pool cannot be deleted", async () => {
     const world = boundWorld();
     world.proxmox.power.keepsLock = true;
     world.maintain(PVE1);
@@ -99,7 +99,7 @@ describe('the lock and the cordons of a maintenance', () => {
   });
 
   for (const state of ['Draining', 'Rebooting']) {
-    it(`are released after a failed DELETE if the object went without a finalizer while ${state}`, async () => {
+    it(`are released despite failed DELETE requests if a maintenance without a finalizer is deleted while its node is ${state}`, async () => {
       const world = boundWorld();
       world.isNamespaced = true;
       world.maintain(PVE1);
@@ -115,7 +115,7 @@ describe('the lock and the cordons of a maintenance', () => {
 });
 
 describe('the guests that a reboot has shut down', () => {
-  it('start after the deletion of the maintenance although their node is back too late', async () => {
+  it('are started even if the maintenance is deleted and their node boots later than timeouts.reboot', async () => {
     const world = boundWorld();
     world.proxmox.power.bootMs = 30 * MINUTE;
     world.maintain(PVE1);
@@ -125,7 +125,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(world.proxmox.power.starts).to.deep.equal([BOUND]);
   });
 
-  it('start after the deletion of the PveCluster alone', async () => {
+  it('are started even if the PveCluster is deleted during the reboot', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Rebooting');
@@ -144,7 +144,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900`');
   });
 
-  it('are named in Stalled if the inventory stays as it was just before the reboot', async () => {
+  it('are named in Stalled with their start command if Proxmox keeps returning the inventory from before the reboot', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Drained');
@@ -153,7 +153,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900`');
   });
 
-  it('are not waited for if a user has deleted them', async () => {
+  it('do not keep the maintenance from completing if a user has deleted them', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Settling');
@@ -162,8 +162,8 @@ describe('the guests that a reboot has shut down', () => {
   });
 });
 
-describe('a maintenance that waits', () => {
-  it('stalls immediately for lack of capacity, and names the setting', async () => {
+describe('a maintenance that cannot proceed', () => {
+  it('stalls at once with NoRoom if the targets lack memory, and suggests placement.overfill', async () => {
     const world = outdatedWorld();
     world.proxmox.addGuest(100, 'pve1', { memoryBytes: 60 * 2 ** 30 });
     world.proxmox.addGuest(101, 'pve2', { memoryBytes: 60 * 2 ** 30 });
@@ -175,7 +175,7 @@ describe('a maintenance that waits', () => {
     expect(world.events.map(({ type, reason }) => `${type} ${reason}`)).to.deep.equal(['Warning NoRoom']);
   });
 
-  it('stalls after timeouts.drain for what might pass, also across a restart, until it has passed', async () => {
+  it('stalls only after timeouts.drain if a node is unavailable, even across a restart, and continues when the node is back', async () => {
     const world = outdatedWorld();
     world.proxmox.unknownNodes.add('pve3');
     world.maintain({ ...PVE1, timeouts: { drain: '10m' } });

@@ -30,8 +30,8 @@ async function rebootWithUnreadableGuest(milliseconds: number) {
   return { world, home };
 }
 
-describe('guests that left a node for its reboot', () => {
-  it('return to it before the next node starts, regardless of cooldowns', async () => {
+describe("guests that were migrated away for a node's reboot", () => {
+  it('return before the next node is drained, regardless of cooldowns', async () => {
     const world = createPolicyWorld(4, 3);
     world.apply('lab', { spec: { mode: 'DryRun', stabilization: { guestCooldown: '24h' } } });
     const before = new Map([...world.proxmox.guests.values()].map(({ vmid, node }) => [vmid, node]));
@@ -51,7 +51,7 @@ describe('guests that left a node for its reboot', () => {
     expectNoHarm(world);
   });
 
-  it('return even if they left it the night before, and it was not empty in time', async () => {
+  it('return even if the drain ran out of time and was finished in the next window', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     const windows = [{ schedule: '0 */12 * * *', duration: '3h' }];
@@ -66,7 +66,7 @@ describe('guests that left a node for its reboot', () => {
     expect(world.maintenance().status).to.not.have.any.keys('away', 'awayFrom');
   });
 
-  it('return after a backup that keeps one of them elsewhere', async () => {
+  it('all return, even if a backup locks one guest for a while', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
@@ -81,17 +81,17 @@ describe('guests that left a node for its reboot', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('return once one of them can be read again', async () => {
+  it('all return, even if one guest is unreadable for an hour', async () => {
     const { world, home } = await rebootWithUnreadableGuest(HOUR);
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('are not reported as back if one of them stays unreadable', async () => {
+  it('are reported as staying away if they remain unreadable', async () => {
     const { world, home } = await rebootWithUnreadableGuest(9 * HOUR);
     expect(world.maintenance().status?.nodes?.[0]?.message).to.include(`guest (${home[0]}) stays on pve`);
   });
 
-  it('stay where they are when there is no capacity on it any more', async () => {
+  it('stay away if the rebooted node no longer has room for them', async () => {
     const world = createPolicyWorld(4, 2);
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
     expect(await world.run(2 * HOUR, () => rebooted(world).length === 1)).to.equal(true);
@@ -120,7 +120,7 @@ describe('guests that left a node for its reboot', () => {
     });
   }
 
-  it('are named in a lasting condition if they are tied to it and cannot return, until they are home', async () => {
+  it('are named in GuestsDisplaced for as long as they cannot return to the node that they are tied to', async () => {
     const world = createPolicyWorld(3, 1);
     const displaced = () => findCondition(world.maintenance().status?.conditions, 'GuestsDisplaced');
     world.proxmox.backedUpOn.set(100, 'pve1');

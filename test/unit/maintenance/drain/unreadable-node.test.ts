@@ -13,7 +13,7 @@ import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/p
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-describe('a node that cannot be read for a moment', () => {
+describe('a node that is unreadable or offline', () => {
   it('is neither drained nor rebooted while its kernel is unknown', async () => {
     const world = createPolicyWorld();
     world.maintain();
@@ -36,7 +36,7 @@ describe('a node that cannot be read for a moment', () => {
     });
   }
 
-  it('does not keep the others waiting while its packages cannot be read', async () => {
+  it('does not delay the reboots of other nodes while its packages cannot be read', async () => {
     const world = createPolicyWorld(4, 2);
     const outdated = ['pve2', 'pve3'];
     for (const node of outdated) world.proxmox.power.kernels.set(node, ['6.14.8-1-pve', '6.14.11-2-pve']);
@@ -46,14 +46,14 @@ describe('a node that cannot be read for a moment', () => {
     expect(rebooted(world)).to.have.members(outdated);
   });
 
-  it('is rebooted although its packages cannot be read, if that is wanted in any case', async () => {
+  it('is rebooted with onlyIf: Always although its packages cannot be read', async () => {
     const world = createPolicyWorld(4, 2);
     hidePackages(world, () => true);
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('stalls in time if it died while the maintenance was suspended', async () => {
+  it('stalls a resumed maintenance with NodeUnavailable if the node went down during the suspension', async () => {
     const world = createPolicyWorld();
     const spec = { nodes: ['pve1'], onlyIf: 'Always' };
     world.maintain(spec);
@@ -67,7 +67,7 @@ describe('a node that cannot be read for a moment', () => {
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeUnavailable');
   });
 
-  it('leaves the cluster to policies when it dies while it is drained', async () => {
+  it('is removed from status.node if it goes down during its drain, so that policies can balance again', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', timeouts: { drain: '24h' } });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -86,7 +86,7 @@ describe('a node that cannot be read for a moment', () => {
     return world;
   }
 
-  it('does not count as empty', async () => {
+  it('does not count as drained when the read of its guests fails', async () => {
     const world = await drain({ action: 'Drain' });
     await world.run(20 * MINUTE);
     world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', 2);
@@ -94,7 +94,7 @@ describe('a node that cannot be read for a moment', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal([950]);
   });
 
-  it('gets no more time to become empty', async () => {
+  it('still fails at its drain timeout if reads fail now and then', async () => {
     const world = await drain({ onlyIf: 'Always' });
     for (let hour = 0; hour < 3; hour += 1) {
       await world.run(HOUR);
@@ -104,9 +104,9 @@ describe('a node that cannot be read for a moment', () => {
   });
 });
 
-describe('what happens between the decision to reboot a node and the request', () => {
+describe('a reboot that is decided but not yet requested', () => {
   const events: Readonly<Record<string, (world: PolicyWorld) => void>> = {
-    'a guest starts there': ({ proxmox }) => {
+    'a guest starts on the node': ({ proxmox }) => {
       const guest = proxmox.guests.get(900);
       if (guest) guest.status = 'running';
     },
@@ -115,7 +115,7 @@ describe('what happens between the decision to reboot a node and the request', (
     },
   };
   for (const [title, happens] of Object.entries(events)) {
-    it(`counts: ${title}`, async () => {
+    it(`causes no harm if ${title}`, async () => {
       const world = createPolicyWorld();
       world.proxmox.addGuest(900, 'pve3', { status: 'stopped' });
       world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });

@@ -23,8 +23,8 @@ function bind(world: PolicyWorld, vmid: number, node: string): void {
   world.proxmox.power.mayStop.set(vmid, 'ByHand');
 }
 
-describe('a node that has failed', () => {
-  it('stops everything, even if a user took it from the list while it rebooted', async () => {
+describe('a failed node of a maintenance', () => {
+  it('blocks further reboots, even if a user removed the node from spec.nodes during its reboot', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
@@ -34,7 +34,7 @@ describe('a node that has failed', () => {
     expect(rebooted(world)).to.deep.equal(['pve3']);
   });
 
-  it('gets its guests started once a user says that it is fixed, in the list or not', async () => {
+  it('gets its guests started after a retry, even if spec.nodes no longer lists the node', async () => {
     const world = createPolicyWorld();
     bind(world, 900, 'pve3');
     world.proxmox.power.broken.add('pve3');
@@ -47,10 +47,10 @@ describe('a node that has failed', () => {
   });
 
   for (const [what, state] of [
-    ['to reboot it', 'Draining'],
-    ['to start its guests', 'Settling'],
+    ['the reboot', 'Draining'],
+    ['to start the guests', 'Settling'],
   ] as const) {
-    it(`leaves the other nodes to policies after Proxmox has refused ${what}`, async () => {
+    it(`does not keep policies from balancing after Proxmox has refused ${what}`, async () => {
       const world = createPolicyWorld();
       bind(world, 900, 'pve3');
       world.maintain(SPEC);
@@ -63,7 +63,7 @@ describe('a node that has failed', () => {
     });
   }
 
-  it('is named also while the cluster has no quorum', async () => {
+  it('remains the reason of Stalled while the cluster has no quorum', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain(SPEC);
@@ -73,7 +73,7 @@ describe('a node that has failed', () => {
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeFailed');
   });
 
-  it('gets its guests started although a user has removed the status', async () => {
+  it('gets its guests started after a retry, although a user has wiped the status', async () => {
     const world = createPolicyWorld(4, 0);
     bind(world, 900, 'pve3');
     world.proxmox.power.broken.add('pve3');
@@ -91,7 +91,7 @@ describe('a node that has failed', () => {
     expect(world.proxmox.guests.get(900)?.status).to.equal('running');
   });
 
-  it('can be taken from the list when it did not reboot, also after an earlier request was lost', async () => {
+  it('stops blocking other nodes once removed from spec.nodes, if its only reboot request was lost', async () => {
     const world = createPolicyWorld(4, 2);
     world.proxmox.power.faults.set('pve3', 'LostBefore');
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
@@ -103,7 +103,7 @@ describe('a node that has failed', () => {
     expect(rebooted(world)).to.deep.equal(['pve4']);
   });
 
-  it('is forgotten once it has left the cluster', async () => {
+  it('stops blocking other nodes once it is removed from the cluster', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.proxmox.power.kernels.set('pve3', KERNELS);
@@ -117,8 +117,8 @@ describe('a node that has failed', () => {
   });
 });
 
-describe('a node that could not be drained in time', () => {
-  it('is drained and reboots once nothing keeps its guests any more', async () => {
+describe('a node whose drain or restart of guests is blocked', () => {
+  it('fails at the drain timeout, and is drained and rebooted once its guest can move', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -131,7 +131,7 @@ describe('a node that could not be drained in time', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('gets its guests started once the token may do that again', async () => {
+  it('gets its guests started once the token has VM.PowerMgmt again', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     bind(world, 900, 'pve3');
@@ -148,7 +148,7 @@ describe('a node that could not be drained in time', () => {
     expect(power.starts).to.deep.equal([900]);
   });
 
-  it('has not failed because a backup took its time', async () => {
+  it('does not fail at the drain timeout while a backup is running', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -162,7 +162,7 @@ describe('a node that could not be drained in time', () => {
     expect(world.events.filter(({ reason }) => reason === 'NodeFailed')).to.deep.equal([]);
   });
 
-  it('has failed when the backup hangs, as it does forever when its storage has gone', async () => {
+  it('fails if a backup hangs, as happens when the backup storage is gone', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -174,8 +174,8 @@ describe('a node that could not be drained in time', () => {
   });
 });
 
-describe('a node that leaves the cluster while it waits for its reboot', () => {
-  it('does not keep the others from theirs', async () => {
+describe('a node that is removed from the cluster while it waits for its reboot', () => {
+  it('does not block the reboots of the other nodes', async () => {
     const world = createPolicyWorld();
     for (const node of ['pve3', 'pve5']) world.proxmox.power.kernels.set(node, KERNELS);
     world.proxmox.removeGuest(300);
@@ -191,8 +191,8 @@ describe('a node that leaves the cluster while it waits for its reboot', () => {
   });
 });
 
-describe('a task that hangs', () => {
-  it('makes its node fail, and is named: the start of a guest', async () => {
+describe('a maintenance with a slow task', () => {
+  it("fails the node and names the guest if a guest's start hangs", async () => {
     const world = createPolicyWorld();
     bind(world, 900, 'pve3');
     world.maintain(SPEC);
@@ -205,7 +205,7 @@ describe('a task that hangs', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Guests are starting: 900.');
   });
 
-  it('makes its node fail, and is named: a migration, which is followed anyway', async () => {
+  it('fails the node and names the guest if a migration outlasts timeouts.drain, and still follows the migration to its end', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(103, { milliseconds: 4 * HOUR });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
@@ -216,7 +216,7 @@ describe('a task that hangs', () => {
     expect(world.maintenance().status?.migrations ?? []).to.deep.equal([]);
   });
 
-  it('shows how many guests are left meanwhile', async () => {
+  it('shows the number of guests left on the node while the migrations run', async () => {
     const world = createPolicyWorld();
     for (const vmid of world.proxmox.guests.keys()) world.proxmox.course(vmid, { milliseconds: 10 * MINUTE });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });

@@ -45,7 +45,7 @@ async function expectEnd(world: PolicyWorld): Promise<void> {
 }
 
 describe('a namespace that is deleted while a node reboots', () => {
-  it('goes immediately if the operator has permissions in it only, and the guests start again', async () => {
+  it('is removed at once if the operator has only namespaced permissions, and the guests still start again', async () => {
     const world = await reboot(true);
     expect(world.maintenance().metadata.finalizers ?? []).to.deep.equal([]);
     deleteNamespace(world);
@@ -55,14 +55,14 @@ describe('a namespace that is deleted while a node reboots', () => {
     await expectEnd(world);
   });
 
-  it('has its guests started even if the permissions of the operator go first', async () => {
+  it("has its guests started even if the operator's permissions are removed first", async () => {
     const world = await reboot(true);
     world.api.failKind('get', 'NodeMaintenance', apiError(403));
     deleteNamespace(world);
     await expectEnd(world);
   });
 
-  it('goes when the guests run again if the operator has permissions everywhere', async () => {
+  it('is removed only after the guests run again if the operator has cluster-wide permissions', async () => {
     const world = await reboot(false);
     deleteNamespace(world);
     expect(isLeaving(world)).to.equal(true);
@@ -71,7 +71,7 @@ describe('a namespace that is deleted while a node reboots', () => {
     await expectEnd(world);
   });
 
-  it('has its guests started also on a node that is back too late', async () => {
+  it('has its guests started even if the node boots two hours late', async () => {
     const world = await reboot(true);
     world.proxmox.power.bootMs = 2 * HOUR;
     deleteNamespace(world);
@@ -81,9 +81,9 @@ describe('a namespace that is deleted while a node reboots', () => {
   });
 });
 
-describe('a maintenance that is deleted while a node reboots, if nothing keeps it', () => {
+describe('a maintenance without a finalizer that is deleted while a node reboots', () => {
   for (const what of ['deleted', 'created anew'] as const) {
-    it(`has its guests started by the next process of the operator when it is ${what}`, async () => {
+    it(`has its guests started after an operator restart, ${what === 'deleted' ? 'if it stays deleted' : 'even if it is recreated'}`, async () => {
       const world = await reboot(true);
       world.removeMaintenance();
       world.setCluster(undefined);
@@ -96,7 +96,7 @@ describe('a maintenance that is deleted while a node reboots, if nothing keeps i
     });
   }
 
-  it('concerns no other Kubernetes cluster', async () => {
+  it('is not cleaned up by the operator of another Kubernetes cluster', async () => {
     const world = await reboot(true);
     const other = createPolicyWorld(undefined, undefined, world);
     other.api.put({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'gives other UIDs', namespace: '' } });

@@ -29,8 +29,8 @@ function hideCeph({ proxmox }: PolicyWorld): void {
   proxmox.power.stake = { ceph: { kind: 'Unreadable', detail: 'timeout' } };
 }
 
-describe('the guards of a reboot', () => {
-  it('record a guest that appeared after the intent, so that it starts again', async () => {
+describe('a maintenance that is about to reboot a node', () => {
+  it("records a guest that appeared after the reboot's intent was stored, and starts that guest afterwards", async () => {
     const world = boundWorld();
     afterIntent(world, () => addManualGuest(world, 902));
     world.maintain(PVE1);
@@ -38,7 +38,7 @@ describe('the guards of a reboot', () => {
     expect(world.proxmox.power.starts).to.deep.equal([BOUND, 902]);
   });
 
-  it('start no guest that was stopped before', async () => {
+  it('does not record a guest that is already stopped, so that guest is not started afterwards', async () => {
     const world = boundWorld();
     world.proxmox.addGuest(903, 'pve1', { status: 'stopped' });
     world.maintain(PVE1);
@@ -48,13 +48,13 @@ describe('the guards of a reboot', () => {
 
   for (const [what, change] of [
     ['the quorum is lost', ({ proxmox }: PolicyWorld) => Object.assign(proxmox, { quorate: false })],
-    ['the outage can no longer be assessed', hideCeph],
+    ['Ceph becomes unreadable', hideCeph],
     [
       'a person takes the lock',
       ({ proxmox }: PolicyWorld) => Object.assign(proxmox.power, { lock: 'not tonight' }),
     ],
   ] as const) {
-    it(`send no request if ${what} after the intent`, async () => {
+    it(`does not request the reboot if ${what} after the intent was stored`, async () => {
       const world = boundWorld();
       afterIntent(world, () => change(world));
       world.maintain(PVE1);
@@ -66,7 +66,7 @@ describe('the guards of a reboot', () => {
     });
   }
 
-  it('follow no reboot that only the lock records, because a failed preflight check could not correct it', async () => {
+  it('completes although a failed preflight check has left a reboot in the lock that was never requested', async () => {
     const world = boundWorld();
     const { proxmox } = world;
     proxmox.onCall = () => {
@@ -78,7 +78,7 @@ describe('the guards of a reboot', () => {
     await expectCleanEnd(world);
   });
 
-  it('send no request on an inventory that is older than the intent', async () => {
+  it('does not request the reboot if the inventory is older than the intent', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Drained');
@@ -91,7 +91,7 @@ describe('the guards of a reboot', () => {
     expect(world.proxmox.power.requests).to.deep.equal([]);
   });
 
-  it('assess the outage again before a suspended drain continues', async () => {
+  it('checks Ceph again before a suspended drain continues', async () => {
     const world = outdatedWorld(4);
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -104,7 +104,7 @@ describe('the guards of a reboot', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(left).and.have.lengthOf.above(0);
   });
 
-  it('count no request if the operator is killed repeatedly soon after it has taken the lock', async () => {
+  it('counts only one reboot request although the operator is killed three times just after taking the lock', async () => {
     const world = outdatedWorld(0);
     let kills = 0;
     world.proxmox.onCall = (call) => {
@@ -121,7 +121,7 @@ describe('the guards of a reboot', () => {
     expect(world.maintenance().status?.reboot?.requests).to.equal(1);
   });
 
-  it('do nothing for an action of a newer version', async () => {
+  it('stalls with InvalidSpec, and calls nothing, if the action is unknown to this version', async () => {
     const world = outdatedWorld();
     world.maintain(PVE1);
     const { spec, ...object } = world.maintenance();

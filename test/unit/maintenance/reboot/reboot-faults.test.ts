@@ -38,7 +38,7 @@ describe('a request to reboot a node', () => {
     expectNoHarm(world);
   });
 
-  it('is given up after the third that did not arrive', async () => {
+  it('is given up, and the node fails, after three requests are lost', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'rebootNode') world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -49,7 +49,7 @@ describe('a request to reboot a node', () => {
     expect(world.proxmox.power.requests).to.have.lengthOf(3);
   });
 
-  it('that Proxmox refuses shows no guest as down', async () => {
+  it('that Proxmox refuses leaves no guest shown as down', async () => {
     const world = worldWithWorker();
     world.proxmox.power.faults.set('pve3', 'Refused');
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -57,7 +57,7 @@ describe('a request to reboot a node', () => {
     expect(viewMaintenance(world.maintenance()).down).to.deep.equal([]);
   });
 
-  it('that Proxmox refuses stops everything, until a user has fixed it', async () => {
+  it('that Proxmox refuses stalls the maintenance until a user retries the node', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     world.maintain({ onlyIf: 'Always' });
@@ -74,8 +74,8 @@ describe('a request to reboot a node', () => {
   });
 });
 
-describe('a node that does not return', () => {
-  it('stops the maintenance with an Event, and it continues by itself once the node is back', async () => {
+describe('a node whose reboot fails', () => {
+  it('stalls the maintenance with a Warning Event if it stays off, and the maintenance continues once the node is back', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain({ onlyIf: 'Always' });
@@ -93,7 +93,7 @@ describe('a node that does not return', () => {
     expectNoHarm(world);
   });
 
-  it('is followed further when it boots late, and its guests are started', async () => {
+  it('still gets its guests started and completes if it boots after timeouts.reboot', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve3');
     world.proxmox.withLocalDisks.add(900);
@@ -107,7 +107,7 @@ describe('a node that does not return', () => {
     expectNoHarm(world);
   });
 
-  it('and ignores the request is asked again in the next window', async () => {
+  it('gets a new request in the next window if Proxmox refused the first request', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     const windows = [{ schedule: '0 1 * * *', duration: '4h' }];
@@ -120,7 +120,7 @@ describe('a node that does not return', () => {
     expectNoHarm(world);
   });
 
-  it('has not returned while a storage that it had is missing', async () => {
+  it('is reported with the storage that is inactive after the boot', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
@@ -130,10 +130,10 @@ describe('a node that does not return', () => {
   });
 });
 
-describe('an error of Proxmox that is longer than a status may be', () => {
+describe('a Proxmox error that is too long for the status', () => {
   const message = `command '/usr/bin/kvm ${'-device x '.repeat(100)}' failed`;
 
-  it('is shortened when a node refuses to reboot', async () => {
+  it('is shortened to fit when Proxmox refuses a reboot', async () => {
     const world = createPolicyWorld();
     world.proxmox.rebootNode = async () => ({ kind: 'Refused', message });
     world.maintain(ONE);
@@ -141,7 +141,7 @@ describe('an error of Proxmox that is longer than a status may be', () => {
     expectNoHarm(world);
   });
 
-  it('is shortened when a guest does not start again, or may not', async () => {
+  it("is shortened to fit when a guest's start fails or is refused", async () => {
     for (const isAllowed of [true, false]) {
       const world = createPolicyWorld();
       world.proxmox.addGuest(900, 'pve3');
@@ -161,20 +161,23 @@ describe('an error of Proxmox that is longer than a status may be', () => {
   });
 });
 
-describe('what a user does while a node reboots', () => {
+describe('a reboot in progress', () => {
   for (const [title, act] of [
     ['the maintenance is deleted', (world) => world.removeMaintenance()],
-    ['its status is removed', (world) => world.wipeMaintenance()],
+    ["the maintenance's status is wiped", (world) => world.wipeMaintenance()],
     [
-      'somebody removes its finalizer, and creates it anew',
+      'the maintenance is force-deleted and recreated',
       (world) => {
         world.api.remove('NodeMaintenance', 'lab/kernel');
         world.maintain({ onlyIf: 'Always' });
       },
     ],
-    ['another node is named', (world) => world.maintain({ onlyIf: 'Always', nodes: ['pve5'] })],
+    [
+      'spec.nodes is changed to another node',
+      (world) => world.maintain({ onlyIf: 'Always', nodes: ['pve5'] }),
+    ],
   ] as readonly (readonly [string, (world: PolicyWorld) => void])[]) {
-    it(`brings no second node down: ${title}`, async () => {
+    it(`is not repeated, and no second node goes down, if ${title}`, async () => {
       const world = createPolicyWorld();
       world.apply('lab', { spec: { interval: '1m' } });
       world.maintain({ onlyIf: 'Always' });
@@ -190,8 +193,8 @@ describe('what a user does while a node reboots', () => {
   }
 });
 
-describe('a maintenance whose list of migrations a user empties', () => {
-  it('still follows them to their end', async () => {
+describe('a maintenance whose status.migrations is emptied by a user', () => {
+  it('still follows the running migrations, and records them in its history', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     const isMigrating = () => (world.maintenance().status?.migrations ?? []).length > 0;

@@ -12,11 +12,11 @@ const judge = (restarts: readonly Restart[], sinceRequestMs?: number) =>
   evaluateRestarts(new Map(restarts.map((restart, index) => [900 + index, restart])), sinceRequestMs);
 
 describe('guests that a reboot has shut down', () => {
-  it('are started unless already running, including those that did not start with their node', () => {
+  it('are started unless they already run, even if their start at boot failed', () => {
     expect(judge([DOWN, LEFT_ALONE, FAILED])).to.deep.equal({ unfinished: [], toStart: [900, 902] });
   });
 
-  it('are waited for while they start', () => {
+  it('get no further start request while a start is in progress', () => {
     expect(judge([STARTING, DOWN])).to.deep.equal({
       unfinished: ['Guests are starting: 900.'],
       toStart: [],
@@ -27,7 +27,7 @@ describe('guests that a reboot has shut down', () => {
     });
   });
 
-  it('are asked for again only when their request shows nowhere, and not when they fail', () => {
+  it('get a second start request if the first left no task, but not if their start failed', () => {
     expect(judge([DOWN, FAILED, LEFT_ALONE], 3 * MINUTE)).to.deep.equal({
       unfinished: ['Guests did not start again: 900, 901 (no device).'],
       toStart: [900],

@@ -21,14 +21,14 @@ import {
 } from '../../../support/policies/maintenance-assertions.ts';
 import { checkpointData } from '../../../support/policies/own-namespace.ts';
 
-describe('a maintenance that is restored', () => {
+describe('a maintenance that is restored from a backup', () => {
   for (const [saved, restored] of [
     ['Draining', 'Draining'],
     ['Draining', 'Rebooting'],
     ['Drained', 'Settling'],
     ['Rebooting', 'Rebooting'],
   ] as const) {
-    it(`continues under its lock with a status from ${saved} while its node is ${restored}`, async () => {
+    it(`keeps its lock and reboots once if the backup was taken in ${saved} and the node is now ${restored}`, async () => {
       const world = boundWorld();
       world.maintain(PVE1);
       await runUntil(world, saved);
@@ -42,7 +42,7 @@ describe('a maintenance that is restored', () => {
   }
 
   for (const restored of ['Rebooting', 'Done']) {
-    it(`finishes the reboot from a checkpoint if it has no status, while its node is ${restored}`, async () => {
+    it(`finishes the reboot from a checkpoint if the backup has no status and the node is now ${restored}`, async () => {
       const world = boundWorld();
       world.maintain(PVE1);
       await runUntil(world, 'Rebooting');
@@ -56,7 +56,7 @@ describe('a maintenance that is restored', () => {
     });
   }
 
-  it('finishes a reboot that only its lock records, if it is deleted before its first reconcile', async () => {
+  it('finishes a reboot that only the lock records, even if the object is deleted before its first reconcile', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -71,7 +71,7 @@ describe('a maintenance that is restored', () => {
     expect([world.proxmox.power.lock, world.api.all('NodeMaintenance')]).to.deep.equal([undefined, []]);
   });
 
-  it('does not drain a finished node again because of an old status', async () => {
+  it('does not drain a finished node again although the restored status says Draining', async () => {
     const world = outdatedWorld(4);
     world.maintain({ ...PVE1, afterwards: 'Return' });
     await runUntil(world, 'Draining');
@@ -92,7 +92,7 @@ describe('a maintenance that is restored', () => {
     await expectCleanEnd(world);
   });
 
-  it('finishes the reboot from the lock if it kept its UID and lost its status', async () => {
+  it("finishes the reboot from the lock's record if the UID is the same but the status is lost", async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Rebooting');
@@ -101,7 +101,7 @@ describe('a maintenance that is restored', () => {
     await expectCleanEnd(world);
   });
 
-  it('stalls with the guests that are down if it has no status, although no node is due', async () => {
+  it('stalls with the commands for the stopped guests if it has no status, although no node needs a reboot', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Rebooting');
@@ -117,7 +117,7 @@ describe('a maintenance that is restored', () => {
     await expectCleanEnd(world);
   });
 
-  it('replaces the expired lock of its drain if it has no status', async () => {
+  it('waits for its own earlier lock to expire if it has no status, and then completes', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -127,7 +127,7 @@ describe('a maintenance that is restored', () => {
     await expectCleanEnd(world);
   });
 
-  it('reboots each node once with BootedBefore, and only after that time', async () => {
+  it('does not repeat the reboots of onlyIf: BootedBefore, which start only after that time', async () => {
     const world = outdatedWorld(0);
     world.maintain({ onlyIf: 'BootedBefore', bootedBefore: formatTime(world.proxmox.now() + HOUR) });
     await world.run(HOUR - MINUTE);
@@ -140,7 +140,7 @@ describe('a maintenance that is restored', () => {
   });
 
   for (const mode of ['Automatic', 'DryRun'] as const) {
-    it(`respects a dry run's exclusions beside an older ${mode} policy`, async () => {
+    it(`respects the exclusions of a DryRun policy even if an older ${mode} policy exists`, async () => {
       const world = outdatedWorld();
       world.apply('first', { spec: { mode, exclusions: { vmids: [101] } } });
       await world.run(2_000);
@@ -151,7 +151,7 @@ describe('a maintenance that is restored', () => {
     });
   }
 
-  it('keeps a required rule of a younger policy, even if its name is taken', async () => {
+  it("respects a newer policy's required rule even if an older policy has a rule of the same name", async () => {
     const world = outdatedWorld();
     const pinning = (vmid: number, node: string) => ({
       rules: [{ name: 'licence', type: 'Pin' as const, guests: { vmids: [vmid] }, nodes: [node] }],
@@ -170,7 +170,7 @@ describe('a maintenance that is restored', () => {
     ['experiment', 'production', 'kernel'],
     ['experiment', 'kernel', 'production'],
   ] as const) {
-    it(`keeps an exclusion if the objects are created as ${order.join(', ')}`, async () => {
+    it(`respects a policy's exclusion if the objects are created in the order ${order.join(', ')}`, async () => {
       const world = outdatedWorld();
       const create = {
         production: () => world.apply('production', { spec: { exclusions: { vmids: [100] } } }),

@@ -18,20 +18,20 @@ async function rebootWith(storageOn: (nodes: readonly string[]) => readonly stri
   return world;
 }
 
-describe('a node that has booted', () => {
-  it('is back only when it uses the storages again that others use', async () => {
+describe('a node that has booted after its reboot', () => {
+  it('fails if a shared storage that is active on the other nodes stays inactive there', async () => {
     const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
     expect(stateOf(world, 'pve3')).to.equal('Failed');
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Storages are not active on pve3: nas.');
   });
 
-  it('has both kernels in its status entry before it is done', async () => {
+  it('has kernelBefore and kernelAfter in its status even if it then fails', async () => {
     const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
     expect(maintainedNode(world, 'pve3')).to.include.keys('kernelBefore', 'kernelAfter');
     expect(stateOf(world, 'pve3')).to.equal('Failed');
   });
 
-  it('is not done, and no other node reboots, when its new kernel has renamed a network interface', async () => {
+  it('fails, and no other node reboots, if the new kernel has renamed a network interface', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.addGuest(900, 'pve3');
@@ -51,7 +51,7 @@ describe('a node that has booted', () => {
     expect(await world.run(12 * HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('does not wait for a storage that no node reaches, such as a server for backups at night', async () => {
+  it('is Done although a storage is inactive, if that storage is inactive on all nodes', async () => {
     const world = await rebootWith(() => []);
     expect(stateOf(world, 'pve3')).to.equal('Done');
   });

@@ -15,7 +15,7 @@ import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.
 
 const { signal } = new AbortController();
 
-describe('the store of checkpoints', () => {
+describe('the checkpoint store', () => {
   let maintenance: NonNullable<ReturnType<typeof checkpointOf>>;
 
   before(async () => {
@@ -31,7 +31,7 @@ describe('the store of checkpoints', () => {
     return { client, logger, store };
   }
 
-  it('passes checkpoints to the next process, even if its first read fails', async () => {
+  it('loads the checkpoints of the previous process, even if the first read fails', async () => {
     const { client, store } = open();
     await store.save('lab/kernel', { maintenance, problem: 'Start it.' }, signal);
     const next = open(client).store;
@@ -44,7 +44,7 @@ describe('the store of checkpoints', () => {
     expect(next.list()).to.deep.equal([{ maintenance, problem: 'Start it.' }]);
   });
 
-  it('repeats a failed write, and removes one whose response was lost', async () => {
+  it('retries a failed write, and can remove a checkpoint whose write got no response', async () => {
     const { client, store } = open();
     client.fail('patch', apiError(503));
     await store.save('lab/kernel', { maintenance }, signal);
@@ -56,7 +56,7 @@ describe('the store of checkpoints', () => {
     expect(checkpointData(client)).to.deep.equal({});
   });
 
-  it('shows in a metric that a checkpoint is not written, until it is', async () => {
+  it('counts an unsaved checkpoint in a metric until the write succeeds', async () => {
     const { client, store } = open();
     const { registry } = createOperatorMetrics({
       ...{
@@ -83,7 +83,7 @@ describe('the store of checkpoints', () => {
     expect(logger.lines[0]?.fields.detail).to.include('`kubectl create configmap checkpoints -n system`');
   });
 
-  it("removes an earlier maintenance's dismissal, which does not count for a new one", async () => {
+  it('ignores and removes the dismissal of an earlier maintenance with the same name', async () => {
     const { client, store } = open();
     setCheckpoints(client, { 'lab.kernel.dismissed': 'another UID' });
     await store.save('lab/kernel', { maintenance }, signal);
@@ -91,7 +91,7 @@ describe('the store of checkpoints', () => {
     expect(checkpointData(client)).to.have.all.keys('lab.kernel.json');
   });
 
-  it('writes valid keys, whatever ID a lock has and however long a name is', async () => {
+  it('writes a valid ConfigMap key even for a name of 253 characters and a UID with parentheses', async () => {
     const { client, store } = open();
     const metadata = { ...maintenance.metadata, name: 'x'.repeat(253), uid: '(old)' };
     await store.save(`lab/${metadata.name}`, { maintenance: { ...maintenance, metadata } }, signal);

@@ -11,17 +11,17 @@ const HARMED: HarmedGuest = {
   ...{ state: 'Stopped', startTime: TIME, since: TIME, harmTime: TIME },
 };
 
-describe('a maintenance whose guest was listed as harmed after its step had begun', () => {
+describe('a guest that is listed as harmed in the middle of a maintenance step', () => {
   const lists = () => ({ harmedGuests: [HARMED] });
   const watch = createRunWatch({ lists, store: async () => undefined }, []);
   const context = { migrations: { watch }, record: { status: {} } } as unknown as MaintenanceContext;
 
-  it('fails the last check before a reboot', async () => {
+  it('fails the last check before a reboot with GuestHarmed', async () => {
     const inventory = await createPolicyWorld().proxmox.readInventory(new AbortController().signal);
     expect(await whyNotProven(context, 'pve1', inventory)).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('fails the last check before it is complete', async () => {
+  it('fails the last check before completion with GuestHarmed', async () => {
     expect(await whyNotFinished(context)).to.include({ reason: 'GuestHarmed' });
   });
 });

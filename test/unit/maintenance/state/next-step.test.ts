@@ -69,7 +69,7 @@ function kindsOf(select: (each: Case) => boolean): readonly string[] {
 }
 
 describe('the next step of a node that is up', () => {
-  it('is its reboot only if it is empty and nothing blocks it', () => {
+  it('is Reboot only if the node is drained and nothing blocks it', () => {
     const reboots = [...cases()].filter(({ step }) => step.kind === 'Reboot');
     expect(reboots).to.not.be.empty;
     for (const { node: from, facts } of reboots) {
@@ -79,11 +79,11 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it('is its release if no work remains', () => {
+  it('is Release if the node needs no more work', () => {
     expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['Release']);
   });
 
-  it('starts only when all guests can leave and nothing blocks it', () => {
+  it('is Drain for a waiting node only if all guests can leave and nothing blocks the node', () => {
     for (const { node: from, facts, step } of cases()) {
       if (from.state !== 'Waiting' || step.kind !== 'Drain') continue;
       expect(facts.obstacle).to.equal(undefined);
@@ -93,7 +93,7 @@ describe('the next step of a node that is up', () => {
     expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
   });
 
-  it('fails only if its guests take too long, and time outside the windows does not count', () => {
+  it('is Fail only if the drain has timed out with guests left, and never while the maintenance is paused', () => {
     for (const { node: from, facts, isLate, step } of cases()) {
       const fails = step.kind === 'Fail';
       const isEmpty = facts.guests.length === 0 && !facts.unreadable;
@@ -102,13 +102,13 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it('does not count as empty while it does not respond', () => {
+  it("is Wait or Fail, never Reboot, while the node's guests cannot be read", () => {
     const unread = ({ facts }: Case) => facts.unreadable !== undefined && facts.isWanted && !facts.pause;
     expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);
     expect(kindsOf((each) => unread(each) && each.node.state !== 'Draining')).to.deep.equal(['Wait']);
   });
 
-  it('is none once it is drained, with the action Drain', () => {
+  it('is Wait for an empty node with the action Drain, and Drain again if a guest appears', () => {
     const drained = ({ node: from, facts }: Case) =>
       from.state === 'Drained' && facts.action === 'Drain' && facts.isWanted;
     expect(kindsOf((each) => drained(each) && each.facts.guests.length === 0)).to.deep.equal(['Wait']);
@@ -116,7 +116,7 @@ describe('the next step of a node that is up', () => {
   });
 });
 
-describe('the next step of a node whose reboot was asked for', () => {
+describe('the next step of a node whose reboot was requested', () => {
   const settle = (hours: number, facts: Partial<SettlingFacts> = {}, operatorHours = hours) => {
     const time = new Date(NOW - operatorHours * HOUR).toISOString();
     const settling: SettlingFacts = {
@@ -136,7 +136,7 @@ describe('the next step of a node whose reboot was asked for', () => {
       NOW,
     ).kind;
 
-  it('is another request only if this one has had no effect for minutes', () => {
+  it('is a new request only if the node is still up after five minutes, and Fail after the third request', () => {
     expect(step('Up', 4)).to.equal('Follow');
     expect(step('Up', 5)).to.equal('NotReceived');
     expect(step('Down', 5)).to.equal('Follow');
@@ -145,13 +145,13 @@ describe('the next step of a node whose reboot was asked for', () => {
     expect(step('Up', 5, { requests: 3 })).to.equal('Fail');
   });
 
-  it('is none after the timeout, unless it has booted', () => {
+  it('is Fail after the timeout, unless the node has booted', () => {
     for (const power of ['Up', 'Down', 'ShuttingDown'] as const)
       expect(step(power, 180, { isLate: true })).to.equal('Fail');
     expect(step('Booted', 180, { isLate: true })).to.equal('Booted');
   });
 
-  it('ends when the node has fully rejoined the cluster', () => {
+  it('is Finish once the node has fully rejoined the cluster, and Fail if it has not by the timeout', () => {
     const missing = ['No quorum.'];
     expect(settle(1)).to.equal('Finish');
     expect(settle(9)).to.equal('Finish');
@@ -159,19 +159,19 @@ describe('the next step of a node whose reboot was asked for', () => {
     expect(settle(3, { missing })).to.equal('Fail');
   });
 
-  it('gets a second timeout period once the cluster uses the node', () => {
+  it('is Fail only after twice the timeout if the node has rejoined the cluster but is still settling', () => {
     const unfinished = ['It has been up for less than 5 minutes.'];
     expect(settle(3, { unfinished })).to.equal('Follow');
     expect(settle(5, { unfinished })).to.equal('Fail');
   });
 
-  it('does not fail because one of the clocks was set forward', () => {
+  it("is not Fail if only the operator's clock or only Proxmox's clock has passed the timeout", () => {
     const missing = ['No quorum.'];
     expect(settle(3, { missing }, 1)).to.equal('Follow');
     expect(settle(1, { missing }, 3)).to.equal('Follow');
   });
 
-  it('is to start the guests that it shut down, and once more only in time', () => {
+  it('is StartGuests for the guests that the reboot shut down, until twice the timeout has passed', () => {
     const unfinished = ['Guests did not start again: 105.'];
     expect(settle(1, { toStart: [105] })).to.equal('StartGuests');
     expect(settle(3, { toStart: [105], unfinished })).to.equal('StartGuests');

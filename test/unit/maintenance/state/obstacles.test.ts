@@ -44,7 +44,7 @@ const OBSTACLES: readonly Obstacle[] = [
     'Without pve3 the cluster would have 2 of the 3 votes that it needs: bring pve4 back.',
   ),
   stake(
-    'the votes are unreadable',
+    "the quorum's votes are unreadable",
     { quorum: { kind: 'Unreadable', detail: 'Timeout.' } },
     'QuorumAtRisk',
     'The votes could not be read: Timeout.',
@@ -71,7 +71,7 @@ const OBSTACLES: readonly Obstacle[] = [
     message: 'Up for less than 5 minutes: pve5.',
   },
   stake(
-    'disks of Ceph are nearly full',
+    'OSDs of Ceph are nearly full',
     {
       ceph: cephWith([
         { weight: 'Doubtful', check: 'OSD_NEARFULL', message: 'Ceph reports OSD_NEARFULL (1 nearfull osd)' },
@@ -81,7 +81,7 @@ const OBSTACLES: readonly Obstacle[] = [
     'To reboot anyway, name OSD_NEARFULL in spec.ignoredCephWarnings.',
   ),
   stake(
-    'Ceph has several warnings that people may allow',
+    'Ceph has several warnings that the spec could ignore',
     {
       ceph: cephWith(
         ['OSD_DOWN', 'OSD_HOST_DOWN'].map((check) => ({
@@ -111,7 +111,7 @@ const OBSTACLES: readonly Obstacle[] = [
     message: 'Proxmox HA is busy with guests: 950 (recovery).',
   },
   {
-    title: 'somebody migrates a guest',
+    title: 'another client migrates a guest',
     arrange: ({ proxmox }) => {
       proxmox.startForeign(100, 'pve5', { milliseconds: 20 * MINUTE });
     },
@@ -165,14 +165,14 @@ const OBSTACLES: readonly Obstacle[] = [
     message: 'locked (suspending); it has no running task, so remove the lock: `qm unlock 300`',
   },
   {
-    title: 'a guest is paused, which its reboot would end',
+    title: 'a guest is paused and would lose its state in the reboot',
     arrange: ({ proxmox }) => proxmox.addGuest(300, 'pve3', { status: 'paused' }),
     clear: ({ proxmox }) => proxmox.addGuest(300, 'pve3'),
     reason: 'GuestsLeft',
     message: 'not running but paused; resume it with `qm resume 300`, or shut it down',
   },
   {
-    title: 'HA has given up a guest that runs on the node',
+    title: "a guest on the node is in HA's error state",
     arrange: ({ proxmox }) => proxmox.addGuest(300, 'pve3', { haManaged: true, haState: 'error' }),
     clear: ({ proxmox }) => proxmox.addGuest(300, 'pve3'),
     reason: 'GuestsLeft',
@@ -187,9 +187,9 @@ const OBSTACLES: readonly Obstacle[] = [
   },
 ];
 
-describe('a maintenance waits, and says for what, while', () => {
+describe('a maintenance', () => {
   for (const { title, arrange, clear, reason, message } of OBSTACLES) {
-    it(title, async () => {
+    it(`waits, and reports the reason, while ${title}`, async () => {
       const world = createPolicyWorld();
       arrange(world);
       world.maintain(ONE);
@@ -206,7 +206,7 @@ describe('a maintenance waits, and says for what, while', () => {
     });
   }
 
-  it('an obstacle appears only after the drain', async () => {
+  it('does not reboot a drained node while another node, which went offline during the drain, stays off', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => maintainedNode(world, 'pve3')?.state === 'Draining');
@@ -219,7 +219,7 @@ describe('a maintenance waits, and says for what, while', () => {
     expectNoHarm(world);
   });
 
-  it('another maintenance has a node of the cluster', async () => {
+  it('waits with ClusterHeld while another maintenance keeps a node drained', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' }, 'disk');
     expect(await world.run(HOUR, () => isComplete(world, 'disk'))).to.equal(true);
@@ -232,7 +232,7 @@ describe('a maintenance waits, and says for what, while', () => {
     expectNoHarm(world);
   });
 
-  it('another one reboots the same nodes, of which each reboots once for each of them', async () => {
+  it('takes turns with another maintenance of the same nodes, so that each node reboots twice', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' }, 'one');
     world.maintain({ onlyIf: 'Always' }, 'two');
@@ -243,7 +243,7 @@ describe('a maintenance waits, and says for what, while', () => {
     expectNoHarm(world);
   });
 
-  it('more nodes are selected than the status can list', async () => {
+  it('stalls with InvalidSpec if it selects more nodes than the status can list', async () => {
     const base = createPolicyWorld();
     const names = Array.from({ length: 65 }, (_, index) => `pve${index + 1}`);
     const world = createPolicyWorld(0, 0, { ...base, proxmox: createFakeProxmoxCluster(base.clock, names) });
@@ -259,7 +259,7 @@ describe('a maintenance waits, and says for what, while', () => {
     expect([isComplete(world), rebooted(world)]).to.deep.equal([true, ['pve1', 'pve9']]);
   });
 
-  it('no node has the name', async () => {
+  it('stalls with NodeNotFound for an unknown node name, and still reboots the other nodes', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve33', 'pve3'], onlyIf: 'Always' });
     await world.run(HOUR);
@@ -270,7 +270,7 @@ describe('a maintenance waits, and says for what, while', () => {
   });
 });
 
-describe('a maintenance proceeds with a warning while', () => {
+describe('a maintenance that checks the cluster', () => {
   const SLOW: CephHealthIssue = {
     weight: 'Harmless',
     check: 'BLUESTORE_SLOW_OP_ALERT',
@@ -292,7 +292,7 @@ describe('a maintenance proceeds with a warning while', () => {
       'Ceph reports BLUESTORE_SLOW_OP_ALERT (1 OSD).',
     ],
     [
-      'Ceph has a warning that a person allows',
+      'Ceph has a warning that is in ignoredCephWarnings',
       ({ proxmox }: PolicyWorld) => {
         proxmox.power.stake = { ceph: cephWith([FULL]) };
       },
@@ -300,7 +300,7 @@ describe('a maintenance proceeds with a warning while', () => {
       'Ceph reports OSD_NEARFULL.',
     ],
     [
-      'its reboot starts a guest that somebody has stopped',
+      'the reboot will start a stopped guest that has onboot',
       ({ proxmox }: PolicyWorld) => {
         proxmox.addGuest(950, 'pve3', { status: 'stopped' });
         proxmox.addGuest(951, 'pve3', { status: 'stopped' });
@@ -310,7 +310,7 @@ describe('a maintenance proceeds with a warning while', () => {
       'The reboot of pve3 starts guests that are stopped now: 950 (vm-950).',
     ],
     [
-      'a node is off that may be',
+      'a node in nodesThatMayBeOff is offline',
       ({ proxmox }: PolicyWorld) => {
         proxmox.offline.add('pve5');
         proxmox.power.mayBeOff.add('pve5');
@@ -319,7 +319,7 @@ describe('a maintenance proceeds with a warning while', () => {
       'May be off: pve5.',
     ],
     [
-      'HA has given up a guest on another node',
+      "a guest on another node is in HA's error state",
       ({ proxmox }: PolicyWorld) => {
         proxmox.addGuest(950, 'pve5', { haManaged: true, haState: 'error', status: 'stopped' });
       },
@@ -327,7 +327,7 @@ describe('a maintenance proceeds with a warning while', () => {
       'Guests are in the HA error state: 950. For 950, fix the cause, then run `ha-manager set vm:950 --state disabled` and `ha-manager set vm:950 --state started`.',
     ],
   ] as const) {
-    it(title, async () => {
+    it(`proceeds with a warning if ${title}`, async () => {
       const world = createPolicyWorld();
       arrange(world);
       world.maintain({ ...ONE, ...spec });
@@ -340,7 +340,7 @@ describe('a maintenance proceeds with a warning while', () => {
     });
   }
 
-  it('but users can forbid a reboot that would start a stopped guest', async () => {
+  it('waits with stoppedGuestsWithOnboot: Wait if the reboot would start a stopped guest', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(950, 'pve3', { status: 'stopped' });
     world.proxmox.power.withOnboot.add(950);
@@ -354,7 +354,7 @@ describe('a maintenance proceeds with a warning while', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('but no setting allows a reboot while replicas are missing', async () => {
+  it('waits while Ceph replicas are missing, even if ignoredCephWarnings lists the warning', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.stake = {
       ceph: cephWith([{ weight: 'Unsafe', message: 'Ceph reports PG_DEGRADED' }]),

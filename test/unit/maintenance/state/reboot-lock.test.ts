@@ -17,8 +17,8 @@ const HOUR = 60 * MINUTE;
 const ONE = { nodes: ['pve3'], onlyIf: 'Always' };
 const ELSEWHERE = "pve5 reboots. NodeMaintenance 'rack/kernel', another-uid";
 
-describe('the lock for reboots of a cluster', () => {
-  it('keeps two tenants who know nothing of each other from taking two nodes down', async () => {
+describe('the reboot lock of a cluster', () => {
+  it('keeps maintenances in different namespaces from taking two nodes down at once', async () => {
     const world = createPolicyWorld(4, 2);
     addTenant(world);
     world.maintain({ onlyIf: 'Always' });
@@ -30,7 +30,7 @@ describe('the lock for reboots of a cluster', () => {
     expectNoHarm(world);
   });
 
-  it('of another holder is waited for, and named with the command that removes it', async () => {
+  it('makes a maintenance wait while another holder has it, and the message gives the command that removes the lock', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.lock = ELSEWHERE;
     world.maintain(ONE);
@@ -45,14 +45,14 @@ describe('the lock for reboots of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('names the command that empties the pool if a user has put guests into it', () => {
+  it('is reported with a command that first empties its pool if a user has put guests there', () => {
     const guests = [guest(101, 'pve1', { pool: 'pve-cslb-reboot' }), guest(102, 'pve1')];
     expect(unlockCommands(cluster({ guests }))).to.equal(
       '`pvesh set /pools/pve-cslb-reboot --delete 1 --vms 101`, then `pvesh delete /pools/pve-cslb-reboot`',
     );
   });
 
-  it('keeps the drain from starting if another operator is faster', async () => {
+  it('keeps the drain from starting if another operator takes the lock first', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'takeRebootLock') world.proxmox.power.lock ??= ELSEWHERE;
@@ -67,10 +67,10 @@ describe('the lock for reboots of a cluster', () => {
   });
 
   for (const [what, arrange] of [
-    ['a refused request', (world: PolicyWorld) => world.proxmox.power.faults.set('pve3', 'Refused')],
-    ['a node that does not return', (world: PolicyWorld) => world.proxmox.power.broken.add('pve3')],
+    ['Proxmox refuses the reboot', (world: PolicyWorld) => world.proxmox.power.faults.set('pve3', 'Refused')],
+    ['the node fails to return', (world: PolicyWorld) => world.proxmox.power.broken.add('pve3')],
   ] as const) {
-    it(`is released after ${what}`, async () => {
+    it(`is released if ${what}`, async () => {
       const world = createPolicyWorld();
       arrange(world);
       world.maintain(ONE);
@@ -79,7 +79,7 @@ describe('the lock for reboots of a cluster', () => {
     });
   }
 
-  it('is removed later when Proxmox did not respond at the end of the reboot', async () => {
+  it('is released later if Proxmox is unreachable at the end of the reboot', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling');
@@ -90,7 +90,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('is removed later also for a maintenance that starts nothing more', async () => {
+  it('is released later if Proxmox is unreachable when the node fails', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain(ONE);
@@ -115,7 +115,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('is waited for with the reason when Proxmox does not give it', async () => {
+  it('is retried at most about once a minute, and the error is reported, if Proxmox fails to create the pool', async () => {
     const world = createPolicyWorld();
     const message = "create pool failed: cfs-lock 'file-user_cfg' error: got lock request timeout";
     world.proxmox.power.lockAnswer = { kind: 'Failed', message };
@@ -128,7 +128,7 @@ describe('the lock for reboots of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('does not hide a reboot that a user without the lock has just asked for', async () => {
+  it('does not let a node go down beside another node that a user has just rebooted without the lock', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.onCall = (call) => {
@@ -143,7 +143,7 @@ describe('the lock for reboots of a cluster', () => {
     expectNoHarm(world);
   });
 
-  it('stays with the reboot that another process of the operator has asked for meanwhile', async () => {
+  it('is not released by a former leader if the new leader has requested the reboot meanwhile', async () => {
     const world = createPolicyWorld();
     let isCertain = true;
     world.leadership = { isCertain: () => isCertain };

@@ -20,8 +20,8 @@ const isStalled = (world: PolicyWorld) => maintenanceCondition(world, 'Stalled')
 const cordonsOf = ({ events }: PolicyWorld) =>
   events.filter(({ reason }) => reason === 'NodeCordoned').length;
 
-describe('a wait that outlasts a window', () => {
-  it('stalls once the windows add up to its timeout', async () => {
+describe('a maintenance that is blocked for longer than one window', () => {
+  it('stalls once the blocked time in all windows adds up to the timeout', async () => {
     const world = outdatedWorld();
     world.proxmox.power.stake = { tasks: ['vzdump 100'] };
     world.maintain({ nodes: ['pve1'], windows: nightly('10h') });
@@ -30,7 +30,7 @@ describe('a wait that outlasts a window', () => {
     expect(maintenanceCondition(world, 'Stalled')).to.equal('True NodeBusy');
   });
 
-  it('stalls if a PodDisruptionBudget gets a Node cordoned every night', async () => {
+  it('stalls after the second night in which a PodDisruptionBudget blocks the drain of a cordoned Node', async () => {
     const world = worldWithWorker();
     world.api.protectedPods.add('shop/web');
     world.maintain({ ...REBOOT_PVE3, windows: nightly('35m') });
@@ -39,7 +39,7 @@ describe('a wait that outlasts a window', () => {
     expect(cordonsOf(world)).to.equal(2);
   });
 
-  it('does not count against the next node', async () => {
+  it("does not count one node's blocked time against the next node", async () => {
     const world = outdatedWorld();
     const unreadable = { ceph: { kind: 'Unreadable', detail: 'got timeout' } } as const;
     world.proxmox.power.stake = unreadable;
@@ -53,8 +53,8 @@ describe('a wait that outlasts a window', () => {
   });
 });
 
-describe('a wait that only a person can end', () => {
-  it('stalls immediately for a task that has run for a day, with a command that a shell accepts', async () => {
+describe('a maintenance with a blocker that only a person can remove', () => {
+  it('stalls at once for a task that has run for a day, and gives a quoted command that stops the task', async () => {
     const world = outdatedWorld();
     const upid = 'UPID:pve1:0000ABCD:00112233:67000000:vzdump:100:backup@pve!nightly:';
     world.proxmox.power.stake = { tasks: ['vzdump 100'], oldTasks: [{ name: 'vzdump 100', upid }] };
@@ -74,7 +74,7 @@ describe('a wait that only a person can end', () => {
     await expectCleanEnd(world);
   });
 
-  it('stops cordoning a Node whose pods pass each dry run, but never leave', async () => {
+  it('stalls, and stops cordoning a Node, if evictions pass as dry runs but are always refused', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'web2', 'worker-1');
     const { evict } = world.api;
