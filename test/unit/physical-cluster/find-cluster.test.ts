@@ -4,7 +4,7 @@ import { findCluster } from '../../../src/physical-cluster/find-cluster.ts';
 import { drainingMaintenance, policyWith } from '../../support/policies/cluster-states.ts';
 
 describe('findCluster', () => {
-  it('names the kind of object whose PveCluster is missing', () => {
+  it("says whether to recreate a policy or a maintenance if the object's PveCluster is missing", () => {
     const source = {
       cluster: () => undefined,
       policies: () => [],

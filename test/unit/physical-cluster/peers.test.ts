@@ -56,7 +56,7 @@ function claim(uid: string, traits: Partial<Claim> = {}): Claim {
   return { uid, isOlder: false, isMigrating: false, mayBegin: true, ...traits };
 }
 
-describe('the holder of a cluster', () => {
+describe('the lock of a physical cluster', () => {
   /** Returns the lock's holder after the first claimant tries to acquire it. */
   function holderOf([own, ...others]: readonly Claim[]): string | undefined {
     const holder = own && createClusterLocks().acquire(PROVEN.identity, peer(own), others.map(peer), 0);
@@ -64,34 +64,34 @@ describe('the holder of a cluster', () => {
   }
 
   const cases: readonly (readonly [string, readonly Claim[], string])[] = [
-    ['the only one', [claim('a')], 'a'],
-    ['the older', [claim('a'), claim('b', { isOlder: true })], 'b'],
-    ['the lower uid of two that are as old', [claim('b'), claim('a')], 'a'],
+    ['the only policy', [claim('a')], 'a'],
+    ['the older of two policies', [claim('a'), claim('b', { isOlder: true })], 'b'],
+    ['the policy with the lower UID if both are equally old', [claim('b'), claim('a')], 'a'],
     [
-      'the one that migrates, whichever is older',
+      'a policy with running migrations rather than an older policy',
       [claim('a', { isMigrating: true }), claim('b', { isOlder: true })],
       'a',
     ],
     [
-      'the one that migrates, though it may not begin more',
+      'a policy with running migrations even if that policy is now a dry run',
       [claim('b', { isOlder: true }), claim('a', { isMigrating: true, mayBegin: false })],
       'a',
     ],
     [
-      'the older of two that migrate',
+      'the older of two policies with running migrations',
       [claim('a', { isMigrating: true }), claim('b', { isOlder: true, isMigrating: true })],
       'b',
     ],
-    ['not one that could not move', [claim('b'), claim('a', { mayBegin: false })], 'b'],
-    ['the one that asks, when no other could', [claim('b', { mayBegin: false })], 'b'],
+    ['an Automatic policy rather than a dry run', [claim('b'), claim('a', { mayBegin: false })], 'b'],
+    ['a dry run if no other policy exists', [claim('b', { mayBegin: false })], 'b'],
   ];
   for (const [name, claims, expected] of cases) {
-    it(`is ${name}`, () => {
+    it(`goes to ${name}`, () => {
       expect(holderOf(claims)).to.equal(expected);
     });
   }
 
-  it('is the same for everyone who asks', () => {
+  it('has the same holder whichever policy asks', () => {
     const anyClaim = fc.record({
       uid: fc.uuid(),
       isOlder: fc.boolean(),
@@ -127,8 +127,8 @@ function seesPeer(own: ClusterIdentity, other: StoredPolicy, probed?: ClusterIde
   return all.length > 0;
 }
 
-describe('the policies on a physical cluster', () => {
-  it('of one namespace count by what the cluster claims to be', () => {
+describe('the policies of one physical cluster', () => {
+  it("are peers within a namespace even if the cluster's identity is unproven", () => {
     expect(seesPeer(CLAIMED, policyIn('lab', CLAIMED))).to.equal(false);
     const twin = policyIn('lab', CLAIMED);
     const other = { ...twin, metadata: { ...twin.metadata, name: 'twin' } };
@@ -136,7 +136,7 @@ describe('the policies on a physical cluster', () => {
     expect(seesPeer(PROVEN, other, CLAIMED)).to.equal(true);
   });
 
-  it('of several namespaces count only if both clusters have proven it', () => {
+  it('are peers across namespaces only if both PveClusters have proven the identity', () => {
     for (const [own, other, expected] of [
       [PROVEN, PROVEN, true],
       [PROVEN, CLAIMED, false],
@@ -148,7 +148,7 @@ describe('the policies on a physical cluster', () => {
     }
   });
 
-  it('are found without building a key for the policies of other clusters', () => {
+  it("are found without reading the names of other clusters' policies", () => {
     const other = policyIn('tenant');
     let nameReads = 0;
     const metadata = {
@@ -163,7 +163,7 @@ describe('the policies on a physical cluster', () => {
     expect(nameReads).to.equal(0);
   });
 
-  it("cannot end another policy's new run by an unproven claim", () => {
+  it('keep their lock during a run although an unrelated policy claims the same identity', () => {
     const holds = createClusterLocks();
     const { identity } = PROVEN;
     const youngPolicy = policyIn('young');

@@ -18,8 +18,8 @@ function beforeOutcome({ proxmox }: PolicyWorld, happens: () => void): void {
   };
 }
 
-describe('the API server', () => {
-  it('saying that the policy changed before an intent: nothing is posted, and it continues', async () => {
+describe('a policy with a faulty API server', () => {
+  it('sends no migrate request if storing the intent hits a conflict, and balances afterwards', async () => {
     const world = createSerialPolicyWorld();
     // The first two writes store the initial status and the evaluation.
     world.api.failNth('applyStatus', 3, apiError(409));
@@ -30,7 +30,7 @@ describe('the API server', () => {
   });
 
   for (const after of [false, true]) {
-    it(`not answering an intent that ${after ? 'was' : 'was not'} stored: it is read back before anything is posted`, async () => {
+    it(`sends the migrate request only once if the write of its intent gets no response and ${after ? 'was' : 'was not'} stored`, async () => {
       const world = createSerialPolicyWorld();
       world.api.failNth('applyStatus', 3, apiError(undefined), { after });
       await world.run(500);
@@ -50,7 +50,7 @@ describe('the API server', () => {
 
   for (const error of [apiError(409), apiError(undefined), apiError(503), apiError(403)]) {
     for (const after of error.status === undefined ? [false, true] : [false]) {
-      it(`failing with ${error.status} at UPIDs and outcomes${after ? ', though they were stored' : ''}: they are stored again until they are`, async () => {
+      it(`records each migration although status writes fail with ${error.status ?? 'no response'} after the request${after ? ' and are stored anyway' : ''}`, async () => {
         const world = createSerialPolicyWorld();
         const { onStart } = world.proxmox;
         world.proxmox.onStart = (request) => {
@@ -64,7 +64,7 @@ describe('the API server', () => {
     }
   }
 
-  it('not answering an outcome that was stored: it counts once, also without a history', async () => {
+  it('counts an outcome once if its write is stored but gets no response, even without a history', async () => {
     const world = createSerialPolicyWorld({ historyLimit: 0 });
     await world.run(5_000);
     beforeOutcome(world, () => world.api.fail('applyStatus', apiError(undefined), { after: true }));
@@ -72,7 +72,7 @@ describe('the API server', () => {
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 2, failed: 0 });
   });
 
-  it('with another writer in between: an outcome erases nothing of what that one wrote', async () => {
+  it("keeps another writer's changes when it stores an outcome", async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     beforeOutcome(world, () =>
@@ -83,7 +83,7 @@ describe('the API server', () => {
     expect(world.policy().status?.totals).to.deep.equal({ succeeded: 8, failed: 7 });
   });
 
-  it('being down: nothing is started, and everything is recorded when it is back', async () => {
+  it('records every migration after an outage of the API server', async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.api.fail('get', apiError(undefined), { times: 30 });

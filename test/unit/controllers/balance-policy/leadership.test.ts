@@ -18,7 +18,7 @@ function begin(): PolicyWorld {
 }
 
 describe('an operator whose leadership is unconfirmed', () => {
-  it('plans, reports it, and starts nothing until leadership is confirmed', async () => {
+  it('plans and reports LeadershipUncertain, but starts no migration until leadership is confirmed', async () => {
     const world = begin();
     world.leadership = { isCertain: () => false };
     await world.run(5 * MINUTE_MS);
@@ -35,7 +35,7 @@ describe('an operator whose leadership is unconfirmed', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('does not post a recorded intent if leadership lapses in between, and remembers that', async () => {
+  it('records NotStarted, and sends no request, if leadership lapses after the intent was stored', async () => {
     const world = begin();
     let questions = 0;
     // Leadership is certain when the intent is stored, but no longer at the POST.
@@ -54,7 +54,7 @@ describe('an operator whose leadership is unconfirmed', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('leaves the record of what it did not post to whoever leads next', async () => {
+  it('leaves an unsent intent as Pending, which the next leader records as NotStarted', async () => {
     const world = begin();
     let questions = 0;
     world.leadership = {

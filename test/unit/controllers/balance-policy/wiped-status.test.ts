@@ -12,8 +12,8 @@ import { createSerialPolicyWorld } from '../../../support/policies/serial-policy
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-describe('a wiped status', () => {
-  it('has its running task adopted and nothing doubled, whenever it is wiped', async () => {
+describe('a policy whose status is wiped', () => {
+  it('records every task exactly once, whenever the wipe happens', async () => {
     for (let at = 0; at < 60_000; at += 1_700) {
       const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
       await world.run(at);
@@ -31,9 +31,9 @@ describe('a wiped status', () => {
   for (const [part, change] of [
     ['emptied', (status) => ({ ...status, migrations: [], inFlight: 0 })],
     ['removed', ({ migrations: _, ...status }) => status],
-    ['emptied in part', (status) => ({ ...status, migrations: status.migrations?.slice(1) ?? [] })],
+    ['partly emptied', (status) => ({ ...status, migrations: status.migrations?.slice(1) ?? [] })],
   ] as readonly (readonly [string, Parameters<PolicyWorld['editStatus']>[1]])[]) {
-    it(`has its list of migrations restored immediately if only that is ${part}`, async () => {
+    it(`restores its migrations at once if only status.migrations is ${part}`, async () => {
       for (let at = 1_000; at < 60_000; at += 4_300) {
         const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
         await world.run(at);
@@ -49,7 +49,7 @@ describe('a wiped status', () => {
     });
   }
 
-  it('is adopted by a new process as well', async () => {
+  it('adopts its running tasks even after the operator restarts', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     world.wipeStatus();
@@ -64,7 +64,7 @@ describe('a wiped status', () => {
     expectConsistentRecord(world);
   });
 
-  it('has its task reported as untracked if the target stays unknown', async () => {
+  it('reports ForeignMigrations if the target of its own task stays unknown', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     await world.run(5_000);
@@ -79,7 +79,7 @@ describe('a wiped status', () => {
     expect(world.proxmox.requests).to.have.lengthOf(1);
   });
 
-  it('is adopted immediately if only the target of another cannot be read yet', async () => {
+  it("adopts one task at once although another task's target cannot be read yet", async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     world.proxmox.withoutLog.add(world.proxmox.tasks[1]?.upid ?? '');
@@ -90,7 +90,7 @@ describe('a wiped status', () => {
     expect(inFlight(world).map(({ vmid }) => vmid)).to.deep.equal([100]);
   });
 
-  it('is adopted bit by bit if a target cannot be read yet', async () => {
+  it("starts nothing while its tasks' targets cannot be read, and continues balancing afterwards", async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.course(200, { milliseconds: 10 * MINUTE_MS });
     await world.run(5_000);
@@ -111,7 +111,7 @@ describe('a wiped status', () => {
     ['the mode Approve', () => createSerialPolicyWorld({ mode: 'Approve' })],
     ['a policy that is suspended by now', () => createSerialPolicyWorld()],
   ] as const) {
-    it(`loses nothing that runs, with ${what}`, async () => {
+    it(`keeps and records every running migration with ${what}`, async () => {
       for (let at = 5_000; at < 40_000; at += 5_100) {
         const world = open();
         await world.run(1_000);
@@ -134,7 +134,7 @@ describe('a wiped status', () => {
     });
   }
 
-  it('has its tasks adopted by a new process before the statistics have settled, suspended or not', async () => {
+  it('adopts its tasks after a restart without waiting for fresh statistics, whether or not it is suspended', async () => {
     for (const suspend of [false, true]) {
       const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
       world.apply('other', { spec: { mode: 'DryRun', interval: '1h' } });
@@ -164,7 +164,7 @@ describe('a wiped status', () => {
     }
   });
 
-  it('of a policy that is deleted and created again is adopted immediately', async () => {
+  it('by deleting and recreating the policy adopts its running tasks at once', async () => {
     const world = createSerialPolicyWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(5_000);
     const { spec } = world.policy();
@@ -175,7 +175,7 @@ describe('a wiped status', () => {
     expect(inFlight(world).map(({ vmid }) => vmid)).to.deep.equal([100, 200]);
   });
 
-  it('has what HA migrates for it adopted by a new process, and nothing that HA does by itself', async () => {
+  it("adopts, after a restart, the HA migration that it requested, but not another client's migration", async () => {
     const world = createHaWorld({ migration: { concurrency: { total: 2, perNode: 1 } }, maxMigrations: 1 });
     world.proxmox.startForeign(303, 'pve5', { milliseconds: 10 * MINUTE_MS });
     const isMoving = () => world.proxmox.tasks.some(({ vmid, user }) => vmid === 100 && user === 'root@pam');

@@ -39,30 +39,36 @@ async function arrivalOf(type: 'qemu' | 'lxc', reading: Partial<Present>, cause:
   );
 }
 
-describe('a guest on the target of its migration', () => {
+describe('on the target of its migration, a guest', () => {
   const cases: readonly (readonly [string, 'qemu' | 'lxc', Partial<Present>, DownCause, string])[] = [
     ['runs', 'qemu', {}, UNEXPLAINED, 'Up'],
-    ['sleeps by itself', 'qemu', { status: 'suspended' }, UNEXPLAINED, 'Up'],
-    ['is being taken over', 'qemu', { status: 'inmigrate' }, UNEXPLAINED, 'Unclear'],
+    ['has suspended itself', 'qemu', { status: 'suspended' }, UNEXPLAINED, 'Up'],
+    ['is still in the state inmigrate', 'qemu', { status: 'inmigrate' }, UNEXPLAINED, 'Unclear'],
     ['is hibernated', 'qemu', { status: 'stopped', lock: 'suspended' }, UNEXPLAINED, 'Up'],
-    ['was stopped by somebody', 'lxc', { status: 'stopped' }, STOPPED_BY_ANNA, 'Up'],
-    ['was paused by somebody', 'qemu', { status: 'paused' }, STOPPED_BY_ANNA, 'Up'],
+    ['was stopped by a user', 'lxc', { status: 'stopped' }, STOPPED_BY_ANNA, 'Up'],
+    ['was paused by a user', 'qemu', { status: 'paused' }, STOPPED_BY_ANNA, 'Up'],
     ['is being started', 'lxc', { status: 'stopped' }, { kind: 'Pending' }, 'Unclear'],
     [
-      'is to be stopped in HA',
+      "is stopped at HA's request",
       'lxc',
       { status: 'stopped', haManaged: true, haState: 'stopped' },
       FAILED,
       'Up',
     ],
     ['is about to be started by HA', 'lxc', { status: 'stopped', ...HA }, UNEXPLAINED, 'Unclear'],
-    ['did not start, though HA wants it to', 'lxc', { status: 'stopped', ...HA }, FAILED, 'pct start 100'],
-    ['did not start', 'lxc', { status: 'stopped' }, FAILED, 'pct start 100'],
+    ['failed to start under HA', 'lxc', { status: 'stopped', ...HA }, FAILED, 'pct start 100'],
+    ['failed to start', 'lxc', { status: 'stopped' }, FAILED, 'pct start 100'],
     ['stopped right after its start', 'qemu', { status: 'stopped' }, UNEXPLAINED, 'qm start 100'],
     ['was not resumed', 'qemu', { status: 'paused' }, UNEXPLAINED, 'qm resume 100'],
-    ['was not resumed, and runs to HA', 'qemu', { status: 'paused', ...HA }, UNEXPLAINED, 'qm resume 100'],
+    [
+      'was not resumed although HA reports it as started',
+      'qemu',
+      { status: 'paused', ...HA },
+      UNEXPLAINED,
+      'qm resume 100',
+    ],
     ['is stopped for a backup', 'qemu', { status: 'stopped', lock: 'backup' }, UNEXPLAINED, 'Up'],
-    ['has a disk in trouble', 'qemu', { status: 'io-error' }, UNEXPLAINED, 'qm resume 100'],
+    ['has an I/O error', 'qemu', { status: 'io-error' }, UNEXPLAINED, 'qm resume 100'],
     ['has panicked', 'qemu', { status: 'guest-panicked' }, UNEXPLAINED, 'qm stop 100 && qm start 100'],
     [
       'is left paused and locked',
@@ -73,14 +79,14 @@ describe('a guest on the target of its migration', () => {
     ],
   ];
   for (const [what, type, reading, cause, expected] of cases) {
-    it(`that ${what} is ${expected.includes(' ') ? `down: ${expected}` : expected}`, async () => {
+    it(`that ${what} counts as ${expected.includes(' ') ? `Down, with the remedy '${expected}'` : expected}`, async () => {
       const arrival = await arrivalOf(type, reading, cause);
       if (arrival.kind === 'Down') expect(arrival.message).to.contain(`run \`${expected}\``);
       else expect(arrival.kind).to.equal(expected);
     });
   }
 
-  it('is reported with the reason why it did not start', async () => {
+  it('that failed to start is reported with the error of its start task', async () => {
     const arrival = await arrivalOf('lxc', { status: 'stopped' }, FAILED);
     expect(arrival).to.have.property('message').that.contains("bridge 'vmbr9' does not exist");
   });

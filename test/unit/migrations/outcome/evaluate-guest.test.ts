@@ -68,50 +68,66 @@ function outcomeOf(traits: Partial<Observation>): string {
   return settlement.kind === 'Ended' ? settlement.outcome : settlement.kind;
 }
 
-describe('a request without a response', () => {
+describe('a migrate request that got no response', () => {
   const ours = task(USER);
   const foreign = task('root@pam');
   const ended = task(USER, { running: false });
   const cases: readonly (readonly [string, Partial<Observation>, string])[] = [
-    ['silence of 120 s, seen twice', {}, 'NotStarted'],
-    ['silence, a moment before', { waitedMs: 119_999 }, 'Undecided'],
-    ['silence, seen once', { quietMs: 0 }, 'Undecided'],
-    ['silence, seen twice in 14 s', { quietMs: 14_000 }, 'Undecided'],
-    ['our task, running', { newerTasks: [ours], matchesTarget: true }, 'Found'],
-    ['our task, at once', { newerTasks: [ours], matchesTarget: true, waitedMs: 2_000 }, 'Found'],
-    ['our task, ended already', { newerTasks: [ended], matchesTarget: true }, 'Found'],
+    ['two reads 15 s apart find no task after 120 s', {}, 'NotStarted'],
+    ['no task is found just before 120 s have passed', { waitedMs: 119_999 }, 'Undecided'],
+    ['only one read has found no task', { quietMs: 0 }, 'Undecided'],
+    ['two reads only 14 s apart find no task', { quietMs: 14_000 }, 'Undecided'],
+    ["the operator's task is running", { newerTasks: [ours], matchesTarget: true }, 'Found'],
     [
-      'our task, and a later one of somebody else',
+      "the operator's task appears after 2 s",
+      { newerTasks: [ours], matchesTarget: true, waitedMs: 2_000 },
+      'Found',
+    ],
+    ["the operator's task has already ended", { newerTasks: [ended], matchesTarget: true }, 'Found'],
+    [
+      "the operator's task is followed by another user's task",
       { newerTasks: [ours, foreign], matchesTarget: true },
       'Found',
     ],
-    ['our task to another node', { newerTasks: [ours], matchesTarget: false }, 'Superseded'],
-    ['a task of somebody else', { newerTasks: [foreign] }, 'Superseded'],
-    ['a task of another token of our user', { newerTasks: [task('balancer@pve!other')] }, 'Superseded'],
-    ['our task without a log yet', { newerTasks: [ours] }, 'Undecided'],
-    ['our task that ended and named no target', { newerTasks: [ended] }, 'Found'],
-    ['such a task, at once', { newerTasks: [ended], waitedMs: 2_000 }, 'Found'],
+    ["the operator's task has another target", { newerTasks: [ours], matchesTarget: false }, 'Superseded'],
+    ["only another user's task is found", { newerTasks: [foreign] }, 'Superseded'],
     [
-      'our ended task without a log, guest moved',
+      'only a task of another token of the same user is found',
+      { newerTasks: [task('balancer@pve!other')] },
+      'Superseded',
+    ],
+    ["the operator's running task has no log yet", { newerTasks: [ours] }, 'Undecided'],
+    ["the operator's task has ended without naming a target", { newerTasks: [ended] }, 'Found'],
+    [
+      "the operator's task has ended after 2 s without naming a target",
+      { newerTasks: [ended], waitedMs: 2_000 },
+      'Found',
+    ],
+    [
+      "the operator's task has ended without a log and the guest is on the target",
       { newerTasks: [ended], source: ABSENT, target: present() },
       'Found',
     ],
-    ['our ended task to another node', { newerTasks: [ended], matchesTarget: false }, 'Superseded'],
-    ['no task, guest moved', { source: ABSENT, target: present() }, 'Succeeded'],
-    ['no task, guest on neither node', { source: ABSENT, target: ABSENT }, 'Unknown'],
     [
-      'no task, guest moved, not for long enough',
+      "the operator's task has ended with another target",
+      { newerTasks: [ended], matchesTarget: false },
+      'Superseded',
+    ],
+    ['no task is found and the guest is on the target', { source: ABSENT, target: present() }, 'Succeeded'],
+    ['no task is found and the guest is on neither node', { source: ABSENT, target: ABSENT }, 'Unknown'],
+    [
+      'the guest is on the target but only one read has found no task',
       { source: ABSENT, target: present(), quietMs: 0 },
       'Undecided',
     ],
   ];
   for (const [name, traits, expected] of cases) {
-    it(`classifies ${name} as ${expected}`, () => {
+    it(`is ${expected} if ${name}`, () => {
       expect(outcomeOf(traits)).to.equal(expected);
     });
   }
 
-  it('adopts the first task of ours', () => {
+  it("is matched to the earliest of the operator's tasks", () => {
     const newerTasks = [foreign, ours, task(USER, { upid: 'UPID:later' })];
     expect(evaluateLostResponse(observation({ newerTasks, matchesTarget: true }))).to.deep.equal({
       kind: 'Found',
@@ -128,7 +144,7 @@ function judgeTask(
   return evaluateGuest({ vmid: 100, source, target, request: { by: 'Task', exitStatus, errorText } });
 }
 
-describe('the end of a task', () => {
+describe('a migration whose task has ended', () => {
   // docs/development/proxmox-api.md §6.6
   const cases: readonly (readonly [string, string, string])[] = [
     ['OK', 'Succeeded', 'Succeeded'],
@@ -145,7 +161,7 @@ describe('the end of a task', () => {
     ['something that no version of PVE has said so far', 'Failed', 'Succeeded'],
   ];
   for (const [exitStatus, onSource, onTarget] of cases) {
-    it(`with '${exitStatus}' means ${onSource} for a guest on its source, and ${onTarget} on the target`, () => {
+    it(`with '${exitStatus}' is ${onSource} if the guest is on the source, and ${onTarget} if it is on the target`, () => {
       expect(judgeTask(exitStatus, { source: present() })).to.include({ outcome: onSource });
       expect(judgeTask(exitStatus, { target: present() })).to.include({ outcome: onTarget });
     });
@@ -155,21 +171,21 @@ describe('the end of a task', () => {
     [undefined, 'on its source', present(), ABSENT, 'Failed'],
     [undefined, 'on its source and locked for migration', present('migrate'), ABSENT, 'Undecided'],
     [undefined, 'on the target', ABSENT, present(), 'Succeeded'],
-    [undefined, 'on neither', ABSENT, ABSENT, 'Unknown'],
+    [undefined, 'on neither node', ABSENT, ABSENT, 'Unknown'],
     ['migration problems', 'on its source and locked', present('migrate'), ABSENT, 'Failed'],
     ['migration problems', 'on the target and locked', ABSENT, present('migrate'), 'Succeeded'],
-    ['unexpected status', 'on neither', ABSENT, ABSENT, 'Unknown'],
+    ['unexpected status', 'on neither node', ABSENT, ABSENT, 'Unknown'],
     // A user has moved the guest to a third node.
-    ['OK', 'on neither', ABSENT, ABSENT, 'Succeeded'],
+    ['OK', 'on neither node', ABSENT, ABSENT, 'Succeeded'],
   ];
   for (const [exitStatus, where, source, target, expected] of places) {
-    it(`with ${exitStatus ?? 'its log gone'} and the guest ${where} means ${expected}`, () => {
+    it(`${exitStatus ? `with '${exitStatus}'` : 'without a log'} is ${expected} if the guest is ${where}`, () => {
       const verdict = judgeTask(exitStatus, { source, target });
       expect(verdict.kind === 'Ended' ? verdict.outcome : verdict.kind).to.equal(expected);
     });
   }
 
-  it('gives what the log said, once', () => {
+  it("has the log's error in its message, unless the error only repeats the exit status", () => {
     const source = present();
     expect(judgeTask('migration aborted', { source, errorText: "can't reach pve2" })).to.include({
       message: "migration aborted: can't reach pve2.",
@@ -179,7 +195,7 @@ describe('the end of a task', () => {
     });
   });
 
-  it('reports where the guest is and in what state', () => {
+  it("has the guest's location, status and lock in its message", () => {
     expect(judgeTask('migration problems', { source: present('migrate'), errorText: 'no space' })).to.include(
       {
         message: 'migration problems: no space. The guest is on its source (running, locked (migrate)).',
@@ -188,8 +204,8 @@ describe('the end of a task', () => {
   });
 });
 
-describe('the end of a request to HA', () => {
-  it('is a refusal only if HA itself said no', () => {
+describe('a migrate request to HA', () => {
+  it('is Refused if ha-manager exits with an error code', () => {
     const refused = "command 'ha-manager migrate vm:100 pve2' failed: exit code 255";
     expect(haRejection({ exitStatus: refused, errorText: undefined })).to.include({
       kind: 'Ended',
@@ -207,7 +223,7 @@ describe('the end of a request to HA', () => {
     "command 'ha-manager migrate vm:100 pve2' failed: received interrupt",
     undefined,
   ]) {
-    it(`is not the end of what HA does: ${exitStatus ?? 'its log is gone'}`, () => {
+    it(`is not Refused if its task ends ${exitStatus ? `with '${exitStatus}'` : 'without a log'}`, () => {
       expect(haRejection({ exitStatus, errorText: undefined })).to.equal(undefined);
     });
   }

@@ -62,36 +62,41 @@ function settle(
   return settlement.kind === 'Ended' ? settlement.outcome : settlement.kind;
 }
 
-describe('the evaluation of a guest that HA moves', () => {
+describe('a migration by HA', () => {
   const arrived = { onTarget: present('started'), arrivedTime: QUEUED + 40_000 };
   const left = { onSource: present('started') };
   const ended = { ...left, newerTasks: [task(false)], exitStatus: 'migration problems' };
   const cases: readonly (readonly [string, number, Observation, string])[] = [
-    ['on the source, started', 59, left, 'Undecided'],
-    ['on the source, started, 60 s later', 60, left, 'Refused'],
+    ['is still started on the source after 59 s', 59, left, 'Undecided'],
+    ['is still started on the source after 60 s', 60, left, 'Refused'],
+    ['is on the source in the HA state migrate', 3_600, { onSource: present('migrate') }, 'Undecided'],
+    ['is on the source in the HA state relocate', 3_600, { onSource: present('relocate') }, 'Undecided'],
     [
-      'on the source, waiting for its node to take it up',
+      'is on the source and locked for migration',
       3_600,
-      { onSource: present('migrate') },
+      { onSource: present('started', 'migrate') },
       'Undecided',
     ],
-    ['on the source, relocating', 3_600, { onSource: present('relocate') }, 'Undecided'],
-    ['on the source, locked', 3_600, { onSource: present('started', 'migrate') }, 'Undecided'],
     [
-      'on the source with the lock that a killed task has left',
+      'is on the source with the lock that a killed task has left',
       61,
       { ...ended, onSource: present('started', 'migrate'), exitStatus: 'unexpected status' },
       'Failed',
     ],
     [
-      'on the source with a lock while HA moves it again',
+      'is locked on the source while HA tries again',
       3_600,
       { ...ended, onSource: present('migrate', 'migrate') },
       'Undecided',
     ],
-    ['on the source with a backup', 3_600, { ...ended, onSource: present('started', 'backup') }, 'Undecided'],
     [
-      'on the target with the lock that its task could not remove',
+      'is on the source and locked by a backup',
+      3_600,
+      { ...ended, onSource: present('started', 'backup') },
+      'Undecided',
+    ],
+    [
+      'is on the target with a lock that the task could not remove',
       65,
       {
         onTarget: present('started', 'migrate'),
@@ -101,39 +106,69 @@ describe('the evaluation of a guest that HA moves', () => {
       },
       'Succeeded',
     ],
-    ['on the source with a running task', 3_600, { ...left, newerTasks: [task(true)] }, 'Undecided'],
-    ['on the source after a task that failed', 61, ended, 'Failed'],
-    ['on the source after a task that ended well', 61, { ...ended, exitStatus: 'OK' }, 'Failed'],
-    ['on the source soon after a task with warnings', 5, { ...ended, exitStatus: 'WARNINGS: 1' }, 'Failed'],
-    ['on the source after it was on the target', 61, { ...left, arrivedTime: QUEUED + 30_000 }, 'Failed'],
-    ['on the source in the state error', 5, { onSource: present('error') }, 'Failed'],
-    ['on the target in the state error', 5, { onTarget: present('error') }, 'Failed'],
+    ['is on the source with a running task', 3_600, { ...left, newerTasks: [task(true)] }, 'Undecided'],
+    ['is on the source after a failed task', 61, ended, 'Failed'],
+    ['is on the source after a successful task', 61, { ...ended, exitStatus: 'OK' }, 'Failed'],
     [
-      'on the source, stopped, before HA would take up anything',
+      'is on the source soon after a task with warnings',
+      5,
+      { ...ended, exitStatus: 'WARNINGS: 1' },
+      'Failed',
+    ],
+    [
+      'is back on the source after it was on the target',
+      61,
+      { ...left, arrivedTime: QUEUED + 30_000 },
+      'Failed',
+    ],
+    ['is on the source in the HA state error', 5, { onSource: present('error') }, 'Failed'],
+    ['is on the target in the HA state error', 5, { onTarget: present('error') }, 'Failed'],
+    [
+      'has been stopped on the source, and only 59 s have passed',
       59,
       { onSource: present('stopped') },
       'Undecided',
     ],
-    ['on the source, stopped', 61, { onSource: present('stopped') }, 'Failed'],
-    ['on the source, kept stopped', 61, { onSource: present('stopped'), wasStopped: true }, 'Refused'],
+    ['has been stopped on the source, and 61 s have passed', 61, { onSource: present('stopped') }, 'Failed'],
     [
-      'on the target, kept stopped',
+      'was stopped from the beginning and is still on the source',
+      61,
+      { onSource: present('stopped'), wasStopped: true },
+      'Refused',
+    ],
+    [
+      'was stopped from the beginning and is on the target',
       65,
       { ...arrived, onTarget: present('stopped'), wasStopped: true },
       'Succeeded',
     ],
-    ['on the source, no longer managed', 61, { onSource: present(undefined) }, 'Failed'],
-    ['on the target for the first time', 45, { onTarget: present('started') }, 'Undecided'],
-    ['on the target for 24 s', 64, arrived, 'Undecided'],
-    ['on the target for 25 s', 65, arrived, 'Succeeded'],
-    ['on the target, being moved on', 300, { ...arrived, onTarget: present('migrate') }, 'Undecided'],
-    ['on the target, locked', 300, { ...arrived, onTarget: present('started', 'migrate') }, 'Undecided'],
-    ['on the target, stopped since', 300, { ...arrived, onTarget: present('stopped') }, 'Succeeded'],
-    ['on neither', 179, {}, 'Undecided'],
-    ['on neither for three minutes', 180, {}, 'Unknown'],
+    ['is on the source and no longer managed by HA', 61, { onSource: present(undefined) }, 'Failed'],
+    ['is seen on the target for the first time', 45, { onTarget: present('started') }, 'Undecided'],
+    ['has been on the target for 24 s', 64, arrived, 'Undecided'],
+    ['has been on the target for 25 s', 65, arrived, 'Succeeded'],
+    [
+      'is on the target and HA is moving it again',
+      300,
+      { ...arrived, onTarget: present('migrate') },
+      'Undecided',
+    ],
+    [
+      'is on the target and still locked',
+      300,
+      { ...arrived, onTarget: present('started', 'migrate') },
+      'Undecided',
+    ],
+    [
+      'has been stopped after arriving on the target',
+      300,
+      { ...arrived, onTarget: present('stopped') },
+      'Succeeded',
+    ],
+    ['is on neither node after 179 s', 179, {}, 'Undecided'],
+    ['is on neither node after three minutes', 180, {}, 'Unknown'],
   ];
   for (const [where, seconds, observation, expected] of cases) {
-    it(`classifies a guest ${where} as ${expected}`, () => {
+    it(`is ${expected} if the guest ${where}`, () => {
       expect(settle(seconds, observation)).to.equal(expected);
     });
   }

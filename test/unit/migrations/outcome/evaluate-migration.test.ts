@@ -81,13 +81,26 @@ type Case = readonly [
 ];
 
 const CASES: readonly Case[] = [
-  ['nobody has moved yet', 59, [left, left], undefined, 'Undecided'],
-  ['nobody has moved after 60 s', 60, [left, left], undefined, 'Refused', 'With 101: HA dropped the request'],
-  ['one is on its way', 600, [arrived, moving], undefined, 'Undecided'],
-  ['a task of one runs', 600, [arrived, { ...left, task: 'running' }], undefined, 'Undecided'],
-  ['one has only just arrived', 64, [arrived, { where: 'Target', arrived: 50 }], undefined, 'Undecided'],
+  ['no guest has moved after 59 s', 59, [left, left], undefined, 'Undecided'],
   [
-    'all have stayed for 25 s',
+    'no guest has moved after 60 s',
+    60,
+    [left, left],
+    undefined,
+    'Refused',
+    'With 101: HA dropped the request',
+  ],
+  ['one guest is still migrating', 600, [arrived, moving], undefined, 'Undecided'],
+  ["one guest's task is still running", 600, [arrived, { ...left, task: 'running' }], undefined, 'Undecided'],
+  [
+    'one guest has only just arrived',
+    64,
+    [arrived, { where: 'Target', arrived: 50 }],
+    undefined,
+    'Undecided',
+  ],
+  [
+    'all guests have been on the target for 25 s',
     65,
     [arrived, arrived, arrived],
     undefined,
@@ -95,17 +108,17 @@ const CASES: readonly Case[] = [
     'Migrated by HA with 101, 102, and started on pve2.',
   ],
   [
-    'one was stopped on the target',
+    'one guest was stopped after it arrived',
     65,
     [arrived, { ...arrived, haState: 'stopped' }],
     undefined,
     'Succeeded',
     'On pve2: 100, 101. Guest 101: Migrated by HA to pve2, and then stopped in HA.',
   ],
-  ['one stayed behind', 300, [arrived, left], undefined, 'Undecided'],
-  ['one has stayed behind for less than three minutes', 300, [arrived, left], 121, 'Undecided'],
+  ['one guest is first seen to have stayed behind', 300, [arrived, left], undefined, 'Undecided'],
+  ['one guest has stayed behind for less than three minutes', 300, [arrived, left], 121, 'Undecided'],
   [
-    'one has stayed behind for three minutes',
+    'one guest has stayed behind for three minutes',
     300,
     [arrived, left, arrived],
     120,
@@ -113,7 +126,7 @@ const CASES: readonly Case[] = [
     'On pve2: 100, 102; On pve1: 101. Guest 101: HA dropped the request',
   ],
   [
-    'the one asked for stayed behind',
+    'the requested guest stayed behind and its companion moved',
     300,
     [left, arrived],
     120,
@@ -121,16 +134,16 @@ const CASES: readonly Case[] = [
     'Guest 100: HA dropped the request',
   ],
   [
-    'the migration of all failed',
+    'the tasks of all guests failed',
     120,
     [failed, failed],
     undefined,
     'Failed',
     "On pve1: 100, 101. Guest 100: HA's migration ended with 'migration aborted'",
   ],
-  ['the migration of one failed, and nobody moved', 120, [left, failed], undefined, 'Failed', 'Guest 101: '],
+  ["one guest's task failed and no guest moved", 120, [left, failed], undefined, 'Failed', 'Guest 101: '],
   [
-    'one is in error',
+    'one guest is in the HA state error',
     120,
     [arrived, { where: 'Source', haState: 'error' }],
     undefined,
@@ -138,15 +151,15 @@ const CASES: readonly Case[] = [
     "Guest 101: HA put the guest into the state 'error'",
   ],
   [
-    'one is in error while another moves',
+    'one guest is in the HA state error while another still migrates',
     120,
     [moving, { where: 'Source', haState: 'error' }],
     undefined,
     'Undecided',
   ],
-  ['one is lost', 179, [arrived, { where: 'Neither' }], undefined, 'Undecided'],
+  ['one guest is on neither node after 179 s', 179, [arrived, { where: 'Neither' }], undefined, 'Undecided'],
   [
-    'one is lost for good',
+    'one guest is on neither node after three minutes',
     180,
     [arrived, { where: 'Neither' }],
     undefined,
@@ -171,16 +184,16 @@ function judged(seconds: number, states: readonly State[], apartSince: number | 
   return evaluateMigration(NODES, groupOf(seconds, states), sinceApartMs);
 }
 
-describe('the evaluation of a migration', () => {
+describe('a migration of guests that HA moves together', () => {
   for (const [what, seconds, states, apartSince, expected, message] of CASES) {
-    it(`classifies guests of which ${what} as ${expected}`, () => {
+    it(`is ${expected} if ${what}`, () => {
       const settlement = judged(seconds, states, apartSince);
       expect(settlement.kind === 'Ended' ? settlement.outcome : settlement.kind).to.equal(expected);
       if (settlement.kind === 'Ended') expect(settlement.message).to.contain(message);
     });
   }
 
-  it('names a guest that is down on the target, although HA considers it running', () => {
+  it('is Failed, and names the guest, if a guest is down on the target although HA reports it as started', () => {
     const [first, second] = groupOf(65, [arrived, arrived]);
     if (!first || !second) throw new Error('no guests');
     const paused: GuestFindings = { ...second, arrival: { kind: 'Down', message: 'Down on pve2.' } };
@@ -191,14 +204,14 @@ describe('the evaluation of a migration', () => {
     });
   });
 
-  it('detects separated guests only once none is moving', () => {
+  it('reports the guests as separated only once no guest is migrating', () => {
     expect(judged(300, [arrived, left], undefined)).to.have.property('isApart', true);
     for (const other of [moving, arrived])
       expect(judged(300, [arrived, other], undefined)).to.not.have.property('isApart');
     expect(judged(59, [left, left], undefined)).to.not.have.property('isApart');
   });
 
-  it('ends exactly when no guest is moving, and succeeds only if all are on the target', () => {
+  it('ends exactly when no guest is migrating, and succeeds only if all guests are on the target', () => {
     fc.assert(
       fc.property(fc.array(state, { minLength: 2, maxLength: 17 }), (states) => {
         const settlement = judged(1_000, states, 0);

@@ -49,14 +49,14 @@ async function evaluated(
   return { plan, plans, looked, moves: plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`) };
 }
 
-describe('an evaluation', () => {
-  it('examines only the guests that it wants to move', async () => {
+describe('planning with guest examinations', () => {
+  it('examines only the guests that the plan would move', async () => {
     const { moves, looked } = await evaluated({});
     expect(moves).to.deep.equal(['101 pve2']);
     expect(looked).to.deep.equal([101]);
   });
 
-  it('takes the next guest for one that may not move, and says why', async () => {
+  it('picks another guest if an examination blocks the first choice, and records the block', async () => {
     const { plan, moves, looked } = await evaluated({
       101: examined({ devices: ['usb0'] }),
       102: { kind: 'Unread', detail: 'timed out' },
@@ -69,14 +69,14 @@ describe('an evaluation', () => {
     ]);
   });
 
-  it('takes the next target for one that the guest may not go to', async () => {
+  it('picks another target if Proxmox refuses the first choice', async () => {
     const refusals = [{ node: 'pve2', reasons: ['its storage is missing'] }];
     const { moves, looked } = await evaluated({ 101: examined({ refusals }) });
     expect(moves).to.deep.equal(['101 pve3']);
     expect(looked).to.deep.equal([101]);
   });
 
-  it('plans again only if an examination affects the plan', async () => {
+  it('runs the planner again only if an examination affects the plan', async () => {
     const elsewhere = examined({ refusals: [{ node: 'pve3', reasons: ['its storage is missing'] }] });
     expect(await evaluated({ 101: elsewhere })).to.include({ plans: 1 });
     const copied = examined({ volumes: [volume({ local: true })] });
@@ -85,7 +85,7 @@ describe('an evaluation', () => {
     expect(await evaluated({ 101: huge })).to.include({ plans: 2 });
   });
 
-  it('examines VMs that may hide hugepages, because plans must count these', async () => {
+  it('also examines VMs that may use hugepages, so that the plan counts their full memory', async () => {
     const idle = { memoryBytes: gib(0.5), memoryHostBytes: gib(0.5), memoryMaxBytes: gib(96) };
     const needs = { ...NO_HARDWARE_NEEDS, hugepages: 'Any' as const };
     const hidden = cluster({ ...model, guests: [...model.guests, guest(200, 'pve2', idle)] });
@@ -110,7 +110,7 @@ describe('an evaluation', () => {
     );
   });
 
-  it('examines 100 guests at most, says so of the others, and gets further each time', async () => {
+  it('examines at most 100 guests, reports the rest as NotExamined, and continues with them next time', async () => {
     const crowd = cluster({
       nodes: [node('pve1', { load: 13 }), node('pve2'), node('pve3')],
       guests: Array.from({ length: 250 }, (_, index) => guest(100 + index, 'pve1', { memoryBytes: gib(1) })),
@@ -140,7 +140,7 @@ describe('an evaluation', () => {
     expect((await look()).looked).to.equal(100);
   });
 
-  it('ends when no guest is left', async () => {
+  it('ends with an empty plan and the reason if Proxmox refuses every guest', async () => {
     const locked: GuestExamination = { kind: 'Refused', detail: 'VM is locked (backup)' };
     const { plan, moves } = await evaluated({ 101: locked, 102: locked, 103: locked, 104: locked });
     expect(moves).to.deep.equal([]);
@@ -148,7 +148,7 @@ describe('an evaluation', () => {
     expect(whyExhausted(plan)).to.contain('4 × Proxmox refuses: VM is locked (backup)');
   });
 
-  it('fails when the cluster does', async () => {
+  it('rethrows the error if the cluster is unreachable', async () => {
     const look = async () => {
       throw new OperatorError('Unreachable', 'nobody answers');
     };

@@ -27,7 +27,7 @@ function restMinutes(status: BalancePolicyStatus): number | undefined {
 }
 
 describe('cooldowns', () => {
-  it('leave a guest that was migrated where it is for the time of the policy', () => {
+  it("keep a migrated guest in place for the policy's cooldown time", () => {
     const status = rests(['Succeeded']);
 
     expect(restMinutes(status)).to.equal(60);
@@ -35,12 +35,12 @@ describe('cooldowns', () => {
     expect(cooldownEndTimes(status.cooldowns ?? [], NOW).get(101)).to.equal(undefined);
   });
 
-  it('are none if the policy wants none, or nothing happened', () => {
+  it("are not recorded if the policy's cooldown is zero or the migration never started", () => {
     expect(rests(['Succeeded'], 0).cooldowns).to.deep.equal([]);
     expect(rests(['NotStarted']).cooldowns).to.deep.equal([]);
   });
 
-  it('grow with each failure of a guest, up to a day, and not below the cooldown of the policy', () => {
+  it("double with each failure of a guest up to a day, and are never shorter than the policy's cooldown", () => {
     const minutes = [1, 2, 3, 4, 12].map((times) =>
       restMinutes(rests(Array<OutcomeName>(times).fill('Failed'), 0)),
     );
@@ -61,11 +61,11 @@ describe('cooldowns', () => {
     expect(restMinutes(rests(['Failed', 'Failed', 'NotStarted', 'Failed'], 0))).to.equal(40);
   });
 
-  it('count no failures once another client has migrated the guest, so that drains do not wait', () => {
+  it("reset a guest's failure count once another client has migrated the guest, so that drains do not wait", () => {
     expect(rests(['Failed', 'Superseded']).cooldowns?.[0]?.failures).to.equal(0);
   });
 
-  it('keep one entry per guest, and drop obsolete ones', () => {
+  it('keep one entry per guest, and drop expired entries', () => {
     const other = withCooldown(rests(['Succeeded']), { ...GUEST, vmid: 200 }, 'Succeeded', HOUR, NOW);
     const later = withCooldown(other, GUEST, 'Succeeded', HOUR, NOW + HOUR);
 
@@ -73,7 +73,7 @@ describe('cooldowns', () => {
     expect(later.cooldowns?.map(({ vmid }) => vmid)).to.deep.equal([100]);
   });
 
-  it('never exceed what the status holds', () => {
+  it('are limited to the number of entries that the status allows', () => {
     let status: BalancePolicyStatus = {};
     for (let vmid = 100; vmid < 100 + MAX_COOLDOWNS + 5; vmid += 1) {
       status = withCooldown(status, { ...GUEST, vmid }, 'Succeeded', HOUR, NOW);
@@ -81,12 +81,12 @@ describe('cooldowns', () => {
     expect(status.cooldowns).to.have.lengthOf(MAX_COOLDOWNS);
   });
 
-  it('count no more failures than the status holds', () => {
+  it('cap the failure count at the maximum that the status allows', () => {
     const failed = { cooldowns: [{ ...GUEST, until: '2026-07-01T00:10:00Z', failures: 1_000 }] };
     expect(withCooldown(failed, GUEST, 'Failed', HOUR, NOW).cooldowns?.[0]?.failures).to.equal(1_000);
   });
 
-  it('last no longer than one that starts now, once the policy is evaluated', () => {
+  it('are shortened at the next evaluation if they end later than a new cooldown would', () => {
     const status = {
       cooldowns: [
         { ...GUEST, until: '2027-07-01T00:00:00Z', failures: 0 },
@@ -104,7 +104,7 @@ describe('cooldowns', () => {
     expect(normalizeCooldowns({ cooldowns: reviewed }, [], HOUR, NOW)).to.deep.equal(reviewed);
   });
 
-  it('survive a status that was edited by hand', () => {
+  it('ignore an entry whose end time is not a valid time', () => {
     const nonsense = { cooldowns: [{ ...GUEST, until: 'tomorrow', failures: 0 }] };
     expect(cooldownEndTimes(nonsense.cooldowns, NOW).get(GUEST.vmid)).to.equal(undefined);
     expect(liveCooldowns(nonsense, NOW)).to.deep.equal([]);

@@ -9,8 +9,8 @@ function left(vmid: number, source: string, millisecondsAgo = 0) {
   return { vmid, source, millisecondsAgo };
 }
 
-describe('departures', () => {
-  it('are remembered for a day', () => {
+describe('the records of guests that have left a node', () => {
+  it('are kept for a day', () => {
     const status = withDepartures<BalancePolicyStatus>(
       {},
       [left(100, 'pve1', HOUR), left(101, 'pve1', 24 * HOUR)],
@@ -22,7 +22,7 @@ describe('departures', () => {
     expect(liveDepartures(status, NOW + 23 * HOUR)).to.deep.equal([]);
   });
 
-  it('are the same ones when the same migration is seen again, and newer ones after another', () => {
+  it('stay unchanged if the same migration is seen again, and are updated by a later migration', () => {
     const first = withDepartures<BalancePolicyStatus>({}, [left(100, 'pve1', HOUR)], NOW);
     expect(withDepartures(first, [left(100, 'pve1', HOUR + 301_000)], NOW + 300_000)).to.equal(first);
 
@@ -33,7 +33,7 @@ describe('departures', () => {
     ]);
   });
 
-  it('forget the oldest when there is no room', () => {
+  it('drop the oldest entry beyond the limit of 64', () => {
     const status = Array.from({ length: 65 }, (_, index) => index).reduce<BalancePolicyStatus>(
       (before, index) => withDepartures(before, [left(100 + index, 'pve1')], NOW),
       {},

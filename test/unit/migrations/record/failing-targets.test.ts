@@ -28,7 +28,7 @@ function restMinutes(status: BalancePolicyStatus): number {
   return Array.from({ length: 500 }, (_, minute) => minute).find((minute) => !rests(minute)) ?? 500;
 }
 
-describe('a target of migrations that fail', () => {
+describe('a node to which migrations fail', () => {
   it('is avoided from the second consecutive failure, twice as long each time, up to six hours', () => {
     expect(restMinutes(statusAfter('Failed'))).to.equal(0);
     expect(restMinutes(statusAfter('Failed', 'Refused'))).to.equal(10);
@@ -36,7 +36,7 @@ describe('a target of migrations that fail', () => {
     expect(restMinutes(statusAfter(...Array<OutcomeName>(12).fill('Failed')))).to.equal(360);
   });
 
-  it('is reset by a success, and unaffected by unrelated outcomes', () => {
+  it('is cleared by a successful migration, but not by Superseded or NotStarted', () => {
     expect(statusAfter('Failed', 'Failed', 'Succeeded').failingTargets).to.deep.equal([]);
     expect(statusAfter('Failed', 'Superseded', 'NotStarted').failingTargets).to.have.lengthOf(1);
     expect(statusAfter('Succeeded')).to.deep.equal({});

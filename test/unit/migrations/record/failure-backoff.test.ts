@@ -34,19 +34,19 @@ describe('the backoff of a policy whose migrations fail', () => {
     expect(pauseMinutes(...Array<OutcomeName>(20).fill('Failed'))).to.equal(360);
   });
 
-  it('does not start while all failures are of one target, which is avoided then', () => {
+  it('does not start if all failures have the same target, because that target is avoided instead', () => {
     const failed = history('Failed', 'Failed', 'Failed', 'Failed').history;
     const ofOneTarget = { history: failed.map((entry) => ({ ...entry, target: 'pve2' })) };
     expect(failureBackoff(ofOneTarget, NOW)).to.equal(undefined);
   });
 
-  it('ends with a success, and does not count what says nothing about the cluster', () => {
+  it('ends with a success, and ignores the outcomes Superseded and NotStarted', () => {
     expect(pauseMinutes('Succeeded', 'Failed', 'Failed', 'Failed')).to.equal(undefined);
     expect(pauseMinutes('Failed', 'Superseded', 'Failed', 'NotStarted')).to.equal(undefined);
     expect(pauseMinutes('NotStarted', 'Failed', 'Failed', 'Failed')).to.equal(10);
   });
 
-  it('is over once its time has passed, or when no failure is remembered', () => {
+  it('is over once its time has passed, or if the history is empty', () => {
     const failed = history('Failed', 'Failed', 'Failed');
     expect(failureBackoff(failed, NOW + 599_999)).to.include({ failures: 3 });
     expect(failureBackoff(failed, NOW + 600_000)).to.equal(undefined);

@@ -48,46 +48,52 @@ function running(vmid: number, traits: Partial<RunningMigration> = {}): RunningM
 describe('the concurrency check', () => {
   const next = { source: 'pve1', target: 'pve2' };
   const cases: readonly (readonly [string, readonly MigratingGuest[], number, number, boolean])[] = [
-    ['nothing under way', [], 1, 1, true],
-    ['the cluster full', [{ source: 'pve3', target: 'pve4' }], 1, 9, false],
-    ['other nodes busy', [{ source: 'pve3', target: 'pve4' }], 2, 1, true],
-    ['its source busy as source', [{ source: 'pve1', target: 'pve4' }], 9, 1, false],
-    ['its source busy as target', [{ source: 'pve4', target: 'pve1' }], 9, 1, false],
-    ['its target busy as source', [{ source: 'pve2', target: 'pve4' }], 9, 1, false],
-    ['its target busy as target', [{ source: 'pve4', target: 'pve2' }], 9, 1, false],
-    ['room for two on its nodes', [{ source: 'pve4', target: 'pve2' }], 9, 2, true],
-    ['one that may go anywhere', [{ source: 'pve4', target: undefined }], 9, 1, false],
-    ['one that may go anywhere, and room for two', [{ source: 'pve4', target: undefined }], 9, 2, true],
+    ['nothing is in flight', [], 1, 1, true],
+    ['the total limit is reached', [{ source: 'pve3', target: 'pve4' }], 1, 9, false],
+    ['only other nodes are busy', [{ source: 'pve3', target: 'pve4' }], 2, 1, true],
+    ['its source is the source of another migration', [{ source: 'pve1', target: 'pve4' }], 9, 1, false],
+    ['its source is the target of another migration', [{ source: 'pve4', target: 'pve1' }], 9, 1, false],
+    ['its target is the source of another migration', [{ source: 'pve2', target: 'pve4' }], 9, 1, false],
+    ['its target is the target of another migration', [{ source: 'pve4', target: 'pve2' }], 9, 1, false],
+    ['its target is busy but perNode is 2', [{ source: 'pve4', target: 'pve2' }], 9, 2, true],
+    ['a migration with an unknown target is in flight', [{ source: 'pve4', target: undefined }], 9, 1, false],
+    [
+      'a migration with an unknown target is in flight but perNode is 2',
+      [{ source: 'pve4', target: undefined }],
+      9,
+      2,
+      true,
+    ],
   ];
   for (const [name, inFlight, total, perNode, expected] of cases) {
-    it(`with ${name} is ${expected}`, () => {
+    it(`${expected ? 'admits' : 'delays'} a migration if ${name}`, () => {
       expect(fitsConcurrencyLimits(next, inFlight, { total, perNode })).to.equal(expected);
     });
   }
 });
 
-describe('the concurrency check for guests that move together', () => {
+describe('the concurrency check', () => {
   const pair = { source: 'pve1', target: 'pve2', companions: [{}] };
   const other = { source: 'pve3', target: 'pve4' };
   const cases: readonly (readonly [string, readonly MigratingGuest[], number, number, boolean])[] = [
-    ['room for both', [], 2, 2, true],
-    ['room for both beside others', [other], 3, 2, true],
-    ['room for one of them', [other], 2, 2, false],
-    ['room for one of them on its source', [{ source: 'pve1', target: 'pve4' }], 9, 2, false],
-    ['room for one of them on its target', [{ source: 'pve4', target: 'pve2' }], 9, 2, false],
-    ['limits for one, and nothing under way', [], 1, 1, true],
-    ['nodes for one, and nothing under way', [], 2, 1, true],
-    ['nodes for one, and others under way elsewhere', [other], 9, 1, false],
+    ['the limits allow both guests', [], 2, 2, true],
+    ['the limits allow both guests beside another migration', [other], 3, 2, true],
+    ['the total limit has room for only one guest', [other], 2, 2, false],
+    ['the source has room for only one guest', [{ source: 'pve1', target: 'pve4' }], 9, 2, false],
+    ['the target has room for only one guest', [{ source: 'pve4', target: 'pve2' }], 9, 2, false],
+    ['both limits are 1 but nothing is in flight', [], 1, 1, true],
+    ['perNode is 1 but nothing is in flight', [], 2, 1, true],
+    ['perNode is 1 and a migration runs on other nodes', [other], 9, 1, false],
   ];
   for (const [name, inFlight, total, perNode, expected] of cases) {
-    it(`with ${name} is ${expected}`, () => {
+    it(`${expected ? 'admits' : 'delays'} two guests that move together if ${name}`, () => {
       expect(fitsConcurrencyLimits(pair, inFlight, { total, perNode })).to.equal(expected);
     });
   }
 });
 
 describe('migratingGuests', () => {
-  it('count each companion once, and not its task as well', () => {
+  it('counts a companion once even if it also has a task', () => {
     const group = entry(100, { companions: [companion(101), companion(102)] });
     const root = { user: 'root@pam' };
     const tasks = [running(100, root), running(101, root), running(103, root)];
@@ -96,7 +102,7 @@ describe('migratingGuests', () => {
     expect(migratingGuests([group], [running(101, { node: 'pve3' })])).to.have.lengthOf(4);
   });
 
-  it('count a migration once, however it is known', () => {
+  it('counts a migration once whether it has a status entry, a task or both', () => {
     const entries = [entry(100, { upid: 'UPID:100' }), entry(101), entry(102, { state: 'Pending' })];
     const tasks = [running(100), running(101), running(200, { node: 'pve3', target: undefined })];
     expect(migratingGuests(entries, tasks).map(({ source, target }) => [source, target])).to.deep.equal([
@@ -111,13 +117,13 @@ describe('migratingGuests', () => {
 describe('untracked migrations', () => {
   const none = new Set<string>();
 
-  it('are not the tasks of guests that move along, though they are of our user', () => {
+  it("exclude the tasks of companions, although the operator's user started those tasks", () => {
     const group = entry(100, { companions: [companion(101)] });
     expect(untrackedMigrations([group], [running(100), running(101)], USER, none)).to.deep.equal([]);
     expect(untrackedMigrations([group], [running(102)], USER, none)).to.have.lengthOf(1);
   });
 
-  it('are tasks of our user that no entry names', () => {
+  it("are the tasks of the operator's user that no status entry names", () => {
     expect(untrackedMigrations([], [running(100)], USER, none)).to.have.lengthOf(1);
     expect(untrackedMigrations([entry(100, { upid: 'UPID:100' })], [running(100)], USER, none)).to.deep.equal(
       [],
@@ -125,7 +131,7 @@ describe('untracked migrations', () => {
     expect(untrackedMigrations([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
   });
 
-  it('exclude tasks that may belong to an entry without a UPID, and finished ones', () => {
+  it('exclude finished tasks, and tasks that may belong to an entry without a UPID', () => {
     expect(untrackedMigrations([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal(
       [],
     );
@@ -134,7 +140,7 @@ describe('untracked migrations', () => {
 });
 
 describe('withIncomingMemory', () => {
-  it('counts each guest that moves along until it is there', () => {
+  it("counts each companion's memory until the companion has arrived", () => {
     const model = cluster({
       nodes: [node('pve1'), node('pve2')],
       guests: [
@@ -162,7 +168,7 @@ describe('withIncomingMemory', () => {
     ]);
   });
 
-  it('counts what the record has of a guest that cannot be read at the moment', () => {
+  it('uses the recorded memory of a guest that is unreadable at the moment', () => {
     const detail = 'its node has no statistics of it';
     const unread = { ...base, guests: [], unreadable: [{ vmid: 100, node: 'pve1', detail }] };
     expect(withIncomingMemory(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
@@ -176,7 +182,7 @@ describe('withIncomingMemory', () => {
     }
   });
 
-  it('counts none twice, and none that has arrived', () => {
+  it('does not count a guest that is already listed as incoming, or that has arrived', () => {
     const shown = { ...base, incoming: [{ node: 'pve2', vmid: 100, bytes: gib(4) }] };
     expect(withIncomingMemory(shown, [entry(100)])).to.equal(shown);
     const arrived = { ...base, guests: [guest(100, 'pve2')] };

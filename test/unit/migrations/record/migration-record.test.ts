@@ -46,7 +46,7 @@ function companion(vmid: number, name: string) {
 }
 
 describe('the record of migrations', () => {
-  it('goes from intent over task to history', () => {
+  it('stores a migration as Pending, then as Running with its task, and finally in the history', () => {
     const pending = intent('a');
     expect(pending).to.deep.equal({
       migrations: [
@@ -110,7 +110,7 @@ describe('the record of migrations', () => {
     expect(withEnd(wiped, 'a', DONE, 50)).to.equal(wiped);
   });
 
-  it('touches no other entry and no other field', () => {
+  it('changes no other entry and no other field when a migration ends', () => {
     const two = intent('b', intent('a', { observedGeneration: 3, totals: { succeeded: 7, failed: 2 } }));
     const ended = withEnd(two, 'a', { ...DONE, outcome: 'Failed' }, 50);
     expect(ended.migrations).to.deep.equal([two.migrations?.[1]]);
@@ -118,7 +118,7 @@ describe('the record of migrations', () => {
     expect(ended.totals).to.deep.equal({ succeeded: 7, failed: 3 });
   });
 
-  it('names who moves along from intent to history, and the memory of all', () => {
+  it('keeps the companions and the total memory from the intent through to the history', () => {
     const pending = intent('a', {}, 'web', [companion(101, 'db'), companion(102, 'x'.repeat(30))]);
     const named = {
       memory: '4Gi',
@@ -134,7 +134,7 @@ describe('the record of migrations', () => {
     expect(statusProblems('BalancePolicy', ended)).to.deep.equal([]);
   });
 
-  it('keeps so much of the history that there is room for all companions', () => {
+  it('drops old history entries so that the companions stay within the status limit', () => {
     let status: BalancePolicyStatus = {};
     const companions = Array.from({ length: 16 }, (_, index) => companion(200 + index, 'db'));
     for (let index = 0; index < 6; index += 1) {
@@ -147,7 +147,7 @@ describe('the record of migrations', () => {
     expect(status.totals?.succeeded).to.equal(8);
   });
 
-  it('adopts a task without its companions if there is no room for them', () => {
+  it('adopts a task without its companions if the status has no room for them', () => {
     const companions = Array.from({ length: 16 }, (_, index) => companion(200 + index, 'db'));
     let status: BalancePolicyStatus = {};
     for (let index = 0; index < 5; index += 1) {
@@ -161,7 +161,7 @@ describe('the record of migrations', () => {
     expect(counts).to.deep.equal([16, 16, 16, 16, 0]);
   });
 
-  it('adopts a task once', () => {
+  it('does not adopt the same task twice', () => {
     const entry = withTask(intent('a'), 'a', TASK).migrations?.[0];
     if (!entry) throw new Error('there is no entry');
     const adopted = withAdopted({}, entry);
@@ -177,12 +177,12 @@ describe('the record of migrations', () => {
     ['Superseded', 0, 0],
     ['Unknown', 0, 0],
   ] as const) {
-    it(`counts ${outcome} as ${succeeded} succeeded and ${failed} failed`, () => {
+    it(`adds ${succeeded} to totals.succeeded and ${failed} to totals.failed for the outcome ${outcome}`, () => {
       expect(withEnd(intent('a'), 'a', { ...DONE, outcome }, 0).totals).to.deep.equal({ succeeded, failed });
     });
   }
 
-  it('keeps the newest up to the limit, whatever the limit is, and counts them all', () => {
+  it('keeps the newest history entries up to any limit, and counts all migrations in the totals', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 5 }), fc.integer({ min: 0, max: 12 }), (limit, count) => {
         let status: BalancePolicyStatus = {};

@@ -20,7 +20,7 @@ function rule(
   };
 }
 
-describe('the bonds between guests', () => {
+describe('the relations between guests', () => {
   const model = cluster({
     nodes: [node('pve1')],
     guests: [101, 102, 103, 104, 105, 106].map((vmid) =>
@@ -46,7 +46,7 @@ describe('the bonds between guests', () => {
   };
   const relations = guestRelations(indexCluster(model, settings({ placement })));
 
-  it('are those of the rules of the policy and of HA, whichever way they name the guests', () => {
+  it("follow from the policy's and HA's rules, whether a rule selects guests by VMID or by tag", () => {
     const apart = ' of the same AntiAffinity or Spread rule';
     const together = ' of the same Affinity rule';
     const pairs: readonly (readonly [number, number, share: boolean, notAtOnce: string | undefined])[] = [
@@ -68,7 +68,7 @@ describe('the bonds between guests', () => {
     }
   });
 
-  it('bind no guest to itself', () => {
+  it('never relate a guest to itself', () => {
     expect(relations.shareRule(101, 101)).to.equal(false);
     expect(relations.concurrencyConflict(101, 101)).to.equal(undefined);
   });

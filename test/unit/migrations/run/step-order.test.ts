@@ -36,59 +36,72 @@ const APART: GuestRelations = {
 
 const step = move('101 pve1 pve2');
 
-describe('the turn of a migration', () => {
+describe('the readiness of a planned migration', () => {
   const cases: readonly (readonly [string, Partial<RunState>, Readiness['kind'], RegExp?])[] = [
-    ['with nothing else to do', {}, 'Now'],
-    ['beside one before it between other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
-    ['behind one that makes room for it: the room shows', { before: [move('201 pve2 pve3')] }, 'Now'],
+    ['nothing else is planned or running', {}, 'Now'],
+    ['an earlier step concerns other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
     [
-      'behind one that takes room of its target',
+      'an earlier step leaves its target, because only the room there decides',
+      { before: [move('201 pve2 pve3')] },
+      'Now',
+    ],
+    [
+      'an earlier step has the same target',
       { before: [move('201 pve3 pve2')] },
       'Waits',
       /guest 201 comes to pve2/,
     ],
-    ['while one takes room of its target', { inFlight: [move('201 pve3 pve2')] }, 'Now'],
+    ['a running migration has the same target', { inFlight: [move('201 pve3 pve2')] }, 'Now'],
     [
-      'behind the first half of the way of its guest',
+      'an earlier step first has to bring the guest to the source',
       { before: [move('101 pve3 pve1')] },
       'Waits',
       /goes to pve1 first/,
     ],
-    ['during the first half of it', { inFlight: [move('101 pve3 pve1')] }, 'Waits', /on its way to pve1/],
-    ['after it', { ended: [ended('101 pve3 pve1')] }, 'Now'],
     [
-      'after a first half that failed',
+      'the guest is still migrating to the source',
+      { inFlight: [move('101 pve3 pve1')] },
+      'Waits',
+      /on its way to pve1/,
+    ],
+    ['the guest has arrived on the source', { ended: [ended('101 pve3 pve1')] }, 'Now'],
+    [
+      "the guest's migration to the source failed",
       { ended: [ended('101 pve3 pve1', false)] },
       'Never',
       /to pve1 did not succeed/,
     ],
-    ['after it was tried itself, and not begun', { ended: [ended('101 pve1 pve2', false)] }, 'Now'],
     [
-      'behind a guest of one of its rules',
+      'an earlier attempt of the same migration did not start',
+      { ended: [ended('101 pve1 pve2', false)] },
+      'Now',
+    ],
+    [
+      'an earlier step moves a guest of the same rule',
       { before: [move('201 pve3 pve4')], relations: TOGETHER },
       'Waits',
       /201 of the same rule/,
     ],
     [
-      'while a guest moves that it is to be with',
+      'a guest of the same Affinity rule is migrating',
       { inFlight: [move('201 pve3 pve4')], relations: TOGETHER },
       'Waits',
       /201 of the same Affinity/,
     ],
     [
-      'while a guest of another of its rules moves',
+      'a migrating guest shares a rule that allows concurrent migrations',
       { inFlight: [move('201 pve3 pve4')], relations: BOUND },
       'Now',
     ],
     [
-      'while a guest moves that it must not be with',
+      'a guest of the same AntiAffinity rule is migrating',
       { inFlight: [move('201 pve3 pve4')], relations: APART },
       'Waits',
       /201 of the same AntiAffinity/,
     ],
   ];
   for (const [when, course, kind, why] of cases) {
-    it(`comes ${when}: ${kind}`, () => {
+    it(`is ${kind} if ${when}`, () => {
       const turn = readinessOf(step, stateOf(course));
       expect(turn.kind).to.equal(kind);
       if (why) expect(turn).to.have.property('reason').that.matches(why);
@@ -96,27 +109,39 @@ describe('the turn of a migration', () => {
   }
 });
 
-describe('an obstacle to a migration', () => {
+describe('a planned migration that is blocked', () => {
   const cases: readonly (readonly [string, Partial<RunState>, boolean])[] = [
-    ['when nothing else happens', {}, false],
-    ['behind one that has nothing to do with it', { before: [move('201 pve3 pve4')] }, false],
-    ['behind one that leaves its target', { before: [move('201 pve2 pve3')] }, true],
-    ['while one leaves its target', { inFlight: [move('201 pve2 pve3')] }, true],
-    ['just after one has left its target', { ended: [ended('201 pve2 pve3', true, 59)] }, true],
-    ['once the figures show that it has', { ended: [ended('201 pve2 pve3', true, 60)] }, false],
-    ['while one arrives that is counted twice', { inFlight: [move('201 pve3 pve2')] }, true],
-    ['behind a guest of one of its rules', { before: [move('201 pve3 pve4')], relations: BOUND }, true],
-    ['just after the first half of its way', { ended: [ended('101 pve3 pve1', true, 10)] }, true],
-    ['while somebody else migrates its guest', { inFlight: [move('101 pve1 pve4')] }, false],
+    ['nothing else is planned or running', {}, false],
+    ['the only earlier step is unrelated', { before: [move('201 pve3 pve4')] }, false],
+    ['an earlier step will leave its target', { before: [move('201 pve2 pve3')] }, true],
+    ['a guest is leaving its target', { inFlight: [move('201 pve2 pve3')] }, true],
+    ['a guest left its target 59 s ago', { ended: [ended('201 pve2 pve3', true, 59)] }, true],
+    [
+      'a guest left its target 60 s ago, which the statistics already show',
+      { ended: [ended('201 pve2 pve3', true, 60)] },
+      false,
+    ],
+    [
+      'a guest is arriving on its target and may be counted twice',
+      { inFlight: [move('201 pve3 pve2')] },
+      true,
+    ],
+    [
+      'an earlier step moves a guest of the same rule',
+      { before: [move('201 pve3 pve4')], relations: BOUND },
+      true,
+    ],
+    ['its guest has only just arrived on the source', { ended: [ended('101 pve3 pve1', true, 10)] }, true],
+    ['another client is migrating its guest', { inFlight: [move('101 pve1 pve4')] }, false],
   ];
   for (const [when, course, may] of cases) {
-    it(`${may ? 'may pass' : 'stays'} ${when}`, () => {
+    it(`${may ? 'may still become possible' : 'stays blocked'} if ${when}`, () => {
       expect(mayStillBecomePossible(step, stateOf(course), NOW)).to.equal(may);
     });
   }
 });
 
-describe('a run', () => {
+describe('a run of a plan', () => {
   const anyLeg = fc.record({
     vmid: fc.integer({ min: 1, max: 5 }),
     source: fc.constantFrom('a', 'b', 'c'),
@@ -124,7 +149,7 @@ describe('a run', () => {
   });
   const anyBonds = fc.constantFrom(NO_RELATIONS, BOUND, TOGETHER, APART);
 
-  it('comes to its end, whatever is prevented, and never moves two at a time that are to be apart, or are brought together', () => {
+  it('always ends, whichever migrations are blocked or fail, and never moves two guests of an affinity or anti-affinity rule at once', () => {
     fc.assert(
       fc.property(
         fc.array(anyLeg, { maxLength: 8 }),

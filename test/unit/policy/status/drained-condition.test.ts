@@ -36,7 +36,7 @@ function drainedIn(situation: Situation): string {
 }
 
 const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
-  'nothing to drain': [{ drain: [] }, 'Absent'],
+  'a policy without drainNodes': [{ drain: [] }, 'Absent'],
   'empty nodes': [{ drain: ['pve2', 'pve3'] }, 'True Drained: No guest is left on pve2, pve3.'],
   'guests that can leave': [
     { drain: ['pve3'], guests: [guest(301, 'pve3'), guest(302, 'pve3', { status: 'stopped' })] },
@@ -53,7 +53,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
     },
     'False GuestsLeft: Guests left: 1 on pve2, 2 on pve3. These cannot leave now: 201 (locked (backup)); 301 (not running but paused).',
   ],
-  'a policy that does not act': [
+  'a suspended policy': [
     { drain: ['pve3'], guests: [guest(301, 'pve3')], activity: { kind: 'Suspended' } },
     'False GuestsLeft: Guests left: 1 on pve3. The policy is suspended: nothing migrates.',
   ],
@@ -65,7 +65,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
     { drain: ['pve3'], guests: [guest(900, 'pve3', { template: true, status: 'stopped' })] },
     'True Drained: No guest is left on pve3. Templates do not count: 900 on pve3.',
   ],
-  'a guest on its way there': [
+  'a guest that is migrating to the node': [
     { drain: ['pve3'], incoming: [{ node: 'pve3', vmid: 101, bytes: 1 }] },
     'False GuestsLeft: Guests left: 1 on pve3. These cannot leave now: 101 (a migration may bring it there).',
   ],
@@ -81,15 +81,15 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
     { drain: ['pve3'], unreadable: [{ vmid: 301, node: 'pve3', detail: 'it is odd' }] },
     'False GuestsLeft: Guests left: 1 on pve3. These cannot leave now: 301 (could not be read: it is odd).',
   ],
-  'a guest that may be anywhere': [
+  'a guest whose node is unknown': [
     { drain: ['pve3'], unreadable: [{ vmid: 301, node: '', detail: 'it is odd' }] },
     'Unknown DataIncomplete: Not known: where guest 301 is (it is odd).',
   ],
-  'a node without figures': [
+  'a node without statistics': [
     { drain: ['pve2', 'pve3'], nodes: [absentNode('pve3', 'Unknown')] },
     'Unknown DataIncomplete: Not known: node pve3 (the node is Unknown).',
   ],
-  'what credentials for some guests show': [
+  'a token that cannot see all guests': [
     { drain: ['pve3'], seesAllGuests: false },
     'Unknown DataIncomplete: Not known: guests that the credentials may not see (VM.Audit on /vms is missing).',
   ],
@@ -105,7 +105,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
     },
     'False GuestsLeft: Guests left: 1 on pve3. These cannot leave now: 301 (its node is offline).',
   ],
-  'a name in the wrong case beside a right one': [
+  'a node name in the wrong case, even beside a correct name': [
     { drain: ['pve2', 'PVE3'], guests: [guest(301, 'pve3')] },
     'False NodeNotFound: The cluster has no node PVE3 (did you mean pve3?).',
   ],
@@ -117,12 +117,12 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
 
 describe('the condition Drained', () => {
   for (const [what, [situation, expected]] of Object.entries(CASES)) {
-    it(`evaluates ${what}`, () => {
+    it(`is ${expected.split(' ')[0]} for ${what}`, () => {
       expect(drainedIn(situation)).to.equal(expected);
     });
   }
 
-  it('names the most frequent reasons of many, with some of their guests', () => {
+  it('names the most frequent reasons with their guests if there are many reasons', () => {
     const locks = ['rollback', 'backup', 'clone', 'snapshot', 'backup', 'backup'];
     const guests = locks.map((lock, index) => guest(301 + index, 'pve3', { lock }));
     expect(drainedIn({ drain: ['pve3'], guests })).to.match(

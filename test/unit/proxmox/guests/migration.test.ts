@@ -53,8 +53,8 @@ async function start(
   return { answer, posts };
 }
 
-describe('migration', () => {
-  it('of a VM is asked for online', async () => {
+describe('a migrate request', () => {
+  it('for a running VM asks for an online migration', async () => {
     const upid = fixtureData('9.1/POST_nodes_{node}_qemu_{vmid}_migrate');
     const { answer, posts } = await start(done(upid));
 
@@ -64,7 +64,7 @@ describe('migration', () => {
     expect(answer).to.deep.equal({ kind: 'Accepted', upid, proxmoxTime: DATE });
   });
 
-  it('of a running VM takes its connections along if both nodes can', async () => {
+  it('includes the conntrack state only for a running VM whose source and target both support that', async () => {
     const sent = [];
     for (const [migration, capable] of [
       [VM, ['pve1', 'pve2']],
@@ -79,7 +79,7 @@ describe('migration', () => {
     expect(sent).to.deep.equal([1, undefined, undefined, undefined, undefined]);
   });
 
-  it('is limited in KiB a second, rounded down, and never to no limit at all', async () => {
+  it('rounds the bandwidth limit down to KiB per second, but never to zero, which means unlimited', async () => {
     const limits = [];
     for (const bandwidthLimitBytes of [104_857_600, 1_500, 1]) {
       const { posts } = await start(done('none'), { ...VM, bandwidthLimitBytes });
@@ -88,7 +88,7 @@ describe('migration', () => {
     expect(limits.map((post) => post.form.bwlimit)).to.deep.equal([102_400, 1, 1]);
   });
 
-  it('copies local disks if it is to, which containers do by themselves', async () => {
+  it('sets with-local-disks for a VM with local disks, but not for a container, which copies them anyway', async () => {
     const forms = [];
     for (const migration of [VM, CONTAINER]) {
       const { posts } = await start(done('none'), { ...migration, withLocalDisks: true });
@@ -100,7 +100,7 @@ describe('migration', () => {
     ]);
   });
 
-  it('of a guest that does not run is asked for as it is, disks included', async () => {
+  it('for a stopped guest has only the target, even with local disks', async () => {
     const forms = [];
     for (const migration of [VM, CONTAINER]) {
       const { posts } = await start(done('none'), { ...migration, stopped: true, withLocalDisks: true });
@@ -109,7 +109,7 @@ describe('migration', () => {
     expect(forms).to.deep.equal([{ target: 'pve2' }, { target: 'pve2' }]);
   });
 
-  it('of a container is asked for with a restart', async () => {
+  it('for a running container asks for a restart', async () => {
     const upid = fixtureData('9.1/POST_nodes_{node}_lxc_{vmid}_migrate');
     const { answer, posts } = await start(done(upid), CONTAINER);
 
@@ -119,7 +119,7 @@ describe('migration', () => {
     expect(answer.kind).to.equal('Accepted');
   });
 
-  it('of an HA-managed guest is accepted as a request to HA', async () => {
+  it('for an HA guest is Accepted although Proxmox returns a hamigrate task', async () => {
     const upid = fixtureData('9.1/POST_nodes_{node}_qemu_{vmid}_migrate_ha_managed').replace(
       ':100:',
       ':102:',
@@ -128,7 +128,7 @@ describe('migration', () => {
     expect((await start(done(upid))).answer.kind).to.equal('Accepted');
   });
 
-  it('takes the time of its task if the response has none', async () => {
+  it("takes Proxmox's time from the UPID if the response has no date", async () => {
     const upid = fixtureData('9.1/POST_nodes_{node}_qemu_{vmid}_migrate');
     const { answer } = await start(done(upid, { date: undefined }));
 
@@ -147,12 +147,12 @@ describe('migration', () => {
     upid.replace('UPID:pve1', 'UPID:pve3'),
   ];
   for (const data of strange) {
-    it(`answered with ${JSON.stringify(data)} is unknown`, async () => {
+    it(`has an Unknown result if Proxmox responds with ${JSON.stringify(data)}`, async () => {
       expect((await start(done(data))).answer.kind).to.equal('Unknown');
     });
   }
 
-  it('hands on a refusal and an unknown outcome with their words', async () => {
+  it("passes on a refusal with Proxmox's message, and an unknown outcome as Unknown", async () => {
     const error = new OperatorError('ServerError', 'VM is locked (backup)');
 
     expect((await start({ kind: 'Refused', error })).answer).to.deep.equal({

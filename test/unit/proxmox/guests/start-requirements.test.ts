@@ -43,7 +43,7 @@ function versions(...found: readonly string[]): Answers {
   };
 }
 
-describe('what a node lacks', () => {
+describe('the lookup of what a node lacks', () => {
   const machines: readonly (readonly [string, readonly string[], string | undefined])[] = [
     ['10.1', ['9.2', '10.1', '10.0'], undefined],
     ['10.1', ['9.2', '10.0', '10.0+pve1'], '10.0+pve1'],
@@ -56,7 +56,7 @@ describe('what a node lacks', () => {
     ['10.1', [], undefined],
   ];
   for (const [machine, known, newest] of machines) {
-    it(`machine ${machine} where QEMU knows ${known.join(', ') || 'none'}`, async () => {
+    it(`judges the machine version ${machine} on a node whose QEMU knows ${known.join(', ') || 'none'}`, async () => {
       const expected = newest === undefined ? [] : [{ node: 'pve2', kind: 'Machine', machine, newest }];
       expect(await lackFinder(fakeReader(versions(...known)), { config: {}, machine })()).to.deep.equal(
         expected,
@@ -66,9 +66,9 @@ describe('what a node lacks', () => {
 
   const bridge = { type: 'bridge' };
   const networks: readonly (readonly [string, Answers, boolean])[] = [
-    ['a bridge that it has', { '/nodes/pve2/network/net': bridge }, false],
+    ['a bridge that the node has', { '/nodes/pve2/network/net': bridge }, false],
     [
-      'a bridge that it does not have',
+      'a bridge that the node does not have',
       {
         '/nodes/pve1/network/net': bridge,
         '/nodes/pve2/network/net': MISSING,
@@ -106,19 +106,19 @@ describe('what a node lacks', () => {
       false,
     ],
     [
-      'a bridge that it does not tell about',
+      'a bridge that the node does not tell about',
       { '/nodes/pve2/network/net': fixtureError('596_node_hangs') },
       false,
     ],
   ];
   for (const [what, answers, missing] of networks) {
-    it(what, async () => {
+    it(`reports ${missing ? 'a' : 'no'} missing network for ${what}`, async () => {
       const expected = missing ? [{ node: 'pve2', kind: 'Network', network: 'net' }] : [];
       expect(await lackFinder(fakeReader(answers), ON_NET)()).to.deep.equal(expected);
     });
   }
 
-  describe('is asked for again', () => {
+  describe('is repeated', () => {
     const MINUTE = 60_000;
     const hidden = fixtureError('596_node_hangs');
 
@@ -148,7 +148,7 @@ describe('what a node lacks', () => {
     });
   });
 
-  it('throws what concerns the whole cluster, and does not remember it', async () => {
+  it('rethrows a cluster-wide error, and does not cache it', async () => {
     let answer: unknown = new OperatorError('Unreachable', 'nobody answers');
     const find = lackFinder(fakeReader({ '/nodes/pve2/network/net': () => answer }), ON_NET);
     const outcome = await find().catch((error: unknown) => error);

@@ -26,7 +26,7 @@ function live(...lines: readonly string[]): readonly string[] {
 
 const CASES: readonly (readonly [string, readonly string[], string | undefined])[] = [
   [
-    'a check before the migration',
+    'a failed check before the migration',
     migrationLog(
       'migration aborted',
       "ERROR: migration aborted (duration 00:00:00): can't migrate VM which uses local devices: hostpci0",
@@ -34,7 +34,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "can't migrate VM which uses local devices: hostpci0",
   ],
   [
-    'a disk that cannot go along',
+    'a disk that cannot be migrated',
     migrationLog(
       'migration aborted',
       "starting migration of VM 105 to node 'pve2' (198.51.100.12)",
@@ -47,7 +47,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "can't migrate local disk 'local:iso/debian.iso': local cdrom image",
   ],
   [
-    'a copy that broke off, with an error of the cleanup after it',
+    'an aborted disk copy that is followed by a cleanup error',
     migrationLog(
       'migration aborted',
       "ERROR: storage migration for 'zfs:subvol-200-disk-0' to storage 'zfs' failed - out of space",
@@ -76,7 +76,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     '[pve2] MAX 4 vcpus allowed per VM on this node',
   ],
   [
-    'QEMU, which does not say why',
+    'a QEMU start that fails without a reason',
     live(
       '[pve2] start failed: QEMU exited with code 1',
       'ERROR: online migrate failure - remote command failed with exit code 255',
@@ -84,7 +84,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     '[pve2] start failed: QEMU exited with code 1',
   ],
   [
-    "a bridge that the VM's target does not have",
+    "a bridge that is missing on a VM's target",
     live(
       "[pve2] bridge 'vmbr9' does not exist",
       '[pve2] kvm: -netdev type=tap,id=net0: network script /usr/libexec/qemu-server/pve-bridge failed with status 512',
@@ -94,12 +94,12 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "[pve2] start failed: QEMU exited with code 1 (bridge 'vmbr9' does not exist)",
   ],
   [
-    'a target that says nothing',
+    'a remote command that fails without output',
     live('ERROR: online migrate failure - remote command failed with exit code 255'),
     'remote command failed with exit code 255',
   ],
   [
-    'a transfer that broke off',
+    'an interrupted memory transfer',
     live(
       'start migrate command to unix:/run/qemu-server/105.migrate',
       'migration active, transferred 1.1 GiB of 16.0 GiB VM-state, 1.1 GiB/s',
@@ -109,7 +109,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     'migration status error: failed - Unable to write to socket: Broken pipe',
   ],
   [
-    'a live phase that names its error',
+    'a live migration that names its error',
     live('ERROR: online migrate failure - VM 105 qmp command failed - no space'),
     'VM 105 qmp command failed - no space',
   ],
@@ -125,7 +125,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "tunnel replied 'ERR: resume failed - VM 105 not running' to command 'resume 105'",
   ],
   [
-    'a container whose target has no such bridge',
+    "a bridge that is missing on a container's target",
     migrationLog(
       'migration problems',
       "ERROR: removing local copy of 'zfs:subvol-200-disk-0' failed - dataset is busy",
@@ -143,7 +143,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "startup for container '200' failed (lxc_create_network_priv: 3466 No such device - Failed to create network device)",
   ],
   [
-    'a hook script',
+    'a failing hook script',
     migrationLog(
       'migration problems',
       'start container on target node',
@@ -155,7 +155,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "hookscript error for 200 on pre-start: command '/var/lib/vz/snippets/hook.pl 200 pre-start' failed: exit code 1",
   ],
   [
-    'a rule of HA',
+    'a conflict with an HA rule',
     [
       'Requesting HA migration for VM 105 to node pve2',
       "cannot migrate resource 'vm:105' to node 'pve2':",
@@ -167,7 +167,7 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "resource 'vm:106' on target node 'pve2' in negative affinity with resource 'vm:105'",
   ],
   [
-    'a rule of HA that the log does not name',
+    'a conflict with an HA rule that the log does not name',
     [
       'Requesting HA migration for VM 105 to node pve2',
       "cannot migrate resource 'vm:105' to node 'pve2':",
@@ -178,12 +178,12 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     "cannot migrate resource 'vm:105' to node 'pve2'",
   ],
   [
-    'another migration',
+    'a lock that another migration has',
     ["TASK ERROR: can't lock file '/var/lock/pve-manager/pve-migrate-105' - got timeout"],
     "can't lock file '/var/lock/pve-manager/pve-migrate-105' - got timeout",
   ],
   [
-    'the start of a VM by HA',
+    'a failed VM start by HA',
     [
       'task started by HA resource agent',
       "kvm: cannot set up guest memory 'pc.ram': Cannot allocate memory",
@@ -191,18 +191,18 @@ const CASES: readonly (readonly [string, readonly string[], string | undefined])
     ],
     "start failed: QEMU exited with code 1 (kvm: cannot set up guest memory 'pc.ram': Cannot allocate memory)",
   ],
-  ['nothing that is known', ['no content'], undefined],
-  ['an end that only repeats the exit status', ['TASK ERROR: migration problems'], 'migration problems'],
+  ['no error', ['no content'], undefined],
+  ['only the exit status', ['TASK ERROR: migration problems'], 'migration problems'],
 ];
 
 describe('the cause of a failed task', () => {
   for (const [what, log, cause] of CASES) {
-    it(`is found for ${what}`, () => {
+    it(`is ${cause === undefined ? 'unknown for' : 'extracted from'} a log that shows ${what}`, () => {
       expect(failureCause(log)).to.equal(cause);
     });
   }
 
-  it('is a text of moderate length or undefined, whatever the log holds', () => {
+  it('is undefined or one line of at most 500 characters, whatever the log contains', () => {
     const fragment = fc.constantFrom(
       'ERROR: ',
       'TASK ERROR: ',
@@ -223,7 +223,7 @@ describe('the cause of a failed task', () => {
     );
   });
 
-  it('is found beside lines of a megabyte', () => {
+  it('is found even if the log has lines of a megabyte', () => {
     const long = ["command '", ' pct start 1', 'failed: exit code 1', '- ', '[', 'a: network script '].map(
       (part) => `ERROR: ${part.repeat(Math.ceil(1_000_000 / part.length))}`,
     );

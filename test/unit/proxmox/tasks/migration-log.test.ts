@@ -7,32 +7,44 @@ const raised = (limitMs: number) => `auto-increased downtime to continue migrati
 const FINISHED = 'migration finished successfully (duration 00:01:05)';
 
 const CASES: Readonly<Record<string, readonly [readonly string[], GuestImpact]>> = {
-  'a burst of writes in the first pass': [[outpaced(10)], {}],
-  'a second pass that gains ground': [[sent(40.6)], {}],
-  'a second pass that loses ground': [[outpaced(40.6)], { notConverging: true }],
-  'a tenth pass': [[sent(320)], { notConverging: true }],
-  'one doubling of the limit': [[sent(32), raised(200)], { allowedDowntimeMs: 200 }],
-  'many doublings, with mostly empty memory': [
+  'no impact for a burst of writes in the first pass': [[outpaced(10)], {}],
+  'no impact for a second pass that copies faster than the VM writes': [[sent(40.6)], {}],
+  'no convergence for a second pass in which the VM writes faster than the copy': [
+    [outpaced(40.6)],
+    { notConverging: true },
+  ],
+  'no convergence for a tenth pass': [[sent(320)], { notConverging: true }],
+  'only the allowed downtime after one doubling of the limit': [
+    [sent(32), raised(200)],
+    { allowedDowntimeMs: 200 },
+  ],
+  'no convergence after many doublings of the limit, even if little memory was copied': [
     [raised(6_400), raised(12_800), sent(9)],
     { notConverging: true, allowedDowntimeMs: 12_800 },
   ],
-  'a high migrate_downtime': [['migration downtime limit: 5000 ms', sent(1)], { allowedDowntimeMs: 5_000 }],
-  'a pause': [
+  'the allowed downtime of a high migrate_downtime': [
+    ['migration downtime limit: 5000 ms', sent(1)],
+    { allowedDowntimeMs: 5_000 },
+  ],
+  "a VM's pause as its downtime": [
     ['average migration speed: 1.0 GiB/s - downtime 45 ms', FINISHED],
     { downtime: { type: 'qemu', milliseconds: 45 } },
   ],
-  'a restart': [
+  'the whole duration as the downtime of a restarted container': [
     ['start container on target node', FINISHED],
     { downtime: { type: 'lxc', milliseconds: 65_000 } },
   ],
-  'a stopped guest': [[FINISHED], {}],
-  'a disk': [['drive-scsi0: transferred 99.0 GiB of 10.0 GiB (100.00%) in 9s'], {}],
-  'a number that no status could hold': [[raised(1e20)], {}],
+  'no downtime for a stopped guest': [[FINISHED], {}],
+  'no impact for the progress of a disk copy': [
+    ['drive-scsi0: transferred 99.0 GiB of 10.0 GiB (100.00%) in 9s'],
+    {},
+  ],
+  'no impact for a limit that is too large for the status': [[raised(1e20)], {}],
 };
 
 describe('the log of a migration', () => {
   for (const [title, [lines, impact]] of Object.entries(CASES)) {
-    it(`shows the impact of ${title}`, () => {
+    it(`shows ${title}`, () => {
       expect(impactOf(lines.map((line) => `2026-01-01 12:00:00 ${line}`))).to.deep.equal(impact);
     });
   }

@@ -16,7 +16,7 @@ const MIGRATED_AT = 1_007;
 const START = task('vzstart', 1_018, 1_033);
 
 describe('the downtime of a container that HA has moved', () => {
-  it('lasts from its shutdown to the end of its start, whatever happened before and afterwards', () => {
+  it('lasts from the shutdown to the end of the start, ignoring earlier and later tasks', () => {
     const onSource = [task('vzshutdown', 1_200, 1_205), SHUTDOWN, task('vzshutdown', 500, 505)];
     const onTarget = [task('vzstart', 1_100, 1_110), START, task('vzstart', 400, 410)];
     expect(relocationDowntime(MIGRATED_AT, onSource, onTarget)).to.deep.equal({

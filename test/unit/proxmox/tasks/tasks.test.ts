@@ -17,8 +17,8 @@ function read(status: unknown, log?: unknown) {
   return readTask(bind(fakeReader(answers), signal), UPID);
 }
 
-describe('task', () => {
-  it('that runs reports how far it is', async () => {
+describe('a Proxmox task', () => {
+  it('that is running is read with its progress', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_running');
 
     expect(await read(status, fixtureData(LOG))).to.deep.equal({
@@ -41,7 +41,7 @@ describe('task', () => {
     });
   });
 
-  it('that was aborted reports why', async () => {
+  it('that was aborted is read with the error from its log', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_aborted');
 
     expect(await read(status, fixtureData(`${LOG}_aborted`))).to.deep.include({
@@ -50,7 +50,7 @@ describe('task', () => {
     });
   });
 
-  it('is read without its log when that is unavailable', async () => {
+  it('is still read, without an error text, if its log is unavailable', async () => {
     const status = fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_killed');
 
     expect(await read(status, fixtureError('595_node_unreachable_refused'))).to.deep.include({
@@ -61,14 +61,14 @@ describe('task', () => {
   });
 
   for (const exitstatus of [undefined, '']) {
-    it(`that stopped with the exit status ${JSON.stringify(exitstatus)} says nothing of success`, async () => {
+    it(`that stopped with the exit status ${JSON.stringify(exitstatus)} is read as 'unexpected status'`, async () => {
       const status = { ...fixtureData('9.1/GET_nodes_{node}_tasks_{upid}_status_ok'), exitstatus };
 
       expect(await read(status)).to.deep.include({ kind: 'Stopped', exitStatus: 'unexpected status' });
     });
   }
 
-  it('reads the end of a long log', async () => {
+  it('takes its progress from the end of a long log, over HTTPS and pvesh', async () => {
     const lines = Array.from({ length: 500 }, (_, index) => ({
       n: index + 1,
       t: `migration active, transferred ${index}.0 MiB of 500.0 MiB VM-state, 1.0 MiB/s`,
@@ -93,7 +93,7 @@ describe('task', () => {
       { downtime: { type: 'qemu', milliseconds: 9_400 } },
     ],
   ] as const) {
-    it(`finds '${line}' far from both ends of the log`, async () => {
+    it(`takes its impact from the line '${line}' in the middle of a long log`, async () => {
       const filler = 'migration active, transferred 320.0 GiB of 32.0 GiB VM-state, 34.5 MiB/s';
       const lines = Array.from({ length: 3_000 }, (_, n) => ({ n, t: n === 2_500 ? line : filler }));
       const overPvesh = ({ start, limit }: { start: number; limit: number }) =>
@@ -106,7 +106,7 @@ describe('task', () => {
     });
   }
 
-  it('whose log is gone is pruned', async () => {
+  it('is reported as Pruned if Proxmox no longer knows it', async () => {
     expect(await read(fixtureError('400_no_such_task'))).to.deep.equal({
       kind: 'Pruned',
       proxmoxTime: PROXMOX_TIME,
@@ -119,12 +119,12 @@ describe('task', () => {
     '595_node_unreachable_refused',
     '500_no_quorum',
   ]) {
-    it(`is not pruned because of ${name}`, async () => {
+    it(`is not reported as Pruned for the error ${name}, which is thrown instead`, async () => {
       await operatorError(read(fixtureError(name)));
     });
   }
 
-  it('is pruned, and none is listed, when its node was removed from the cluster', async () => {
+  it('is reported as Pruned, and is not listed, if its node was removed from the cluster', async () => {
     const gone = fixtureError('500_unknown_node');
     const reader = fakeReader({
       [`${PATH}/status`]: gone,
@@ -147,7 +147,7 @@ describe('task', () => {
     });
   });
 
-  it('of a wrong shape is an error', async () => {
+  it('causes an error if its status or its UPID is malformed', async () => {
     expect((await operatorError(read({ status: 'gone', starttime: 1 }))).code).to.equal('UnexpectedAnswer');
     expect((await operatorError(readTask(bind(fakeReader({}), signal), 'garbage'))).code).to.equal(
       'InvalidInput',
@@ -155,7 +155,7 @@ describe('task', () => {
   });
 });
 
-describe('migrate tasks', () => {
+describe('the migrate tasks of a guest', () => {
   it('are listed newest first, without other tasks', async () => {
     const entry = fixtureData('9.1/GET_nodes_pve1_tasks_source_active')[0];
     const older = { ...entry, upid: UPID.replace('6921A596', '6921A000'), status: 'OK', endtime: 1763812190 };
@@ -186,7 +186,7 @@ describe('migrate tasks', () => {
   });
 });
 
-describe('task log', () => {
+describe('the log of a task', () => {
   const targets: readonly (readonly [string, string | undefined])[] = [
     ["2025-11-22 11:59:18 starting migration of VM 102 to node 'pve3' (198.51.100.13)", 'pve3'],
     ["2025-11-22 11:59:18 starting migration of CT 200 to node 'pve-2' (198.51.100.12)", 'pve-2'],
@@ -197,12 +197,12 @@ describe('task log', () => {
     ['no content', undefined],
   ];
   for (const [line, target] of targets) {
-    it(`"${line.slice(-50)}" names ${target ?? 'no target'}`, () => {
+    it(`with the line "${line.slice(-50)}" names ${target ?? 'no node'} as the target`, () => {
       expect(targetInLog(['something', line], 'pve1')).to.equal(target);
     });
   }
 
-  it('gives no progress if there is none', () => {
+  it('gives the progress as a percentage of at most 99, and no progress without a usable transfer line', () => {
     expect(progressOf([])).to.equal(undefined);
     expect(progressOf(['transferred 1.0 GiB of 0.0 B VM-state'])).to.equal(undefined);
     expect(progressOf(['migration active, transferred 20.0 GiB of 16.0 GiB VM-state, 1 MiB/s'])).to.equal(99);

@@ -35,7 +35,7 @@ function isWaitOver(world: PolicyWorld): boolean {
 }
 
 describe('a policy that drains nodes', () => {
-  it('says Drained once they are empty, and never before', async () => {
+  it('sets Drained to True once the nodes are empty, and not before', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(900, 'pve1', { template: true, status: 'stopped' });
     world.apply('lab', drain('pve1'));
@@ -53,7 +53,7 @@ describe('a policy that drains nodes', () => {
     expectConsistentRecord(world);
   });
 
-  it('reports throughout the run what keeps guests there', async () => {
+  it('reports during the run which guests cannot leave, and why', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { lock: 'backup' });
     world.apply('lab', drain('pve1'));
@@ -63,7 +63,7 @@ describe('a policy that drains nodes', () => {
     );
   });
 
-  it('does not repeat a stale Drained while it balances, or when it fails', async () => {
+  it('sets Drained to Unknown, rather than keep an old result, while it migrates or cannot reach Proxmox', async () => {
     const world = createPolicyWorld();
     world.proxmox.addGuest(901, 'pve1', { memoryBytes: 2 ** 30 });
     for (const { vmid, node } of [...world.proxmox.guests.values()]) {
@@ -99,7 +99,7 @@ describe('a policy that drains nodes', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not report a node as empty if it may not see its guests', async () => {
+  it('does not report a node as empty if the token cannot see all guests', async () => {
     const world = createPolicyWorld();
     world.proxmox.hidesGuests = true;
     world.apply('lab', drain('pve6'));
@@ -107,7 +107,7 @@ describe('a policy that drains nodes', () => {
     expect(drained(world)).to.equal('Unknown DataIncomplete');
   });
 
-  it('reports only on the nodes of its current spec', async () => {
+  it('reports Drained only for the nodes in its current spec', async () => {
     const world = createPolicyWorld();
     world.apply('lab', drain('pve6'));
     expect(await world.run(60 * MINUTE, () => isWaitOver(world))).to.equal(true);

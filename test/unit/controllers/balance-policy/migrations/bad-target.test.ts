@@ -44,7 +44,7 @@ async function untilOneIsDown(world: PolicyWorld): Promise<void> {
 }
 
 describe('a node on which guests do not start', () => {
-  it('takes down one guest, and stalls the policy', async () => {
+  it('causes only one stopped guest before the policy stalls with GuestHarmed', async () => {
     const world = begin(['pve3']);
     await world.run(3 * HOUR_MS);
     expect(downGuests(world)).to.have.lengthOf(1);
@@ -54,7 +54,7 @@ describe('a node on which guests do not start', () => {
     expectConsistentRecord(world);
   });
 
-  it('is named, with the guest and the command that starts it', async () => {
+  it('is named in the Event, the history and Stalled, with the command that starts the guest', async () => {
     const world = begin(['pve3'], { mode: 'Automatic' });
     await untilOneIsDown(world);
     const [guest] = downGuests(world);
@@ -67,7 +67,7 @@ describe('a node on which guests do not start', () => {
     expect(messageOf(world, 'Stalled')).to.contain(`\`pct start ${guest?.vmid}\` on pve3`);
   });
 
-  it('gets guests again once the guests that are down have started', async () => {
+  it('no longer blocks balancing once the node is repaired and the stopped guests run again', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6']);
     await world.run(HOUR_MS);
     // Two migrations were in flight together.
@@ -79,7 +79,7 @@ describe('a node on which guests do not start', () => {
     expect(downGuests(world)).to.deep.equal([]);
   });
 
-  it('stalls the policy even if a user retries the nodes, because that accepts no harm', async () => {
+  it('keeps the policy stalled after retry-nodes, because a retry does not accept the harm', async () => {
     const world = begin(['pve3']);
     await world.run(HOUR_MS);
     const before = world.proxmox.requests.length;
@@ -88,7 +88,7 @@ describe('a node on which guests do not start', () => {
     expect(world.proxmox.requests).to.have.lengthOf(before);
   });
 
-  it('stalls a policy of another PveCluster for the same cluster too, also after a restart', async () => {
+  it('also stalls a policy of another PveCluster for the same Proxmox cluster, even after a restart', async () => {
     const world = begin(['pve3']);
     await untilOneIsDown(world);
     await world.run(5 * MINUTE_MS);
@@ -126,7 +126,7 @@ describe('a guest that an earlier release has stored as `downGuest`', () => {
     expect(world.policy().status?.failingTargets?.[0]).to.not.have.property('downGuest');
   });
 
-  it('stalls nothing if it runs again', async () => {
+  it('does not stall the policy if it runs again', async () => {
     expect(conditionOf(await upgraded('running'), 'Ready')).to.match(/^True/);
   });
 });
@@ -141,7 +141,7 @@ describe('a guest that is down after its migration', () => {
     expect(failingNodes(world)).to.deep.equal([]);
   });
 
-  it('is evaluated once it has started, or has failed to', async () => {
+  it('gets no outcome while its start is pending, and is Failed once the start has failed', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6'], {
       migration: { containers: 'Restart', concurrency: { total: 1, perNode: 1 } },
     });
@@ -156,7 +156,7 @@ describe('a guest that is down after its migration', () => {
 });
 
 describe('a VM that stays paused after its migration', () => {
-  it('is a failure, although its task succeeded', async () => {
+  it('counts as Failed and stalls the policy, although the migration task succeeded', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { interval: '1m' } });
     await world.run(HOUR_MS, () => world.proxmox.requests.length > 0);
@@ -172,20 +172,20 @@ describe('a VM that stays paused after its migration', () => {
   });
 });
 
-describe('a drain to one node on which guests do not start', () => {
+describe('a drain whose only target cannot start guests', () => {
   const SPEC = {
     strategy: 'Optimize',
     exclusions: { nodes: ['pve2', 'pve4', 'pve5', 'pve6'] },
     placement: { drainNodes: ['pve1'] },
   };
 
-  it('takes down one guest, though statistics show it as running for a while', async () => {
+  it('stops after the first harmed guest, although the statistics show that guest as running for a while', async () => {
     const world = begin(['pve3'], SPEC);
     await world.run(10 * MINUTE_MS);
     expect(downGuests(world)).to.have.lengthOf(1);
   });
 
-  it('does not trust the node again because a stopped guest arrived there', async () => {
+  it('keeps the target listed as failing although a stopped guest has migrated there successfully', async () => {
     const world = begin(['pve3'], {
       ...SPEC,
       migration: { containers: 'Restart', concurrency: { total: 2, perNode: 2 } },

@@ -27,7 +27,7 @@ function warnings(world: PolicyWorld): readonly string[] {
 }
 
 describe('a container whose migration failed', () => {
-  it('is started again, and reported once, when it stops after all', async () => {
+  it('is started again, and reported once, if it stops minutes later', async () => {
     const world = await failed();
     await world.run(4 * MINUTE);
     expect(warnings(world)).to.deep.equal([]);
@@ -59,7 +59,7 @@ describe('a container whose migration failed', () => {
     expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
-  it('is watched even if the history keeps nothing of it', async () => {
+  it('is still watched with historyLimit: 0', async () => {
     const world = await failed({ historyLimit: 0 });
     expect(world.policy().status?.history).to.deep.equal([]);
     stop(world);
@@ -67,7 +67,7 @@ describe('a container whose migration failed', () => {
     expect(warnings(world)).to.have.lengthOf(1);
   });
 
-  it('is watched by the next process as well', async () => {
+  it('is still watched after the operator restarts', async () => {
     const world = await failed();
     world.restart();
     stop(world);
@@ -76,7 +76,7 @@ describe('a container whose migration failed', () => {
     expect(warnings(world)).to.have.lengthOf(1);
   });
 
-  it('is not watched for longer than ten minutes, nor when it runs on', async () => {
+  it('is no longer watched once it has kept running for ten minutes', async () => {
     const world = await failed();
     await world.run(15 * MINUTE);
     const reads = world.proxmox.calls.filter((call) => call === 'readGuest').length;

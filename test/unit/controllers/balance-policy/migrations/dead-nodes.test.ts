@@ -20,12 +20,12 @@ function dieOnArrival({ proxmox }: PolicyWorld): void {
   };
 }
 
-describe('a node that dies right after it got a guest', () => {
+describe('a target that stops responding just after a guest has arrived', () => {
   for (const [how, begin] of [
-    ['from us', createSerialPolicyWorld],
-    ['from HA', createHaWorld],
+    ['the operator', createSerialPolicyWorld],
+    ['HA', createHaWorld],
   ] as const) {
-    it(`does not keep the others from being balanced: ${how}`, async () => {
+    it(`leaves a migration by ${how} as Unknown, and balancing continues on the other nodes`, async () => {
       const world = begin();
       dieOnArrival(world);
       expect(await world.run(20 * MINUTE_MS, () => history(world).length === 2)).to.equal(true);
@@ -34,7 +34,7 @@ describe('a node that dies right after it got a guest', () => {
       expectConsistentRecord(world);
     });
 
-    it(`is waited for while it restarts: ${how}`, async () => {
+    it(`lets a migration by ${how} succeed if the target responds again within minutes`, async () => {
       const world = begin();
       dieOnArrival(world);
       await world.run(4 * MINUTE_MS);
@@ -47,12 +47,12 @@ describe('a node that dies right after it got a guest', () => {
   }
 });
 
-describe('a node that goes off while a guest leaves it', () => {
+describe('a source that goes offline during a migration', () => {
   for (const [how, begin] of [
-    ['from us', createSerialPolicyWorld],
-    ['from HA', createHaWorld],
+    ['the operator', createSerialPolicyWorld],
+    ['HA', createHaWorld],
   ] as const) {
-    it(`does not keep the others from being balanced: ${how}`, async () => {
+    it(`leaves a migration by ${how} as Unknown, and balancing continues on the other nodes`, async () => {
       const world = begin();
       world.proxmox.course(100, { milliseconds: 24 * 60 * MINUTE_MS });
       await world.run(30_000);
@@ -69,9 +69,9 @@ describe('a node that goes off while a guest leaves it', () => {
   }
 });
 
-describe('a guest of HA that does not come up on its target', () => {
+describe('the migration of an HA guest', () => {
   for (const status of ['paused', 'stopped']) {
-    it(`is a failure in the end, and does not keep its policy busy: ${status}`, async () => {
+    it(`ends as Failed, and counts against the target, if the guest stays ${status} there`, async () => {
       const world = createHaWorld();
       await world.run(MINUTE_MS, () => world.proxmox.requests.length > 0);
       const vm = world.proxmox.guests.get(100);

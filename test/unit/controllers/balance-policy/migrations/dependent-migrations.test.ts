@@ -61,11 +61,11 @@ function dropped(world: PolicyWorld): readonly string[] {
   return world.events.filter(({ reason }) => reason === 'MigrationsDropped').map(({ message }) => message);
 }
 
-describe('migrations that build on each other', () => {
+describe('planned migrations that depend on each other', () => {
   const SWAP = ['401 pve1 pve4', '402 pve3 pve1', '401 pve4 pve3'];
   const PAIR = { 401: { node: 'pve1', ...BIG }, 402: { node: 'pve3', ...BIG } };
 
-  it('wait for each other, so that two guests change places through a third node', async () => {
+  it('run one after the other, so that two guests swap nodes by way of a third node', async () => {
     const world = await begin(SWAP, PAIR);
     await world.run(10 * MINUTE, () => outcomes(world).length === 3);
     expect(tasksOf(world)).to.deep.equal(SWAP);
@@ -75,7 +75,7 @@ describe('migrations that build on each other', () => {
     expectConsistentRecord(world);
   });
 
-  it('say meanwhile what they wait for', async () => {
+  it('are reported in Ready with the reason for which they wait', async () => {
     const world = await begin(SWAP, PAIR);
     await world.run(
       MINUTE,
@@ -87,7 +87,7 @@ describe('migrations that build on each other', () => {
     );
   });
 
-  it('are dropped with the one that failed, and the policy replans', async () => {
+  it('are dropped if the migration that they depend on fails, and the policy plans again', async () => {
     const world = await begin(SWAP, PAIR);
     world.proxmox.course(401, { exitStatus: 'migration aborted' });
     await world.run(10 * MINUTE, () => dropped(world).length === 2);
@@ -108,14 +108,14 @@ describe('migrations that build on each other', () => {
       402: { node: 'pve4', memoryBytes: gib(1) },
     };
 
-    it('take turns, although the second would fit by its free memory', async () => {
+    it('run one after the other, although the target of the second has enough free memory', async () => {
       const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
       await world.run(10 * MINUTE, () => outcomes(world).length === 2);
       expect(tasksOf(world)).to.deep.equal(EXCHANGE);
       expect(overlaps(world)).to.equal(false);
     });
 
-    it('are dropped if the first fails, so that its node does not exceed relieveAbove', async () => {
+    it('are dropped if the first fails, so that the full node does not exceed relieveAbove', async () => {
       const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
       world.proxmox.course(401, { exitStatus: 'migration aborted' });
       await world.run(10 * MINUTE, () => dropped(world).length > 0);
@@ -124,7 +124,7 @@ describe('migrations that build on each other', () => {
     });
   });
 
-  it('are dropped immediately when nothing could help them', async () => {
+  it('are dropped at once if no earlier migration could make room for them', async () => {
     const world = await begin(['402 pve3 pve1', '100 pve1 pve4'], PAIR);
     await world.run(MINUTE, () => tasksOf(world).length > 0);
     expect(dropped(world)).to.have.lengthOf(1);
@@ -132,7 +132,7 @@ describe('migrations that build on each other', () => {
     expect(tasksOf(world)).to.deep.equal(['100 pve1 pve4']);
   });
 
-  it('do not overtake each other to one target, though there would be capacity', async () => {
+  it('keep their order if they share a target, even if the later migration could start first', async () => {
     const world = await begin(['401 pve1 pve4', '402 pve3 pve4'], PAIR, {
       migration: { concurrency: { total: 9, perNode: 1 } },
     });
@@ -159,7 +159,7 @@ describe('guests that a rule keeps apart', () => {
     expect(overlaps(world)).to.equal(false);
   });
 
-  it('are migrated beside others', async () => {
+  it('are migrated one at a time, while a guest outside the rule migrates concurrently', async () => {
     const world = await begin(moves, guests, rule([401, 403]));
     await world.run(10 * MINUTE, () => outcomes(world).length === 3);
     expect(tasksOf(world)).to.deep.equal(moves);
@@ -170,11 +170,11 @@ describe('guests that a rule keeps apart', () => {
   });
 });
 
-describe('a stopped guest of a drained node', () => {
+describe('a stopped guest in a planned drain', () => {
   const drain = { placement: { drainNodes: ['pve1'] } };
   const stopped = { node: 'pve1', type: 'lxc', status: 'stopped' } as const;
 
-  it('is moved as it is, containers included that may not be restarted', async () => {
+  it('is migrated offline, even if it is a container and the policy allows no restarts', async () => {
     const vm = { ...stopped, type: 'qemu' } as const;
     const world = await begin(['401 pve1 pve3', '402 pve1 pve4'], { 401: stopped, 402: vm }, drain);
     await world.run(10 * MINUTE, () => outcomes(world).length === 2);
@@ -184,7 +184,7 @@ describe('a stopped guest of a drained node', () => {
     expectConsistentRecord(world);
   });
 
-  it('is moved by HA if HA keeps it stopped', async () => {
+  it('is migrated by HA, and stays stopped, if its HA state is stopped', async () => {
     const ha = { ...stopped, haManaged: true, haState: 'stopped' };
     const world = await begin(['401 pve1 pve3'], { 401: ha }, drain);
     await world.run(10 * MINUTE, () => outcomes(world).length === 1);
@@ -192,7 +192,7 @@ describe('a stopped guest of a drained node', () => {
     expect(world.policy().status?.history?.[0]?.message).to.equal('Migrated by HA to pve3, still stopped.');
   });
 
-  it('is not mistaken for one that HA stopped, when HA drops the request', async () => {
+  it('gets the outcome Refused, not Failed, if HA drops the request', async () => {
     const ha = { ...stopped, haManaged: true, haState: 'stopped' };
     const world = await begin(['401 pve1 pve3'], { 401: ha }, drain);
     world.proxmox.haCourse(401, 'Drops');
@@ -200,7 +200,7 @@ describe('a stopped guest of a drained node', () => {
     expect(outcomes(world)).to.deep.equal(['401 Refused']);
   });
 
-  it('is not mistaken for one that its migration has shut down, when that fails', async () => {
+  it('causes no ContainerStopped Event if its migration fails', async () => {
     const world = await begin(['401 pve1 pve3'], { 401: stopped }, drain);
     world.proxmox.course(401, { exitStatus: 'migration aborted' });
     await world.run(10 * MINUTE);
@@ -208,7 +208,7 @@ describe('a stopped guest of a drained node', () => {
     expect(world.events.map(({ reason }) => reason)).to.not.include('ContainerStopped');
   });
 
-  it('is left alone when it was started a moment ago', async () => {
+  it('is not migrated if it was started just before the preflight check', async () => {
     const world = await begin(['402 pve1 pve3'], { 402: { ...stopped, type: 'qemu' } }, drain);
     world.proxmox.onCall = (call) => {
       // The guest starts after the inventory is read, but before the guest itself is.
@@ -219,7 +219,7 @@ describe('a stopped guest of a drained node', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('stays on a node that is not drained', async () => {
+  it('is not migrated if its node is not in drainNodes', async () => {
     const world = await begin(['401 pve1 pve3'], { 401: stopped }, { placement: { drainNodes: ['pve2'] } });
     await world.run(5 * MINUTE);
     expect(world.proxmox.requests).to.deep.equal([]);
@@ -231,7 +231,7 @@ describe('an approved exchange that first brings a guest to the busier node', ()
   const GUESTS = { 401: { node: 'pve1' }, 402: { node: 'pve6' }, 403: { node: 'pve2' } };
   const windowOf = (duration: string) => ({ windows: [{ schedule: '0 0 * * *', duration }] });
 
-  it('keeps its approval and waits for the next window if this one closes in 30 seconds', async () => {
+  it('keeps its approval and waits for the next window if the current window closes in 30 seconds', async () => {
     const world = await begin(EXCHANGE, GUESTS, { ...windowOf('90s'), approvalTimeout: '48h' });
     await world.run(20_000);
 
@@ -242,7 +242,7 @@ describe('an approved exchange that first brings a guest to the busier node', ()
     expect(world.policy().status).to.not.have.property('lastHandledApproval');
   });
 
-  it('is dropped if an earlier migration of the run takes the time that it needs', async () => {
+  it('is dropped if an earlier migration leaves too little of the window', async () => {
     const migration = { concurrency: { total: 1, perNode: 1 } };
     const world = await begin(['403 pve2 pve5', ...EXCHANGE], GUESTS, { ...windowOf('140s'), migration });
     await world.run(10 * MINUTE);

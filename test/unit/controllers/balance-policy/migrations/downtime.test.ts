@@ -27,7 +27,7 @@ describe('the downtime of a migration', () => {
     [45, '45ms', []],
     [9_400, '9.4s', [100]],
   ] as const) {
-    it(`is recorded, with a warning only if it is long: ${downtime}`, async () => {
+    it(`is recorded ${harmed.length > 0 ? 'with' : 'without'} a LongDowntime warning if it is ${downtime}`, async () => {
       const world = withImpact(createSerialPolicyWorld(), () => pause(milliseconds));
       await world.run(MINUTE_MS);
       expect(history(world).at(-1)).to.include({ vmid: 100, outcome: 'Succeeded', downtime });
@@ -38,7 +38,7 @@ describe('the downtime of a migration', () => {
     });
   }
 
-  it('of a maintenance is remembered by the policy after the maintenance is deleted', async () => {
+  it("keeps a guest in the policy's hardToMigrate after the maintenance that caused a long pause is deleted", async () => {
     const world = withImpact(createPolicyWorld(3, 1), () => pause(9_400));
     world.apply('lab', { spec: { mode: 'DryRun', interval: '1m' } });
     world.maintain({ action: 'Drain', nodes: ['pve1'] }, 'drain');
@@ -69,7 +69,7 @@ describe('a migration that does not converge', () => {
     expect(eventsOf(world, 'MigrationNotConverging')).to.have.lengthOf(1);
   });
 
-  it('that a user stops is not tried again for 30 days, even without a history', async () => {
+  it('is not tried again for 30 days after a user has stopped it, even with historyLimit: 0', async () => {
     const world = withImpact(
       createSerialPolicyWorld({ historyLimit: 0, interval: '24h', tolerance: '1%' }),
       () => ({ notConverging: true }),

@@ -11,8 +11,8 @@ import { createSerialPolicyWorld } from '../../../../support/policies/serial-pol
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-describe('a followed task', () => {
-  it("that was pruned is evaluated by the guest's location", async () => {
+describe('a migration that the operator follows', () => {
+  it("gets its outcome from the guest's location if its task was pruned", async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.proxmox.pruned.add(world.proxmox.tasks[0]?.upid ?? '');
@@ -28,7 +28,7 @@ describe('a followed task', () => {
     expect(world.policy().status).to.include({ inFlight: inFlight(world).length });
   });
 
-  it('becomes overdue also while its node does not respond, and does not fill the log', async () => {
+  it('becomes Overdue even while its node does not respond, and the read error is logged only once', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 1, perNode: 1 } },
     });
@@ -52,7 +52,7 @@ describe('a followed task', () => {
     ['WARNINGS: 2', true, 'Succeeded'],
     ['interrupted by signal', false, 'Failed'],
   ] as const) {
-    it(`that ended with '${exitStatus}' has ${outcome} when the guest is on the ${moves ? 'target' : 'source'}`, async () => {
+    it(`is ${outcome} if its task ended with '${exitStatus}' and the guest is on the ${moves ? 'target' : 'source'}`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves });
       await world.run(40_000);
@@ -61,9 +61,9 @@ describe('a followed task', () => {
   }
 });
 
-describe('a task that failed because its target died', () => {
+describe('a migration whose target has died', () => {
   for (const exitStatus of ['migration problems', 'unexpected status']) {
-    it(`ends its migration while the target does not respond: ${exitStatus}`, async () => {
+    it(`is Failed without a response from the target if its task ended with '${exitStatus}'`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves: false });
       await world.run(5_000);

@@ -33,7 +33,7 @@ function dropped(world: PolicyWorld): readonly string[] {
 }
 
 describe('guests that HA moves together', () => {
-  it('are one migration, of which plan, entry and history name all', async () => {
+  it('form one migration, which lists all of the guests in the plan, the status entry and the history', async () => {
     const world = createGroupWorld();
     await world.run(10 * SECOND_MS);
     const { plan } = world.policy().status ?? {};
@@ -58,7 +58,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('have succeeded when the last of them has stayed on the target for 25 s', async () => {
+  it('get the outcome Succeeded once the last guest has been on the target for 25 s', async () => {
     const world = createGroupWorld();
     world.proxmox.course(102, { milliseconds: 5 * MINUTE_MS });
     expect(await world.run(HOUR_MS, () => nodesOf(world)[2] !== 'pve1')).to.equal(true);
@@ -69,7 +69,7 @@ describe('guests that HA moves together', () => {
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
   });
 
-  it('are refused when 60 s later nothing of any of them has moved', async () => {
+  it('get the outcome Refused if no guest has moved after 60 s', async () => {
     const world = createGroupWorld();
     for (const vmid of GROUP) world.proxmox.haCourse(vmid, 'Drops');
     await world.run(59 * SECOND_MS);
@@ -83,11 +83,11 @@ describe('guests that HA moves together', () => {
   });
 
   for (const [what, course] of [
-    ['is in error', 'Errs'],
+    ["enters HA's error state", 'Errs'],
     ['is moved back', 'MovesBack'],
-    ['does not come along', 'Drops'],
+    ['stays behind', 'Drops'],
   ] as const) {
-    it(`have failed when one ${what}, which is named`, async () => {
+    it(`get the outcome Failed, with a message that names the guest, if one guest ${what}`, async () => {
       const world = createGroupWorld();
       world.proxmox.haCourse(101, course);
       expect(await world.run(15 * MINUTE_MS, () => outcomes(world).length > 0)).to.equal(true);
@@ -100,7 +100,7 @@ describe('guests that HA moves together', () => {
     });
   }
 
-  it('are tracked while some have arrived and HA brings the others', async () => {
+  it('stay in flight while some have arrived and HA is still moving the others', async () => {
     const world = createGroupWorld();
     world.proxmox.haCourse(101, 'Drops');
     expect(await world.run(5 * MINUTE_MS, () => nodesOf(world)[2] !== 'pve1')).to.equal(true);
@@ -112,7 +112,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('count for the limits each, as long as any of them is in flight', async () => {
+  it('each count towards the concurrency limits while any of them is in flight', async () => {
     const world = createGroupWorld({
       migration: { concurrency: { total: 3, perNode: 3 } },
       exclusions: { vmids: [103, 104, 105, 200, 300, 301, 302, 303] },
@@ -133,7 +133,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('that are more than the limits allow start when nothing else is in flight', async () => {
+  it('start only when nothing else is in flight if their number exceeds the concurrency limits', async () => {
     const world = createGroupWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(303, 'pve5', { milliseconds: 3 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -149,17 +149,17 @@ describe('guests that HA moves together', () => {
       /guest 102, which moves along: the guest is locked \(backup\)/,
     ],
     [
-      'has another name',
+      'has been replaced by a guest with another name',
       (proxmox) => Object.assign(proxmox.guests.get(102) ?? {}, { name: 'new' }),
       /guest 102, which moves along: VMID 102 is now another guest \('new'\)/,
     ],
     [
-      'was taken from HA',
+      'is no longer managed by HA',
       (proxmox) => Object.assign(proxmox.guests.get(101) ?? {}, { haManaged: false }),
       /guest 101, which moves along: the guest is not managed by Proxmox HA any more/,
     ],
     [
-      'is no longer one of them',
+      'has left the affinity rule',
       (proxmox) => Object.assign(proxmox, { together: [100, 101] }),
       /Proxmox HA would move guest 101, guest 102 along with it/,
     ],
@@ -170,7 +170,7 @@ describe('guests that HA moves together', () => {
     ],
   ];
   for (const [what, surprise, why] of surprises) {
-    it(`are not asked for when the preflight check shows that one ${what}`, async () => {
+    it(`are not migrated if the preflight check finds that a companion ${what}`, async () => {
       const world = createGroupWorld();
       let looked = false;
       world.proxmox.onCall = (call) => {
@@ -186,7 +186,7 @@ describe('guests that HA moves together', () => {
     });
   }
 
-  it('are not asked for while a user has asked HA to move one of them', async () => {
+  it('are not migrated while another client is migrating a companion', async () => {
     const world = createGroupWorld();
     let looked = false;
     world.proxmox.onCall = (call) => {
@@ -199,7 +199,7 @@ describe('guests that HA moves together', () => {
     expect(dropped(world)[0]).to.match(/guest 102, which moves along: it is being migrated/);
   });
 
-  it('stay when one of them may not move, and the plan says why', async () => {
+  it('stay if one guest is locked, and the plan says why', async () => {
     const world = createGroupWorld({}, (proxmox) =>
       Object.assign(proxmox.guests.get(101) ?? {}, { lock: 'backup' }),
     );
@@ -212,13 +212,13 @@ describe('guests that HA moves together', () => {
     ]);
   });
 
-  it('are left alone by Cslb', async () => {
+  it('are not migrated by the strategy Cslb', async () => {
     const world = createGroupWorld({ strategy: 'Cslb', tolerance: '20%' });
     await world.run(5 * MINUTE_MS);
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('wait for room among the cooldowns for all of them', async () => {
+  it('wait until status.cooldowns has room for all of them', async () => {
     const world = createGroupWorld();
     const full = (count: number) => ({
       cooldowns: Array.from({ length: count }, (_, index) => ({
@@ -237,7 +237,7 @@ describe('guests that HA moves together', () => {
     expect(world.policy().status?.cooldowns).to.have.lengthOf(1_000);
   });
 
-  it('are named by a plan that waits for approval, and run as they were approved', async () => {
+  it('are listed in a plan that awaits approval, and migrate as approved after a restart', async () => {
     const world = createGroupWorld({ mode: 'Approve' });
     await world.run(MINUTE_MS);
     const plan = world.policy().status?.plan;
@@ -251,7 +251,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('whose names are longer than the plan shows them run as they were approved', async () => {
+  it('migrate as approved even if the plan has shortened their names', async () => {
     const world = createGroupWorld({ mode: 'Approve' }, (proxmox) => {
       for (const vmid of GROUP) {
         const { node = '' } = proxmox.guests.get(vmid) ?? {};
@@ -265,7 +265,7 @@ describe('guests that HA moves together', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('are adopted with every guest whose request is running', async () => {
+  it('are adopted as one migration if the status is wiped while their request runs', async () => {
     const world = createGroupWorld();
     await world.run(0, () => world.proxmox.tasks.length > 0);
     world.wipeStatus();

@@ -21,8 +21,8 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
   return world.proxmox.requests.filter((request) => request.vmid === vmid).length;
 }
 
-describe('a guest that HA manages', () => {
-  it('is queued by its migration, and has succeeded when it has stayed on the target for 25 s', async () => {
+describe('the migration of a guest that HA manages', () => {
+  it('is Queued at first, and Succeeded once the guest has been on the target for 25 s', async () => {
     const world = createHaWorld();
     await world.run(10 * SECOND_MS);
     expect(states(world)).to.deep.equal(['100 Queued']);
@@ -37,7 +37,7 @@ describe('a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('counts for the limits once while HA works on it', async () => {
+  it("counts only once towards the concurrency limits while HA's own task runs", async () => {
     const world = createHaWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     await world.run(MINUTE_MS, () =>
       world.proxmox.tasks.some((task) => task.request && world.proxmox.isRunning(task)),
@@ -48,7 +48,7 @@ describe('a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is refused when 60 s later nothing of it has moved', async () => {
+  it('is Refused if the guest has not moved after 60 s', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(59 * SECOND_MS);
@@ -57,7 +57,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is refused even if its target has died and does not respond', async () => {
+  it('is Refused after 60 s even if the target does not respond', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(5 * SECOND_MS);
@@ -66,7 +66,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is refused immediately when its task says so', async () => {
+  it('is Refused at once if ha-manager rejects the request', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'RefusesAtOnce');
     await world.run(5 * SECOND_MS);
@@ -74,7 +74,7 @@ describe('a guest that HA manages', () => {
     expect(history(world)[0]?.message).to.contain("command 'ha-manager migrate vm:100");
   });
 
-  it('is followed although the task was killed that handed the request over', async () => {
+  it('is followed to its end even if the task that handed the request to HA was killed', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'IsKilled');
     await world.run(10 * SECOND_MS);
@@ -84,7 +84,7 @@ describe('a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('has failed when HA moves it back', async () => {
+  it('is Failed if HA moves the guest back', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'MovesBack');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -93,7 +93,7 @@ describe('a guest that HA manages', () => {
     expect(world.proxmox.guests.get(100)?.node).to.equal('pve1');
   });
 
-  it('has failed when its HA state is error, and enters cooldown', async () => {
+  it("is Failed, and is not repeated, if the guest enters HA's error state", async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Errs');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -103,7 +103,7 @@ describe('a guest that HA manages', () => {
     expect(requestsFor(world, 100)).to.equal(1);
   });
 
-  it('has failed when the migration that HA started fails', async () => {
+  it('is Failed if the task that HA started fails', async () => {
     const world = createHaWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -111,7 +111,7 @@ describe('a guest that HA manages', () => {
     expect(history(world)[0]?.message).to.contain("'migration aborted'");
   });
 
-  it('does not move while its HA state is another one than started', async () => {
+  it("is not requested while the guest's HA state is not started", async () => {
     const world = createHaWorld();
     for (const guest of world.proxmox.guests.values()) guest.haState = 'freeze';
     await world.run(5 * MINUTE_MS);
@@ -123,7 +123,7 @@ describe('a guest that HA manages', () => {
     ['stopped', { haState: 'stopped', status: 'stopped' }],
     ['taken from HA', { haManaged: false }],
   ] as const) {
-    it(`that is ${what} while it waits is not waited for forever`, async () => {
+    it(`is Failed if the guest is ${what} while the request waits`, async () => {
       const world = createHaWorld();
       world.proxmox.haCourse(100, 'Drops');
       await world.run(5 * SECOND_MS);
@@ -134,7 +134,7 @@ describe('a guest that HA manages', () => {
     });
   }
 
-  it('becomes overdue while it waits in the queue, and is still followed to its end', async () => {
+  it('becomes Overdue after the timeout, and is still followed to its end', async () => {
     const world = createHaWorld({ migration: { timeout: '1m', concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.course(100, { milliseconds: 5 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -145,7 +145,7 @@ describe('a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is followed through a log of its request that is gone', async () => {
+  it('is followed to its end even if the task of its request was pruned', async () => {
     const world = createHaWorld();
     await world.run(500);
     world.proxmox.pruned.add(world.proxmox.tasks[0]?.upid ?? '');
@@ -153,7 +153,7 @@ describe('a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
   });
 
-  it('is not superseded by the root task with which HA executes its request', async () => {
+  it('is not Superseded by the task that HA runs as root for the same request', async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -169,7 +169,7 @@ describe('a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is superseded when another user has HA move it', async () => {
+  it('is Superseded if the request was lost and another user has HA move the guest', async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(SECOND_MS);

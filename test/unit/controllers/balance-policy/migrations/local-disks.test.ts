@@ -20,8 +20,8 @@ function requests(world: PolicyWorld) {
   return world.proxmox.requests.map(({ vmid, withLocalDisks }) => ({ vmid, withLocalDisks }));
 }
 
-describe('a guest with disks on its node alone', () => {
-  it('stays, and the next one moves in its place', async () => {
+describe('a guest with local disks', () => {
+  it('stays by default, and another guest is migrated instead', async () => {
     const world = begin({});
     await world.run(5_000);
     expect(
@@ -35,7 +35,7 @@ describe('a guest with disks on its node alone', () => {
     expectConsistentRecord(world);
   });
 
-  it('moves with them if the policy says so, and others without the option', async () => {
+  it('is migrated with its disks if migration.localDisks is set, and other guests are migrated without that option', async () => {
     const world = begin({ localDisks: true });
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expect(requests(world)).to.deep.equal([
@@ -46,7 +46,7 @@ describe('a guest with disks on its node alone', () => {
     expectConsistentRecord(world);
   });
 
-  it('that came after the plan was made stays as well', async () => {
+  it('stays if it got a local disk after the plan was made', async () => {
     const world = begin({ concurrency: { total: 1, perNode: 1 } });
     world.proxmox.withLocalDisks.clear();
     await world.run(500);

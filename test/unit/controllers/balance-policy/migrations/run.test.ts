@@ -60,7 +60,7 @@ describe('a policy', () => {
     ['DryRun', { mode: 'DryRun' }, 'DryRun'],
     ['suspend', { suspend: true }, 'Suspended'],
   ] as const) {
-    it(`with ${name} plans and shows, and migrates nothing`, async () => {
+    it(`with ${name} shows its plan, and migrates nothing`, async () => {
       const world = begin(spec);
       await world.run(10 * MINUTE_MS);
       expect(world.proxmox.requests).to.deep.equal([]);
@@ -70,7 +70,7 @@ describe('a policy', () => {
     });
   }
 
-  it('respects its concurrency, and counts what others migrate', async () => {
+  it("counts other clients' migrations towards its concurrency limits", async () => {
     const world = begin({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(300, 'pve4', { milliseconds: 5 * MINUTE_MS });
     let most = 0;
@@ -84,7 +84,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('reads a cluster that others keep busy now and then, not with every poll', async () => {
+  it("reads the inventory at most every ten seconds while another client's migration uses up the limit", async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.startForeign(300, 'pve4', { milliseconds: 10 * MINUTE_MS });
     await world.run(9 * MINUTE_MS);
@@ -94,7 +94,7 @@ describe('a policy', () => {
     expect(world.proxmox.requests).to.have.lengthOf.above(0);
   });
 
-  it('waits until the statistics show what it moved before it evaluates again', async () => {
+  it('waits 25 s after a migration before it evaluates again, so that the statistics are fresh', async () => {
     const world = begin({ interval: '10s' });
     const judged: number[] = [];
     let reads = 0;
@@ -110,7 +110,7 @@ describe('a policy', () => {
     }
   });
 
-  it('starts nothing more once it is suspended, and follows what is in flight to its end', async () => {
+  it('starts no further migration once it is suspended, and follows the running migration to its end', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.apply('lab', { spec: { suspend: true } });
@@ -127,7 +127,7 @@ describe('a policy', () => {
     ['deleted', (world: PolicyWorld) => world.remove('lab')],
     ['wiped', (world: PolicyWorld) => world.wipeStatus('lab')],
   ] as const) {
-    it(`starts nothing more of the plan once it is ${change} while a request is on its way`, async () => {
+    it(`starts no further migration of its plan if it is ${change} while a request is being sent`, async () => {
       const world = begin({ mode: 'Automatic', migration: { concurrency: { total: 2, perNode: 1 } } });
       const { onStart } = world.proxmox;
       let posts = 0;
@@ -143,7 +143,7 @@ describe('a policy', () => {
     });
   }
 
-  it('takes up a changed spec when what is in flight has ended', async () => {
+  it('applies a changed spec once its running migrations have ended', async () => {
     const world = begin();
     await world.run(HOUR_MS, () => inFlight(world).length === 2);
     world.apply('lab', { spec: { interval: '1m', tolerance: '90%' } });
@@ -156,7 +156,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('leaves what is in flight alone when it is deleted', async () => {
+  it('starts no further migration once it is deleted during a run', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.remove();
@@ -165,7 +165,7 @@ describe('a policy', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('that is being deleted follows what is in flight and starts nothing', async () => {
+  it('that is terminating follows its running migration to the end, and starts no other', async () => {
     const world = begin({ migration: { concurrency: { total: 1, perNode: 1 } } });
     await world.run(HOUR_MS, () => inFlight(world).length === 1);
     world.markDeleted();
@@ -175,7 +175,7 @@ describe('a policy', () => {
     expect(inFlight(world)).to.deep.equal([]);
   });
 
-  it('evaluates immediately when a user asks, and says that it did', async () => {
+  it('evaluates once for a new requested-at annotation, and records it in lastHandledReconcileAt', async () => {
     const world = begin({ mode: 'DryRun', interval: '1h' });
     await world.run(MINUTE_MS);
     expect(countCalls(world, 'readInventory')).to.equal(1);
@@ -188,7 +188,7 @@ describe('a policy', () => {
     expect(countCalls(world, 'readInventory')).to.equal(2);
   });
 
-  it('writes its status once an interval, and nothing in between, while there is nothing to do', async () => {
+  it('writes its status only once per interval while there is nothing to do', async () => {
     const world = begin({ tolerance: '100%', interval: '5m' });
     await world.run(MINUTE_MS);
     const before = writesOf(world);
@@ -209,7 +209,7 @@ describe('a policy', () => {
     expect(history(world).map(({ vmid }) => vmid)).to.deep.equal([202]);
   });
 
-  it('keeps no history with a limit of 0, and still counts and settles', async () => {
+  it('keeps no history with historyLimit: 0, but still counts its migrations in the totals', async () => {
     const world = begin({ historyLimit: 0 });
     await world.run(HOUR_MS, () => isBalanced(world));
     expect(history(world)).to.deep.equal([]);
@@ -217,7 +217,7 @@ describe('a policy', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('records a failed task as failed, with what its log says, and continues with the others', async () => {
+  it('records a failed task with the error from its log, and continues with the other migrations', async () => {
     const world = begin();
     world.proxmox.course(100, {
       exitStatus: 'migration aborted',
@@ -230,7 +230,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('records what Proxmox refuses, and continues with the others', async () => {
+  it('records a request that Proxmox refuses, and continues with the other migrations', async () => {
     const world = begin();
     world.proxmox.nextStart(100, { kind: 'Refused', message: 'storage local is not available' });
     await world.run(MINUTE_MS - 1);
@@ -238,7 +238,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('reports that nothing could be started when all of a plan turned out impossible', async () => {
+  it('no longer reports Migrating once Proxmox has refused every migration of the plan', async () => {
     const world = begin({ interval: '5m' });
     for (const vmid of [100, 200]) {
       world.proxmox.nextStart(vmid, { kind: 'Refused', message: 'VM is locked (backup)' });
@@ -249,7 +249,7 @@ describe('a policy', () => {
     expect(conditionOf(world, 'Balanced')).to.not.equal('False Migrating');
   });
 
-  it('reports when a migration takes too long, starts nothing new, and does not end it', async () => {
+  it('reports a migration that exceeds the timeout as Overdue, lets it run, and starts no other', async () => {
     const world = begin({ migration: { timeout: '1m', concurrency: { total: 1, perNode: 1 } } });
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -262,7 +262,7 @@ describe('a policy', () => {
     expectConsistentRecord(world);
   });
 
-  it('starts nothing beside a migration that is overdue, and continues when it has ended', async () => {
+  it('starts no planned migration while another is Overdue, and continues once that migration has ended', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(100, { milliseconds: 30 * MINUTE_MS });
     // This task keeps the second source busy until the first migration is overdue.

@@ -36,7 +36,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('has its task adopted even if that failed before its log came to name a target', async () => {
+  it('has its task adopted even if the task failed before its log named a target', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     const errorText = "Can't connect to destination address using public key";
@@ -52,7 +52,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('is found though the credentials were replaced by those of another token before its response came', async () => {
+  it("has its task adopted even if the operator's token was replaced meanwhile", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -62,7 +62,7 @@ describe('a migrate request without a response', () => {
     expect(history(world)[0]?.upid).to.equal(world.proxmox.tasks[0]?.upid);
   });
 
-  it('counts a failure once though the response to its record was lost', async () => {
+  it('counts as one failure even if the response to the status write is lost', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -83,7 +83,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('that never arrived is NotStarted after 120 s of Proxmox time and not before, and holds the limits until then', async () => {
+  it("that never arrived blocks other migrations for 120 s of Proxmox's time, and is then NotStarted", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(119_000);
@@ -95,7 +95,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('is not given up after one poll: a new process needs two, 15 s apart', async () => {
+  it('is NotStarted after a restart only once two reads, 15 s apart, have found no task', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(118_000);
@@ -106,7 +106,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.deep.equal(['100 NotStarted']);
   });
 
-  it('stays open while the guest is locked or its node does not respond', async () => {
+  it('stays in flight while the guest is locked or its node does not respond', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 1, perNode: 1 } },
     });
@@ -151,7 +151,7 @@ describe('a migrate request without a response', () => {
     });
   }
 
-  it('is superseded when another user migrates the guest, who is then left alone', async () => {
+  it('is Superseded if another user migrates the guest', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(1_000);
@@ -161,7 +161,7 @@ describe('a migrate request without a response', () => {
     expect(history(world)[0]?.message).to.contain('root@pam');
   });
 
-  it('is superseded by a task of our own user to another node', async () => {
+  it("is Superseded by a task of the operator's own user that has another target", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(1_000);
@@ -170,7 +170,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.deep.equal(['100 Superseded']);
   });
 
-  it('is not mistaken for an older task of the same guest to the same node', async () => {
+  it('does not adopt an older task of the same guest and target', async () => {
     const world = createSerialPolicyWorld({ mode: 'DryRun' });
     const old = world.proxmox.startForeign(100, 'pve3', {
       user: world.proxmox.user,
@@ -188,7 +188,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.include('100 NotStarted');
   });
 
-  it('counts as succeeded when the guest arrived and every trace of the task is gone', async () => {
+  it('is Succeeded if the guest is on the target and the task was pruned', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
