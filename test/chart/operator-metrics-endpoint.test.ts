@@ -18,7 +18,7 @@ async function scrapedPath(metrics: object): Promise<string | undefined> {
 }
 
 describe('the metrics endpoint that the operator chart scrapes', () => {
-  it('is the small one, or the detailed one if the values say so', async () => {
+  it('is /metrics by default, and /metrics/detailed with metrics.detailed', async () => {
     expect(await scrapedPath({})).to.equal('/metrics');
     expect(await scrapedPath({ detailed: true })).to.equal('/metrics/detailed');
   });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import { container, ON_ZFS, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
-describe('--yes of kubectl cslb drain and reboot', function () {
+describe('kubectl cslb drain and reboot with --yes', function () {
   this.timeout(300_000);
   let world: CommandWorld;
   before(async () => {
@@ -14,7 +14,7 @@ describe('--yes of kubectl cslb drain and reboot', function () {
     ['drain pve1 --yes', 'a container would restart', '--restart-containers'],
     ['reboot pve2 --yes', 'a VM would be shut down', '--shut-down-guests'],
   ] as const) {
-    it(`starts nothing if ${downtime}, and asks for ${flag}`, async () => {
+    it(`start nothing if ${downtime}, and ask for ${flag}`, async () => {
       const { code, stderr } = await world.run(words);
       expect(await world.maintenances()).to.deep.equal([]);
       expect(stderr).to.include(`--yes accepts no downtime: add ${flag}.`);

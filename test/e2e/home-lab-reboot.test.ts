@@ -47,7 +47,7 @@ function replicatedPair() {
   });
 }
 
-describe('kubectl cslb in a home lab', function () {
+describe('a maintenance with kubectl cslb in a home lab', function () {
   this.timeout(900_000);
   let world: CommandWorld;
 
@@ -74,7 +74,7 @@ describe('kubectl cslb in a home lab', function () {
     expect(home.map(({ vmid }) => vmid)).to.include.members([100, 101, 102]);
   });
 
-  it('keeps a setting that only a guest needs which HA moves by itself', async () => {
+  it('proposes replicatedDisks even if only a guest that HA moves by itself needs that setting', async () => {
     world = await openCommandWorld(replicatedPair());
     expect(await expectComplete('reboot pve1')).to.include('migration.replicatedDisks: true');
   });
@@ -86,7 +86,7 @@ describe('kubectl cslb in a home lab', function () {
     );
   });
 
-  it('allows replicas if --copy-local-disks finds nothing to copy', async () => {
+  it('sets only replicatedDisks for --copy-local-disks if all local disks are already replicated', async () => {
     const replication = [{ guest: 100, target: 'pve2' }];
     world = await openCommandWorld(ordinaryCluster([vm(100, 'pve1', 4, ON_ZFS)], { replication }));
     expect((await exported('drain pve1 --copy-local-disks')).migration).to.deep.equal({
@@ -94,14 +94,14 @@ describe('kubectl cslb in a home lab', function () {
     });
   });
 
-  it('inherits no restarts that nobody was asked about', async () => {
+  it('does not inherit container restarts from the policy unless the user passes --restart-containers', async () => {
     const guests = [vm(100, 'pve1', 4), container(101, 'pve2', 1)];
     world = await openCommandWorld(ordinaryCluster(guests), { migration: { containers: 'Restart' } });
     expect((await exported('reboot pve1')).migration).to.deep.equal({ containers: 'Never' });
     expect(await exported('reboot pve1 --restart-containers')).to.not.have.property('migration');
   });
 
-  it('says before it asks that a guest which a backup has locked may be shut down too', async () => {
+  it('warns in the preview that a guest which a backup has locked may be shut down too', async () => {
     const guests = [vm(100, 'pve1', 4, ON_ZFS), vm(101, 'pve2', 4, ON_ZFS)];
     world = await openCommandWorld(ordinaryCluster(guests));
     world.simulator().control.backup(101, 3_600_000);
@@ -109,7 +109,7 @@ describe('kubectl cslb in a home lab', function () {
     expect((await world.run('reboot --dry-run')).text).to.include('may shut them down or stall');
   });
 
-  it('names the guests that a drain leaves without backups when it is complete', async () => {
+  it('names, at the end of a drain, the guests that now get no backups', async () => {
     world = await openCommandWorld(
       ordinaryCluster([vm(100, 'pve1', 4)], { backupJobs: [{ id: 'daily', node: 'pve1' }] }),
     );

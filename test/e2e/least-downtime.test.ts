@@ -40,7 +40,7 @@ describe('kubectl cslb reboot on nodes that are too full to empty', function () 
         .and.include('--copy-local-disks is not used, because no disk is copied.');
     });
 
-    it('shuts down that VM alone with --shut-down-to-fit, and starts it again', async () => {
+    it('shuts down only the VM that does not fit with --shut-down-to-fit, and starts that VM again', async () => {
       const { code, stdout } = await world.run('reboot pve1 --yes --shut-down-to-fit');
       expect(code, stdout).to.equal(0);
       const { cluster } = world.simulator();
@@ -57,7 +57,7 @@ describe('kubectl cslb reboot on nodes that are too full to empty', function () 
     });
     after(() => world.close());
 
-    it('keeps --restart-containers, and moves the small containers', async () => {
+    it('exports the settings for restarts and disk copies, and shuts down none of the small containers', async () => {
       const { code, stdout, stderr } = await world.run(
         'reboot --export --restart-containers --copy-local-disks',
       );

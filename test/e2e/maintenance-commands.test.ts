@@ -54,7 +54,7 @@ describe('kubectl cslb drain and reboot', function () {
       expect(manifest.spec).to.not.have.any.keys('suspend', 'guestsThatCannotMove');
     });
 
-    it('with flags that choose another way than the proposed one', async () => {
+    it('with --export and flags that replace the proposed settings', async () => {
       const specOf = async (flag: string) => parse((await world.run(`reboot --export ${flag}`)).stdout).spec;
       expect(await specOf('--shut-down-guests'))
         .to.include({ guestsThatCannotMove: 'Shutdown' })
@@ -72,7 +72,7 @@ describe('kubectl cslb drain and reboot', function () {
       ['drain pve1 pve2', 'drain takes one node'],
       ['drain pve1 --cluster other', 'with --cluster: lab.'],
     ] as const) {
-      it(`after \`${words}\`, which is rejected`, async () => {
+      it(`if they reject \`${words}\``, async () => {
         const { code, stderr } = await world.run(words);
         expect(stderr).to.include(error);
         expect(code).to.equal(2);
@@ -94,10 +94,10 @@ describe('kubectl cslb drain and reboot', function () {
     });
   });
 
-  describe('on a cluster of their own', () => {
+  describe('in a fresh cluster', () => {
     afterEach(() => world.close());
 
-    it('name the missing privileges and init --maintenance, and start nothing', async () => {
+    it('start nothing if the token lacks privileges, and name those privileges and `init --maintenance`', async () => {
       const privileges = MAINTENANCE_PRIVILEGES.filter((name) => !name.endsWith('PowerMgmt'));
       world = await openCommandWorld(ordinaryCluster(GUESTS, {}, privileges));
       const { code, text } = await world.run('reboot', { typed: ['y'] });
@@ -108,7 +108,7 @@ describe('kubectl cslb drain and reboot', function () {
       await expectNothingStarted();
     });
 
-    it('do not take --yes for a restart that the policy allows', async () => {
+    it('require --restart-containers with --yes even if the policy allows restarts', async () => {
       world = await openCommandWorld(ordinaryCluster(GUESTS), { migration: { containers: 'Restart' } });
       expect((await world.run('drain pve1 --yes')).stderr).to.include('add --restart-containers.');
       await expectNothingStarted();
@@ -131,7 +131,7 @@ describe('kubectl cslb drain and reboot', function () {
         expect(lines.filter(({ level }) => level === 'warn' || level === 'error')).to.deep.equal([]);
       });
 
-      it('leave a draft that starts nothing if it is unsuspended and not known as a draft', async () => {
+      it('leave a draft that starts nothing even if it is resumed and loses its draft annotation', async () => {
         const { metadata } = await leaveDraft();
         const patch = { metadata: { annotations: { [DRAFT]: null } }, spec: { suspend: false } };
         await world.patch(NODE_MAINTENANCES, metadata.name, patch);
@@ -141,7 +141,7 @@ describe('kubectl cslb drain and reboot', function () {
       });
     });
 
-    describe('that watch a drain again', () => {
+    describe('that are repeated for an existing drain', () => {
       const words = 'drain pve1 --yes --restart-containers';
       const guestsOnPve1 = () =>
         world
@@ -158,7 +158,7 @@ describe('kubectl cslb drain and reboot', function () {
         expect(code, text).to.equal(3);
       }
 
-      it('follow it to its end if the cause of its stall was removed a moment ago', async () => {
+      it('follow the drain to its end if the cause of its stall was removed a moment ago', async () => {
         await stallDrain();
         world.simulator().control.unlockGuest(101);
         const { code, text } = await world.run(words);
@@ -176,7 +176,7 @@ describe('kubectl cslb drain and reboot', function () {
         expect(waits.length).to.be.below(10);
       });
 
-      it('do not call the node drained while a guest that has just returned is on it', async () => {
+      it('migrate a guest that has just returned to the node before they exit with 0', async () => {
         world = await openCommandWorld(ordinaryCluster(GUESTS));
         await world.run(words);
         world.simulator().control.moveGuest(100, 'pve1');
@@ -185,7 +185,7 @@ describe('kubectl cslb drain and reboot', function () {
         expect(guestsOnPve1()).to.deep.equal([]);
       });
 
-      it('do not call the node drained if no operator confirms it', async () => {
+      it('do not report the node as drained if no operator confirms the status', async () => {
         world = await openCommandWorld(ordinaryCluster(GUESTS));
         await world.run(words);
         for (const operator of world.operators) operator.kill();
@@ -197,7 +197,7 @@ describe('kubectl cslb drain and reboot', function () {
       });
     });
 
-    it('only stop watching at Ctrl-C, watch the same drain again, and say how to end it', async () => {
+    it('leave the drain running after Ctrl-C, watch it again when repeated, and say how to end it', async () => {
       world = await openCommandWorld(ordinaryCluster(GUESTS));
       const stop = new AbortController();
       const words = 'drain pve1 --yes --restart-containers';

@@ -16,7 +16,7 @@ describe('the operator that drains a node', () => {
 
   after(() => lab.close());
 
-  it('lets `kubectl wait` end when the node is empty, and neither for a misspelled one nor for an earlier spec', async () => {
+  it('lets `kubectl wait` end once the node is empty, but not for a misspelled node or an earlier spec', async () => {
     const pve = await lab.addCluster('lab', skewedCluster('lab'));
     const guestsOn = (node: string) => pve.simulator.cluster.guests().filter((guest) => guest.node === node);
     const wait = (timeout: string) =>

@@ -25,7 +25,7 @@ function smallCluster(morePrivileges: readonly string[] = []): ScenarioDocument 
 }
 
 describe('the operator that reboots nodes', () => {
-  it('reboots five, each once, though it is killed at each request', async () => {
+  it('reboots each of five nodes once, although it is killed after each reboot request', async () => {
     const controlPlane = await sharedControlPlane();
     await installCrds(controlPlane);
     const { client, kubeConfig } = connectAsAdmin(controlPlane);
@@ -71,10 +71,10 @@ describe('the operator that reboots nodes', () => {
   }).timeout(1_800_000);
 
   for (const [title, act, end] of [
-    ['lets `kubectl wait` end when a node is done', [], '--for=condition=Complete'],
-    ['reboots no other node for a maintenance that is deleted', ['delete', '--wait=false'], '--for=delete'],
+    ['completes the maintenance', [], '--for=condition=Complete'],
+    ['finishes the current reboot of a deleted maintenance', ['delete', '--wait=false'], '--for=delete'],
   ] as const) {
-    it(`${title}, though it was killed after it asked for the reboot`, async () => {
+    it(`${title} and releases the lock, although its process was killed after the reboot request`, async () => {
       const lab = await openLab('reboots-process');
       try {
         const pve = await lab.addCluster('lab', smallCluster(['Pool.Allocate']));

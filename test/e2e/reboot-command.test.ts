@@ -16,7 +16,7 @@ const SETTINGS: Readonly<Record<Exclude<keyof typeof ORDINARY_CLUSTERS, 'ha-pref
   'containers-and-usb-backup': { migration: RESTART },
 };
 
-describe('kubectl cslb reboot, with a policy that has the defaults,', function () {
+describe('kubectl cslb reboot with a default policy', function () {
   this.timeout(900_000);
   let world: CommandWorld;
 
@@ -51,7 +51,7 @@ describe('kubectl cslb reboot, with a policy that has the defaults,', function (
   for (const [name, document] of Object.entries(ORDINARY_CLUSTERS)) {
     const settings = new Map(Object.entries(SETTINGS)).get(name);
     if (settings === undefined) continue;
-    it(`completes on ${name} after one question`, async () => {
+    it(`reboots every node of the cluster ${name} after a single question`, async () => {
       world = await openCommandWorld(document);
       await expectReboot(settings);
       if (name !== 'containers-and-usb-backup') return;
@@ -67,7 +67,7 @@ describe('kubectl cslb reboot, with a policy that has the defaults,', function (
     });
   }
 
-  it('names the HA setting that ha-preferred-node needs before any node starts, and completes with it', async () => {
+  it('names the HA setting that the cluster ha-preferred-node needs before any node starts, and completes once it is set', async () => {
     world = await openCommandWorld(ORDINARY_CLUSTERS['ha-preferred-node']);
     const { code, text } = await world.run('reboot', { typed: ['y'] });
     expect(code).to.equal(3);
@@ -79,7 +79,7 @@ describe('kubectl cslb reboot, with a policy that has the defaults,', function (
     await expectReboot({});
   });
 
-  it('shuts down three HA guests that are kept apart on three nodes, once HA freezes them', async () => {
+  it("shuts down three anti-affine HA guests on three nodes only once HA's shutdown policy freezes them", async () => {
     world = await openCommandWorld(threeApart('migrate'));
     const { code, text } = await world.run('reboot', { typed: ['y'] });
     expect(code).to.equal(3);

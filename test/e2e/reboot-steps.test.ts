@@ -9,7 +9,7 @@ import { sharedControlPlane } from '../support/control-plane/shared-control-plan
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
 
-describe('kubectl cslb reboot with steps of the user', function () {
+describe("kubectl cslb reboot with the user's own steps", function () {
   this.timeout(600_000);
   let world: CommandWorld;
   let folder: string;
@@ -33,7 +33,7 @@ describe('kubectl cslb reboot with steps of the user', function () {
       .filter(({ type }) => type === 'stopall')
       .map(({ node }) => node);
 
-  it('reboots no node if --before-reboot fails, and continues with the same command', async () => {
+  it('reboots no node if --before-reboot fails, and continues when the command is repeated', async () => {
     const words = [
       ...['reboot', 'pve1', '--yes'],
       ...[
@@ -67,7 +67,7 @@ describe('kubectl cslb reboot with steps of the user', function () {
     expect(rebooted()).to.have.lengthOf(1);
   });
 
-  it('stores a maintenance in which an operator or a CRD without gates finds no node', async () => {
+  it('stores its maintenance so that an older operator or CRD without gates reboots no node', async () => {
     await world.run('reboot pve1 --yes --before-reboot false');
     const [{ metadata: { name } = { name: '' } } = {}] = await world.maintenances();
     const { kubectl } = await sharedControlPlane();
@@ -90,7 +90,7 @@ describe('kubectl cslb reboot with steps of the user', function () {
     expect(rebooted()).to.deep.equal([]);
   });
 
-  it('refuses to join a reboot that would not wait for the step', async () => {
+  it('refuses to attach a step to a running reboot that has no gate', async () => {
     await world.run('reboot --yes --no-wait');
     const { code, stderr } = await world.run('reboot --yes --before-reboot true');
     expect(code).to.equal(2);

@@ -33,7 +33,7 @@ describe('cslb reboot', function () {
         ? ({ ...document, options: { ha: { shutdown_policy: 'migrate' } } } as const)
         : document;
 
-    it(`reboots ${name} with the same migrations as kubectl cslb reboot`, async () => {
+    it(`reboots the cluster ${name} with the same migrations as kubectl cslb reboot`, async () => {
       const clock = createVirtualClock();
       const simulator = await startSimulator({ scenario, clock });
       const world = await openCommandWorld(scenario);

@@ -11,10 +11,10 @@ const CORE: Readonly<Record<Work, readonly HarmName[]>> = {
 };
 
 /** The short form of `npm run soak -- --harm`. */
-describe('the soak of harm, with operators that are killed meanwhile,', () => {
+describe('the soak test of harm, in which operators are killed,', () => {
   for (const work of ['Balance', 'Drain', 'Reboot'] as const) {
     for (const harm of work === 'Reboot' ? harmsDuring(work) : CORE[work]) {
-      it(`holds for ${work} with ${harm}${CORE[work].includes(harm) ? '' : ' @extended'}`, async () => {
+      it(`breaks no invariant during ${work} with ${harm}${CORE[work].includes(harm) ? '' : ' @extended'}`, async () => {
         expect(await soakHarm({ work, harm, seed: 1 })).to.deep.equal([]);
       }).timeout(TIMEOUT_MS);
     }

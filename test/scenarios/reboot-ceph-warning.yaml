@@ -1,4 +1,4 @@
-title: A harmless warning of Ceph keeps no node from rebooting
+title: A harmless Ceph warning does not block a reboot
 proxmox:
   judge: {}
   ceph: {}

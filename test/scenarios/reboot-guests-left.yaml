@@ -1,4 +1,4 @@
-title: A node whose guests cannot leave is named with them, and the others are rebooted
+title: A node whose guests cannot leave is reported with those guests, and the other nodes are rebooted
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}, pve3: {newKernel: 6.17.9-1-pve}}

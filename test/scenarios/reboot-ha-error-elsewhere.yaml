@@ -1,4 +1,4 @@
-title: A guest of HA that has been in error for months on another node keeps no node from rebooting
+title: An HA guest that has long been in the error state on another node does not block a reboot
 proxmox:
   judge: {}
   nodes: {pve3: {newKernel: 6.17.9-1-pve}}

@@ -1,4 +1,4 @@
-title: A node to which HA takes its guests back is rebooted once HA moves them away by itself
+title: A node that its HA guests prefer is rebooted once HA's shutdown policy migrates those guests
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve}}

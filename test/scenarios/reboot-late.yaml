@@ -1,4 +1,4 @@
-title: A large server needs five minutes more than the limit to boot, and counts as done once it is well
+title: A node that boots five minutes after the timeout is done once it is healthy
 proxmox:
   judge: {}
   nodes: {pve2: {newKernel: 6.17.9-1-pve, bootTime: 25m}, pve3: {newKernel: 6.17.9-1-pve}}

@@ -1,4 +1,4 @@
-title: A node whose guests fit nowhere else stays as it is
+title: A node whose guests fit nowhere else is neither drained nor rebooted
 proxmox:
   judge: {}
   nodes: {pve1: {newKernel: 6.17.9-1-pve}}

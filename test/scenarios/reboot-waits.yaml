@@ -1,4 +1,4 @@
-title: A node waits for HA, Ceph, a backup and another node, says for which, and reboots when all is well
+title: A node waits in turn for HA, Ceph, a backup and another node, reports each reason, and then reboots
 proxmox:
   hotNodes: 2
   judge: {}

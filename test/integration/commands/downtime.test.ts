@@ -3,7 +3,7 @@ import type { GuestDocument } from '../../../simulator/scenario/guest-document.t
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 
-describe('what cslb balance reports of the cost to a guest', () => {
+describe('cslb balance', () => {
   const labs = liveLabs();
 
   async function migrate(traits: Partial<GuestDocument>) {
@@ -29,7 +29,7 @@ describe('what cslb balance reports of the cost to a guest', () => {
     ['qemu', 0.001, 0.1],
     ['lxc', 5, 60],
   ] as const) {
-    it(`is the usual downtime of the type ${type}, without a warning`, async () => {
+    it(`reports the usual downtime of a ${type} guest without a warning`, async () => {
       const { stderr, downtimeSeconds } = await migrate({ type });
       expect(downtimeSeconds).to.be.within(min, max);
       expect(stderr)
@@ -38,7 +38,7 @@ describe('what cslb balance reports of the cost to a guest', () => {
     });
   }
 
-  it('is the time from the shutdown to the end of the start for a container that HA moves', async () => {
+  it('reports the time from the shutdown to the end of the start as the downtime of a container that HA moves', async () => {
     const quick = await migrate({ type: 'lxc', haState: 'started', shutdown: '5s' });
     const slow = await migrate({ type: 'lxc', haState: 'started', shutdown: '45s' });
     expect(quick.downtimeSeconds).to.be.within(6, 40);
@@ -49,7 +49,7 @@ describe('what cslb balance reports of the cost to a guest', () => {
     ['a busy VM', {}],
     ['a busy VM that HA moves', { haState: 'started' }],
   ] as const) {
-    it(`is that the migration of ${title} does not converge, and its long pause`, async () => {
+    it(`warns that the migration of ${title} does not converge, and reports the long pause`, async () => {
       const { stderr, downtimeSeconds } = await migrate({ ...traits, hotMemory: '2Gi' });
       expect(downtimeSeconds).to.be.above(1);
       expect(stderr)

@@ -59,7 +59,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     };
   }
 
-  it('keep a `cslb balance` with another state off a drained node until the drain is ended', async () => {
+  it('keep `cslb balance` off a drained node until the drain is ended, even if it uses another state file', async () => {
     const { cslb, on, clock } = await open(SKEWED);
     const drained = await cslb('drain pve3', { typed: ['y'] });
     expect(drained.code, drained.text).to.equal(0);
@@ -81,7 +81,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(on('pve3')).not.to.deep.equal([]);
   });
 
-  it("keep an operator's policy and maintenance away while a node is drained", async () => {
+  it("keep an operator's policy and maintenance off a drained node until the drain is ended", async () => {
     const world = await openWithOperator(SKEWED, { suspend: true, nodes: ['pve1'], onlyIf: 'Always' });
     await world.minutes(1);
     const cslb = standaloneCommand(world.simulator, labs.folder, world.pass);
@@ -140,7 +140,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb(accept.replaceAll("'", ''))).text).to.include('Accepted 1 harmed guest.');
   });
 
-  it('reboot no node after a failing --before-reboot, and reboot once the same command succeeds', async () => {
+  it('reboot no node if --before-reboot fails, and reboot once a repeated run passes that step', async () => {
     const { cslb, reboots } = await open(ordinaryCluster(guestsOn(vm, [1])));
     const failed = await cslb('reboot pve1 --yes --before-reboot false');
     expect(failed.code, failed.text).not.to.equal(0);
@@ -151,7 +151,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(reboots()).to.deep.equal(['pve1']);
   });
 
-  it('hold a node until its --after-reboot has passed, and claim no return of guests', async () => {
+  it('keep a node marked as held until --after-reboot has passed, and do not claim that guests return', async () => {
     const { cslb } = await open(ordinaryCluster(guestsOn(vm, [1])));
     const hasRun = join(labs.folder, 'has-run');
     const words = `reboot pve1 --yes --after-reboot >${hasRun}`;
@@ -163,7 +163,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb('reboot --end')).text).not.to.include('is held');
   });
 
-  it('say that the steps were not completed for a node that somebody else has rebooted', async () => {
+  it("warn that the user's steps may be missing on a node that somebody else has rebooted", async () => {
     const { cslb, control, clock } = await open(ordinaryCluster(guestsOn(vm, [1])));
     await cslb('reboot pve1 --yes --before-reboot false');
     control.reboot('pve1');
@@ -172,7 +172,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(text).to.include('This maintenance has not rebooted pve1, so your steps may be missing there.');
   });
 
-  it('end no drain of another node than the one that --end is given', async () => {
+  it('refuse --end for another node than the drained node', async () => {
     const { cslb } = await open(ordinaryCluster(guestsOn(vm, [1])));
     await cslb('drain pve3 --yes');
     const { code, text } = await cslb('drain pve2 --end');
@@ -181,7 +181,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb('drain pve3 --end')).text).to.include('Ended the maintenance drain-lab-pve3.');
   });
 
-  it('refuse to reboot the node that they run on, and say how to split the work', async () => {
+  it('refuse to reboot the node that they run on, and print one command for that node and one for the others', async () => {
     const { cslb, cluster } = await open(SKEWED);
     const mountPoint = join(labs.folder, 'pve');
     mkdirSync(mountPoint);
@@ -206,7 +206,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(cluster.tasks()).to.deep.equal([]);
   });
 
-  it('refuse --no-wait, because nothing would go on with the work', async () => {
+  it('refuse --no-wait, because no operator would continue the work', async () => {
     const { code, stderr } = await runCslb(['reboot', '--no-wait']);
     expect(code).to.equal(2);
     expect(stderr).to.include('tmux');
@@ -215,7 +215,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
 
 describe('a command that only the plugin has', () => {
   for (const name of ['why', 'status', 'history']) {
-    it(`is named in its kubectl form by \`cslb ${name}\``, async () => {
+    it(`is suggested as \`kubectl cslb ${name}\` when a user runs \`cslb ${name}\``, async () => {
       const { code, stderr } = await runCslb([name]);
       expect(code).to.equal(2);
       expect(stderr).to.include(`\`kubectl cslb ${name}\``);

@@ -34,7 +34,7 @@ function crowded(
   };
 }
 
-describe('known harm:', () => {
+describe('on a simulated cluster,', () => {
   const labs = liveLabs();
 
   function manifest(kind: string, spec: object): string {
@@ -85,7 +85,7 @@ describe('known harm:', () => {
           expect((await plan({ strategy, migration: { ignoreTies: [kind] } })).targets).not.to.deep.equal([]);
         });
 
-        it(`is replaced by ${strategy} with a migration to a node like its own`, async () => {
+        it(`is avoided by ${strategy}, which chooses a compatible node instead`, async () => {
           const { plan } = await start(crowded([same, other, same], OLD_MACHINE));
           expect((await plan({ strategy })).targets).to.deep.equal(['pve3']);
         });
@@ -100,7 +100,7 @@ describe('known harm:', () => {
         expect(moved()).not.to.deep.equal([]);
       });
 
-      it('is avoided by a drain while a node like its own has room', async () => {
+      it('is avoided by a drain while a compatible node has room', async () => {
         const { plan } = await start(crowded([same, other, same], OLD_MACHINE));
         const { migrations, targets } = await plan(DRAIN);
         expect(migrations).to.have.length(4);
@@ -131,7 +131,7 @@ describe('known harm:', () => {
         expect(await moved('Preferred')).to.deep.equal([]);
       });
 
-      it('is no obstacle to `cslb check`, because the VM would start anew', async () => {
+      it('does not concern `cslb check`, because a failover starts the VM anew', async () => {
         const { cslb } = await start(crowded([same, other, other], { ...OLD_MACHINE, haState: 'started' }));
         const { code, stdout } = await cslb('check');
         expect(code, stdout).to.equal(0);
@@ -150,7 +150,7 @@ describe('known harm:', () => {
     expect((await plan()).targets).to.deep.equal(['pve2']);
   });
 
-  it("another CPU vendor is recognised by the CPUs' models on nodes that report neither a vendor nor a virtualisation flag", async () => {
+  it('a VM stays off another CPU vendor even if only the CPU models reveal the vendors', async () => {
     const nodes = ['Intel(R) Xeon(R) E-2288G', 'AMD EPYC 7502'].map((cpuModel) => ({
       ...V8,
       cpuModel,
@@ -174,7 +174,7 @@ describe('known harm:', () => {
       entrypoint: { entrypoint: '/app/run' },
       env: { env: 'PORT=80' },
     })) {
-      it(`is not planned for ${option}, even by a drain that ignores the tie, or from a snapshot`, async () => {
+      it(`is not planned for the option ${option}, even by a drain that ignores OlderRelease, live or from a snapshot`, async () => {
         const { plan, snapshot } = await start(crowded([{}, V8], { ...CONTAINER, config }));
         const spec = { ...DRAIN, migration: { ...RESTART, ignoreTies: ['OlderRelease'] } };
         for (const source of [[], await snapshot()]) {
@@ -185,13 +185,13 @@ describe('known harm:', () => {
       });
     }
 
-    it('is planned to an older minor release that knows the option', async () => {
+    it("is planned if the target's minor release is older but does know the option", async () => {
       const { plan } = await start(crowded([{}, { version: '9.1' }], { ...CONTAINER, config: HOST_MANAGED }));
       expect((await plan()).targets).to.deep.equal(['pve2']);
     });
   });
 
-  describe('a migration out of a backup job of several guests', () => {
+  describe('the migration of a guest whose node runs a backup job', () => {
     async function startJob(durationMs = HOUR_MS, mode?: 'stop') {
       const lab = await start(crowded([{}, {}, {}], { ...CONTAINER, config: { onboot: 1 } }));
       lab.simulator.control.backupJob('pve1', { durationMs, ...(mode && { mode }) });
@@ -209,7 +209,7 @@ describe('known harm:', () => {
       });
     }
 
-    it('is not assumed for a job on another node', async () => {
+    it('is planned if the job runs on another node instead', async () => {
       const { plan, simulator, advance } = await start(crowded([{}, {}]));
       simulator.control.runTask({
         node: 'pve2',
@@ -222,7 +222,7 @@ describe('known harm:', () => {
       expect((await plan()).targets).to.deep.equal(['pve2']);
     });
 
-    it("is left out of a reboot's preview, which waits for the job and lists the guest that it has stopped", async () => {
+    it("waits for the job in a reboot's preview, which lists the guest that the job has stopped as locked", async () => {
       const { preview } = await startJob(HOUR_MS, 'stop');
       const text = (await preview({ action: 'Reboot', onlyIf: 'Always', migration: RESTART })).replace(
         /\s+/g,
@@ -245,7 +245,7 @@ describe('known harm:', () => {
       });
     }
 
-    it('is no replica for `cslb check`, also in an anonymised snapshot', async () => {
+    it('does not count as a replica in `cslb check`, live or from an anonymised snapshot', async () => {
       const disabled = ['pve2', 'pve3'].map((target) => ({ target, disabled: true }));
       const { cslb, snapshot } = await startReplicated(...disabled);
       for (const source of [[], await snapshot()]) {
@@ -259,7 +259,7 @@ describe('known harm:', () => {
       [true, 3],
       [false, 0],
     ] as const) {
-      it(`${disabled ? 'fails' : 'passes, once enabled,'} \`cslb check\` if it leads to the node that HA chooses`, async () => {
+      it(`to the node that HA would choose ${disabled ? 'fails' : 'no longer fails'} \`cslb check\`${disabled ? '' : ' once it is enabled'}`, async () => {
         const { cslb } = await startReplicated(
           { target: 'pve2', disabled },
           { target: 'pve3', disabled: false },

@@ -14,7 +14,7 @@ import { standaloneCommand } from '../../support/maintenance/standalone-command.
 import { waitFor } from '../../support/processes/wait-for.ts';
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
-describe('cslb reboot with steps of the user, without Kubernetes,', function () {
+describe("cslb reboot with the user's own steps, without Kubernetes,", function () {
   this.timeout(300_000);
   const labs = liveLabs();
   let clock: VirtualClock;
@@ -40,7 +40,7 @@ describe('cslb reboot with steps of the user, without Kubernetes,', function () 
     return file;
   }
 
-  it('reboots no node if --before-reboot fails, and continues with the same command', async () => {
+  it('reboots no node if --before-reboot fails, and continues when the command is repeated', async () => {
     const cslb = standaloneCommand(simulator, labs.folder, clock.advance);
     const words = `reboot pve1 --yes --before-reboot ${script('update', 'exit 100')} --after-reboot env`;
     const failed = await cslb(words);

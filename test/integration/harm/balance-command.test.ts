@@ -16,7 +16,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     return lab;
   }
 
-  it('exits with 1 within the first 90 seconds, and so does every later run until the guest runs', async () => {
+  it('exits with 1 if the crash comes within 90 seconds, and so does every later run until the guest runs again', async () => {
     const lab = await crashingAfter('1m');
     const first = await run(lab, [...ARGS, '-o', 'json', '-q']);
     const report = JSON.parse(first.stdout);
@@ -39,7 +39,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
   });
 
   for (const flag of ['--wait', '--no-wait']) {
-    it(`exits with 1 in the next run with ${flag} if the crash came after the first had ended`, async () => {
+    it(`exits with 1 in the next run with ${flag} if the crash came after the first run had ended`, async () => {
       const lab = await crashingAfter('5m');
       expect((await run(lab)).code).to.equal(0);
       await lab.advance(900_000);
@@ -48,7 +48,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     });
   }
 
-  it('prints a command without the secret that accepts the harm, and migrates nothing itself', async () => {
+  it("prints a command that accepts the harm, omits the token's secret, and starts no migration", async () => {
     const lab = await crashingAfter('10s');
     const secret = lab.env.CSLB_TOKEN_SECRET ?? '';
     const { stderr } = await run(lab, [...ARGS, '--token-secret', secret, `--token-secret=${secret}`]);
@@ -65,7 +65,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     expect(targets.filter((target) => target === 'pve3')).to.have.lengthOf(1);
   });
 
-  it('accepts no harm that was listed after the given time', async () => {
+  it('does not accept a harm that was listed after the time given to --accept-harm', async () => {
     const lab = await crashingAfter('10s');
     await run(lab);
     const { code, stderr } = await run(lab, [...ARGS, '--accept-harm', '2020-01-01T00:00:00Z']);

@@ -24,7 +24,7 @@ describe('a policy that fills an empty node', () => {
     ['freeze', 'Frozen', 'qm reset'],
     ['hang', 'Frozen', 'qm reset'],
   ] as const) {
-    it(`loses one VM to a node with the fault '${effect}', and stalls with \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
+    it(`stalls after one VM is harmed by the fault '${effect}', and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -45,7 +45,7 @@ describe('a policy that fills an empty node', () => {
     });
   }
 
-  it('lists a VM that crashes nine minutes after its migration, but not one that crashes after eleven', async () => {
+  it('lists a VM as harmed that crashes nine minutes after its migration, but not a VM that crashes after eleven', async () => {
     const world = await open(guestsOn(vm, [12, 12]), { maxMigrations: 2, maxMigrationsPerDay: 2 });
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '11m', times: 1 });
     await world.untilMigrated();
@@ -55,7 +55,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.harmed().map(({ vmid }) => vmid)).to.deep.equal([world.migrations()[1]?.vmid]);
   });
 
-  it('keeps a VM listed that HA has restarted after a crash, until a user reboots it', async () => {
+  it('keeps a VM listed as harmed after HA has restarted it, until a user reboots the VM', async () => {
     const world = await open(guestsOn(vm, [12, 12], HA));
     world.control.addHarm({ effect: 'crash', node: 'pve3', when: 'arrival', after: '1m' });
     await world.minutes(25);
@@ -72,7 +72,7 @@ describe('a policy that fills an empty node', () => {
   });
 
   for (const action of ['start', 'stop', 'destroy'] as const) {
-    it(`goes on after a user's ${action} of the harmed VM`, async () => {
+    it(`continues once a user has run '${action}' on the harmed VM`, async () => {
       const world = await open();
       world.control.addHarm({ effect: action === 'stop' ? 'pause' : 'crash', after: '1m', times: 1 });
       await world.untilHarmed();
@@ -87,7 +87,7 @@ describe('a policy that fills an empty node', () => {
     ['VM', vm],
     ['container', container],
   ] as const) {
-    it(`does not list a ${kind} that stops after a user's shutdown has timed out`, async () => {
+    it(`does not list a ${kind} as harmed that stops after a user's shutdown has timed out`, async () => {
       const slow = { shutdown: '150s', demand: { cpu: 0.15, memory: '3Gi' } };
       const world = await open(guestsOn(make, [12, 12], slow), { ...RESTART, maxMigrations: 1 });
       await world.minutes(30, () => world.watched().length > 0);
@@ -98,7 +98,7 @@ describe('a policy that fills an empty node', () => {
     });
   }
 
-  it("keeps a paused VM listed after a user's shutdown has timed out", async () => {
+  it("keeps a VM with an I/O error listed as harmed after a user's shutdown has timed out", async () => {
     const world = await open(guestsOn(vm, [12, 12], { shutdown: '1h' }));
     world.control.addHarm({ effect: 'io-error', after: '10s' });
     await world.untilHarmed();
@@ -117,7 +117,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.migrations()).to.have.lengthOf(1);
   });
 
-  it('keeps the node closed after the printed command has accepted the harm, until the nodes are retried', async () => {
+  it('sends no guest to the harmful node after the harm is accepted, until a user retries the nodes', async () => {
     const world = await open(guestsOn(vm, [14, 6]));
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
     await world.minutes(30, () => world.policyStalled() !== undefined);
@@ -135,7 +135,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('accepts nothing with a time in the future', async () => {
+  it('stays stalled if accept-harm has a time in the future', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'crash', after: '1m' });
     await world.untilHarmed();
@@ -144,7 +144,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('lists a VM that froze while the operator was down', async () => {
+  it('lists a VM as harmed that froze while the operator was down', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'freeze', node: 'pve3' });
     await world.minutes(30, () => world.migrations().length > 0);
@@ -166,7 +166,7 @@ describe('a policy that fills an empty node', () => {
     expect(gapSeconds(second, third)).to.be.below(10);
   });
 
-  it('reads no guest once the last watch has ended', async () => {
+  it("stops reading guests' status once the last watch has ended", async () => {
     const world = await open(guestsOn(vm, [8, 8]));
     await world.untilMigrated();
     await world.minutes(30, () => world.migrations().length > 1 && world.watched().length === 0);
@@ -177,7 +177,7 @@ describe('a policy that fills an empty node', () => {
     expect(reads().filter((request) => request.time > (last?.time ?? 0))).to.deep.equal([]);
   });
 
-  describe('raises no alarm for a migrated guest @extended', () => {
+  describe('raises no alarm for a migrated guest', () => {
     type World = Awaited<ReturnType<typeof open>>;
     const byUser = (action: Parameters<World['control']['actAsUser']>[1]) => (world: World, vmid: number) =>
       world.control.actAsUser(vmid, action);
@@ -186,10 +186,10 @@ describe('a policy that fills an empty node', () => {
       ['that a user reboots', vm, {}, byUser('reboot')],
       ['that a user pauses', vm, {}, byUser('pause')],
       ['that a user hibernates', vm, {}, byUser('hibernate')],
-      ['that a user reboots, if it is a container', container, {}, byUser('reboot')],
+      ['that is a container which a user reboots', container, {}, byUser('reboot')],
       ['that a user stops through HA', vm, HA, byUser('shutdown')],
-      ['that a user reboots, if it is under HA', vm, HA, byUser('reboot')],
-      ['that is under HA, and left alone', container, HA, () => undefined],
+      ['that HA manages and a user reboots', vm, HA, byUser('reboot')],
+      ['that HA manages and nobody touches', container, HA, () => undefined],
       ['that has no balloon driver', vm, { config: { balloon: 0 } }, () => undefined],
       [
         'that a backup stops',
@@ -207,7 +207,7 @@ describe('a policy that fills an empty node', () => {
     ] as const;
 
     for (const [title, make, more, act] of CASES) {
-      it(title, async () => {
+      it(`${title} @extended`, async () => {
         const guests = guestsOn(make, [12, 12], { ...more, demand: { cpu: 0.15, memory: '3Gi' } });
         const world = await open(guests, RESTART);
         await world.minutes(30, () => world.watched().length > 0);
@@ -218,7 +218,7 @@ describe('a policy that fills an empty node', () => {
       });
     }
 
-    it('that cannot be read, but sends no other guest to its node', async () => {
+    it('that cannot be read, but sends no other guest to the same node @extended', async () => {
       const world = await open();
       await world.minutes(30, () => world.watched().length > 0);
       const path = new RegExp(`/${world.watched()[0]?.vmid}/status/current$`);

@@ -24,7 +24,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
   const open = harmWorlds();
 
   for (const effect of ['crash', 'freeze'] as const) {
-    it(`reboots one node and loses one VM to a ${effect}, and names both kernels`, async () => {
+    it(`stalls after one reboot and one VM's ${effect}, and names the old and the new kernel`, async () => {
       const world = await open(outdatedCluster(guestsOn(vm, [4, 4, 4])));
       world.control.addHarm({ effect, fromNextBoot: true, after: '1m' });
       await expectNeverComplete(world, 30);
@@ -34,14 +34,14 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     });
   }
 
-  it('keeps the old kernel on the next node although only one guest has to leave it', async () => {
+  it('does not reboot the second node even if its only guest crashes 80 seconds after migrating', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [0, 1, 4])));
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '80s' });
     await expectNeverComplete(world, 20);
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
-  it('reboots no second node if the containers that went down with the first exit after their start', async () => {
+  it("reboots no second node if the first node's containers exit after they were started again", async () => {
     const guests = guestsOn(container, [2, 2, 2], { ...ON_ZFS, config: { onboot: 1 } });
     const world = await open(outdatedCluster(guests), { guestsThatCannotMove: 'Shutdown' });
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '90s' });
@@ -51,7 +51,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.stalled()?.message).to.contain('after the reboot of').and.contain('`pct start ');
   });
 
-  it('lists a container that exits seconds after the operator has started it', async () => {
+  it('lists a container as harmed that exits seconds after the operator has started it', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [1], ON_ZFS)), {
       guestsThatCannotMove: 'Shutdown',
       nodes: ['pve1'],
@@ -61,7 +61,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.harmed().map(({ vmid }) => vmid)).to.deep.equal([100]);
   });
 
-  it('reboots no second node if a VM crashes that HA has brought back by itself', async () => {
+  it('reboots no second node if a VM crashes after HA has moved it back to the rebooted node', async () => {
     const rules = [
       {
         name: 'home',
@@ -80,7 +80,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.harmed()[0]).to.include({ vmid: 100, state: 'Restarted' });
   });
 
-  it('reboots no second node if a container does not start on the first', async () => {
+  it('reboots no second node if a container fails to start on the rebooted node', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [2, 2, 2])), RESTART);
     world.control.addBootFault({ node: 'pve1', failStarts: true });
     await expectNeverComplete(world, 25);
@@ -117,7 +117,7 @@ describe('a drain', () => {
     expect((world.clock.now() - last) / 1_000).to.be.within(90, 105);
   });
 
-  it('stops at a VM that dies on its source, and does not move it as a stopped guest', async () => {
+  it('stalls if a VM crashes on its source during the migration, and does not move that VM as a stopped guest', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [3])), DRAIN);
     world.control.addHarm({ effect: 'crash', when: 'departure', times: 1 });
     await expectNeverComplete(world, 20);
@@ -125,7 +125,7 @@ describe('a drain', () => {
     expect(world.harmed()[0]).to.include({ node: 'pve1', state: 'Stopped' });
   });
 
-  it('corrects the history of a migration that leaves its lock, and goes on after the unlock', async () => {
+  it('records a migration as Failed that leaves the guest locked, and continues after the unlock', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.failNextMigration(100, 'migration problems', 'failed to clear migrate lock', 'locked');
     await expectNeverComplete(world, 5);
@@ -145,7 +145,7 @@ describe('a drain', () => {
     expect(world.simulator.requests().filter(({ path }) => path.endsWith('/startall'))).to.deep.equal([]);
   });
 
-  it('lists an HA container that does not start again on its source after its migration has failed', async () => {
+  it('lists an HA container as harmed that does not start again after its migration has failed', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [1], HA)), { ...DRAIN, ...RESTART });
     world.control.failNextMigration(100, 'migration aborted');
     for (const node of ['pve1', 'pve2', 'pve3']) world.control.failStarts(node);
@@ -153,7 +153,7 @@ describe('a drain', () => {
     expect(world.harmed()[0]).to.include({ vmid: 100 });
   });
 
-  it('leaves its guests watched after it is deleted, and their harm stops a policy', async () => {
+  it('that is deleted leaves its migrated guests watched, and a later crash stalls a policy', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.addHarm({ effect: 'crash', after: '5m' });
     await world.finish(10);
@@ -166,7 +166,7 @@ describe('a drain', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('leaves a guest watched that is still migrating when it is deleted', async () => {
+  it('that is deleted during a migration still has that guest watched for harm', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.addHarm({ effect: 'crash', after: '1m' });
     await world.minutes(10, () => world.migrations().length > 0);
@@ -176,13 +176,13 @@ describe('a drain', () => {
   });
 });
 
-describe('a container that stops after its migration has given up on the shutdown', () => {
+describe('a container that stops only after its migration has timed out waiting for the shutdown', () => {
   const open = harmWorlds();
   const slow = [container(100, 'pve1', 2, { ...ON_ZFS, shutdown: '385s' })];
   const starts = (world: HarmWorld) =>
     world.simulator.requests().filter(({ path }) => path.endsWith('/startall'));
 
-  it('is started once on its source, and its node does not reboot over it', async () => {
+  it('is started once on its source, and its node is not rebooted meanwhile', async () => {
     const world = await open(outdatedCluster(slow), { ...RESTART, nodes: ['pve1'] });
     await world.minutes(15, () => starts(world).length > 0);
     await world.minutes(3);
@@ -193,14 +193,14 @@ describe('a container that stops after its migration has given up on the shutdow
     expect(world.events('ContainerStopped')).to.have.lengthOf(1);
   });
 
-  it('is listed, and not started again, if it does not stay up', async () => {
+  it('is listed as harmed, and not started a second time, if it crashes after its start', async () => {
     const world = await open(outdatedCluster(slow), { ...DRAIN, ...RESTART });
     world.control.addHarm({ effect: 'crash', when: 'start', after: '10s' });
     await expectNeverComplete(world, 20);
     expect(starts(world)).to.have.lengthOf(1);
   });
 
-  it('is listed without a request to start it if the token lacks VM.PowerMgmt', async () => {
+  it('is listed as harmed, and gets no start request, if the token lacks VM.PowerMgmt', async () => {
     const privileges = MAINTENANCE_PRIVILEGES.filter((name) => name !== 'VM.PowerMgmt');
     const world = await open(ordinaryCluster(slow, {}, privileges), { ...DRAIN, ...RESTART });
     await expectNeverComplete(world, 25);

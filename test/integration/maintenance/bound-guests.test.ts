@@ -42,13 +42,13 @@ const BOUND: Readonly<Record<string, BoundCase>> = {
       nodes: THREE.map((node, at) => ({ ...node, cpus: at === 0 ? 32 : 16 })),
     }),
   },
-  'a local snapshot, although disks may be copied': {
+  'a local snapshot': {
     cluster: ordinaryCluster([
       vm(100, 'pve1', 4, { disks: [{ storage: 'zfs', size: '8Gi', snapshots: ['old'] }] }),
     ]),
     migration: { localDisks: true },
   },
-  'a lack of room, although its disks may be copied': {
+  'a lack of room on the other nodes': {
     cluster: ordinaryCluster([vm(100, 'pve1', 12, ON_ZFS), vm(102, 'pve2', 12), vm(103, 'pve3', 12)], {
       nodes: SMALL,
     }),
@@ -73,7 +73,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
   }
 
   for (const [cause, { cluster, migration = {} }] of Object.entries(BOUND)) {
-    it(`stalls at once because of ${cause}, and shuts the guest down once it may`, async () => {
+    it(`stalls at once if the guest is kept by ${cause}, and shuts the guest down once that is allowed`, async () => {
       const spec = { nodes: ['pve1'], onlyIf: 'Always', migration };
       world = await openRebootWorld(cluster, { spec });
       await world.pass(2 * MINUTE_MS, () => stalled() !== undefined);
@@ -86,7 +86,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     });
   }
 
-  it('shuts containers down although they may restart, if they would take the room that a VM needs', async () => {
+  it('migrates a VM and shuts no VM down, although restartable containers compete for the same room', async () => {
     const full = { demand: { cpu: 0.1, memory: '4Gi' } };
     const guests = [
       vm(100, 'pve1', 4, full),
@@ -102,7 +102,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     expect(tasksOf('qmshutdown')).to.deep.equal([]);
   });
 
-  it('spares an HA guest that is kept apart from all other nodes, and names the opt-in at once', async () => {
+  it('does not shut down an HA guest that anti-affinity keeps off all other nodes, and suggests haGuestsThatCannotMove', async () => {
     world = await openRebootWorld(threeApart('conditional'), { spec: { onlyIf: 'Always', ...SHUTDOWN } });
     await world.pass(2 * MINUTE_MS);
     expect(stalled()).to.include('`haGuestsThatCannotMove: Shutdown`');
@@ -110,7 +110,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
   });
 
   for (const policy of ['migrate', 'failover'] as const) {
-    it(`does not reboot with such an HA guest under the shutdown policy ${policy}, despite the opt-in`, async () => {
+    it(`does not reboot with a bound HA guest under the shutdown policy ${policy}, despite haGuestsThatCannotMove: Shutdown`, async () => {
       world = await openRebootWorld(threeApart(policy), {
         spec: { onlyIf: 'Always', haGuestsThatCannotMove: 'Shutdown' },
       });
@@ -120,7 +120,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     });
   }
 
-  it('leaves the start of such an HA guest to HA under the shutdown policy freeze', async () => {
+  it('lets HA start a bound HA guest again under the shutdown policy freeze', async () => {
     const spec = { nodes: ['pve2'], onlyIf: 'Always', haGuestsThatCannotMove: 'Shutdown' };
     world = await openRebootWorld(threeApart('freeze'), { spec });
     await expectComplete();

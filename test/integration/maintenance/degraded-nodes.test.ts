@@ -30,11 +30,11 @@ const failedMigrations = (world: HostWorld) =>
     .tasks()
     .filter(({ type, exitStatus }) => type === 'qmigrate' && exitStatus !== 'OK');
 
-describe('a rebooted node that is worse than before', function () {
+describe('a rebooted node', function () {
   this.timeout(300_000);
   const open = hostWorlds();
 
-  it('stalls the maintenance if a bridge of other guests stays down, and lets it go on after the repair', async () => {
+  it("stalls the maintenance while a bridge that other nodes' guests use stays down, until the bridge is repaired", async () => {
     const guests = [vm(300, 'pve3', 4, { config: { net1: 'virtio=BC:24:11:00:00:09,bridge=dmz' } })];
     const cluster = outdatedCluster(guests, { networks: [{ name: 'vmbr0' }, { name: 'dmz' }] });
     const world = await open(cluster, {
@@ -49,7 +49,7 @@ describe('a rebooted node that is worse than before', function () {
     expect(await world.finish(20)).to.equal(true);
   });
 
-  it('is not done while its bridges cannot be read', async () => {
+  it('stalls the maintenance while its bridges cannot be read', async () => {
     const world = await open(outdatedCluster(GUESTS), QUICK);
     await world.pass(5 * MINUTE_MS, () => world.boots('pve1') === 1);
     failReads(world.simulator, /^\/nodes\/pve1\/network\/vmbr0$/);
@@ -68,7 +68,7 @@ describe('a rebooted node that is worse than before', function () {
     expectStalledAfter(world, ['pve1'], 'SDN zones are not available on pve1: evpn.');
   });
 
-  it('stays failed without its OSDs although Ceph has recovered, until the user accepts that', async () => {
+  it('stalls the maintenance while its OSDs stay down, although Ceph has recovered, until nodesThatMayBeDegraded lists it', async () => {
     const world = await open(outdatedCluster([], CEPH, 5), { ...QUICK, nodes: ['pve1', 'pve2'] });
     world.simulator.control.addBootFault({ node: 'pve1', osdsDown: true });
     await world.pass(20 * MINUTE_MS);
@@ -77,7 +77,7 @@ describe('a rebooted node that is worse than before', function () {
     expect(await world.finish(20)).to.equal(true);
   });
 
-  it('is done without the OSDs that were out before its reboot', async () => {
+  it('is done although its OSDs are down, if those OSDs were already out before the reboot', async () => {
     const world = await open(outdatedCluster([], CEPH, 5), {
       nodes: ['pve1'],
       onlyIf: 'Always',
@@ -90,7 +90,7 @@ describe('a rebooted node that is worse than before', function () {
     expect(await world.finish(15)).to.equal(true);
   });
 
-  it('is not done while its Ceph manager is stopped', async () => {
+  it('stalls the maintenance while its Ceph manager is stopped', async () => {
     const world = await open(outdatedCluster([], CEPH), QUICK);
     await world.pass(5 * MINUTE_MS, () => world.boots('pve1') === 1);
     answerWith(world.simulator, /\/ceph\/mgr$/, [{ name: 'pve1', host: 'pve1', state: 'stopped' }]);
@@ -98,7 +98,7 @@ describe('a rebooted node that is worse than before', function () {
     expectStalledAfter(world, ['pve1'], 'mgr.pve1');
   });
 
-  it('never causes a shutdown or the advice of one, even if the user has accepted its lost bridge', async () => {
+  it('that has lost a bridge causes no shutdown of a guest that needs the bridge, even with nodesThatMayBeDegraded', async () => {
     const guests = [vm(200, 'pve2', 4, { config: { net1: 'virtio=BC:24:11:00:00:09,bridge=dmz' } })];
     const networks = [{ name: 'vmbr0' }, { name: 'dmz', nodes: ['pve1', 'pve2'] }];
     const world = await open(outdatedCluster(guests, { networks }), {
@@ -114,7 +114,7 @@ describe('a rebooted node that is worse than before', function () {
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
-  it('causes no shutdown of a VM that needs a CPU flag which the new kernel has withdrawn', async () => {
+  it('whose new kernel lacks a CPU flag causes no shutdown of a VM that needs the flag', async () => {
     const cluster = outdatedCluster([vm(200, 'pve2', 4, { cpuType: 'host' })]);
     const hosts = cluster.nodes.map((node) => (node.name === 'pve3' ? { ...node, cpuModel: 'Other' } : node));
     const world = await open(
@@ -142,14 +142,14 @@ describe('a rebooted node that is worse than before', function () {
     expect(await world.finish(30)).to.equal(true);
   });
 
-  it('keeps the maintenance from completing if it is the last node and resets itself while it settles', async () => {
+  it('keeps the maintenance from completing if it is the last node and resets itself while Settling', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodes: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '3m' });
     await world.pass(16 * MINUTE_MS);
     expectStalledAfter(world, ['pve1'], 'pve1 has reset itself');
   });
 
-  it('is not assumed when an admin reboots a finished node', async () => {
+  it('does not count as degraded if an admin reboots it again after it is done', async () => {
     const world = await open(outdatedCluster([]));
     await world.pass(20 * MINUTE_MS, () => world.entry('pve2')?.state === 'Settling');
     world.simulator.control.reboot('pve1');
@@ -158,7 +158,7 @@ describe('a rebooted node that is worse than before', function () {
     expect(world.boots('pve1')).to.equal(2);
   });
 
-  it('is not assumed when a node resets itself after the maintenance is complete', async () => {
+  it('does not count as degraded if it resets itself after the maintenance is complete', async () => {
     const world = await open(outdatedCluster([]), { nodes: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '8m' });
     await world.pass(25 * MINUTE_MS);
@@ -170,7 +170,7 @@ describe('a rebooted node that is worse than before', function () {
     ['VM', {}],
     ['VM under HA', HA],
   ] as const) {
-    it(`stalls the maintenance after one ${kind} has failed to start there, and keeps running on its source`, async () => {
+    it(`stalls the maintenance after a single migrating ${kind} has failed to start there`, async () => {
       const world = await open(outdatedCluster([vm(200, 'pve2', 4, more), ...GUESTS.slice(1)]));
       world.simulator.control.addBootFault({ node: 'pve1', failStarts: true });
       await world.pass(25 * MINUTE_MS);
@@ -179,14 +179,14 @@ describe('a rebooted node that is worse than before', function () {
     });
   }
 
-  it('receives no more guests once the user has accepted that they do not start there', async () => {
+  it('that cannot start guests receives no further guest if nodesThatMayBeDegraded lists it', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodesThatMayBeDegraded: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', failStarts: true });
     expect(await world.finish(60)).to.equal(true);
     expect(failedMigrations(world)).to.have.lengthOf(1);
   });
 
-  it('is not assumed when one migration to the node fails for another cause than the start', async () => {
+  it("does not count as degraded if one migration to it fails for another reason than the guest's start", async () => {
     const world = await open(outdatedCluster(GUESTS), { nodes: ['pve1', 'pve2'] });
     world.simulator.control.failNextMigration(200, 'migration aborted');
     await world.settle(40);
@@ -199,7 +199,7 @@ describe('a drain with a broken target', function () {
   this.timeout(300_000);
   const open = hostWorlds();
 
-  it('sends a VM to another node after its migration to the emptiest one has failed', async () => {
+  it('sends a VM to another node after its migration to the emptiest node has failed', async () => {
     const world = await open(outdatedCluster(GUESTS), { action: 'Drain', nodes: ['pve2'] });
     world.simulator.control.failStarts('pve1');
     expect(await world.finish(15)).to.equal(true);

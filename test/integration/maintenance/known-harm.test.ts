@@ -49,7 +49,7 @@ describe('a maintenance that could harm a guest', () => {
     expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
   }
 
-  it('pauses its drain for a backup job that begins meanwhile and outlasts the timeout, so the job saves every guest', async () => {
+  it('pauses its drain during a backup job, even beyond timeouts.drain, so that the job saves every guest', async () => {
     const spec = { ...DRAIN, timeouts: { drain: '15m' } };
     world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec });
     await world.pass(HOUR_MS, () => posts('/migrate').length === 1);
@@ -62,7 +62,7 @@ describe('a maintenance that could harm a guest', () => {
     expect(world.simulator.cluster.tasks().find((task) => task.upid === upid)?.exitStatus).to.equal('OK');
   });
 
-  it('asks the node before each migration, and so sees a backup job that the cluster does not list yet', async () => {
+  it("reads the node's own tasks before each migration, and so waits for a backup job that the cluster does not list yet", async () => {
     world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec: DRAIN });
     await world.pass(HOUR_MS, () => posts('/migrate').length === 1);
     const { control } = world.simulator;
@@ -73,7 +73,7 @@ describe('a maintenance that could harm a guest', () => {
     expect(posts('/migrate')).to.have.length(1);
   });
 
-  it('names a stopped guest with a left-over lock and does not reboot until it is unlocked', async () => {
+  it('does not reboot while a stopped guest has a left-over lock, and names the command that unlocks the guest', async () => {
     const guests = [
       vm(100, { status: 'stopped', lock: 'backup' }),
       vm(101, { status: 'stopped', lock: 'suspended' }),
@@ -87,14 +87,14 @@ describe('a maintenance that could harm a guest', () => {
     expect(guestsOn('pve1')).to.deep.equal([100, 101]);
   });
 
-  for (const path of [/\/network\/vmbr0$/, /\/network$/]) {
-    it(`neither moves nor shuts down a guest while ${path.source} fails, and moves it afterwards`, async () => {
+  for (const path of ['/network/vmbr0', '/network']) {
+    it(`neither moves nor shuts down a guest while reads of ${path} fail on the targets, and moves the guest afterwards`, async () => {
       world = await openRebootWorld(threeNodes([vm(100)]), {
         spec: { ...REBOOT, guestsThatCannotMove: 'Shutdown' },
       });
       const { control } = world.simulator;
       const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: undefined } as const;
-      const matches = { path: new RegExp(`^/nodes/pve[23]${path.source}`) };
+      const matches = { path: new RegExp(`^/nodes/pve[23]${path}$`) };
       control.addFault({ matches, times: Infinity, effect });
       await world.pass(10 * MINUTE_MS);
       expect([...posts('/migrate'), ...posts('/pve1/status')]).to.deep.equal([]);
@@ -106,7 +106,7 @@ describe('a maintenance that could harm a guest', () => {
     });
   }
 
-  it("drains to the node whose network it can read, if only the other one's fails", async () => {
+  it("drains all guests to one target if the other target's network cannot be read", async () => {
     world = await openRebootWorld(threeNodes([vm(100), vm(101)]), { spec: DRAIN });
     const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: undefined } as const;
     world.simulator.control.addFault({
@@ -118,7 +118,7 @@ describe('a maintenance that could harm a guest', () => {
     expect(guestsOn('pve3')).to.deep.equal([100, 101]);
   });
 
-  it('drains to the fuller node if only an unapplied edit gives the emptier one the VLAN', async () => {
+  it("drains to the fuller node if the emptier node has the guest's VLAN only in an unapplied network change", async () => {
     const tagged = { config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=30' } };
     const networks = [
       { name: 'vmbr0', vlans: '30', nodes: ['pve1', 'pve3'] },
@@ -158,7 +158,7 @@ describe('a maintenance that could harm a guest', () => {
     ['CpuVendor', AMD],
     ['OlderRelease', V8],
   ] as const) {
-    it(`lets a policy take a VM with the broken tie ${kind} home after the drain is deleted`, async () => {
+    it(`lets a policy move a VM with the broken tie ${kind} back after the drain is deleted`, async () => {
       world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec: DRAIN });
       const spec = { clusterRef: { name: 'soak' }, strategy: 'Optimize', mode: 'Automatic' };
       world.api.put(appliedPolicy('lab', undefined, { spec }, world.clock.now()));
@@ -169,7 +169,7 @@ describe('a maintenance that could harm a guest', () => {
     });
   }
 
-  it('reports a VM that it has drained to another CPU vendor only until the VM is shut down', async () => {
+  it('reports a VM that was drained to another CPU vendor in GuestsDisplaced until the VM is shut down', async () => {
     const scenario = threeNodes([vm(100)], [{}, AMD, AMD], { judge: { mayStop: [100] } });
     world = await openRebootWorld(scenario, { spec: DRAIN });
     await complete();

@@ -12,10 +12,10 @@ describe('a leader change during the cleanup of a deleted maintenance', () => {
   afterEach(() => world.close());
 
   for (const [what, privileges] of [
-    ['only its checkpoint', []],
-    ['its checkpoint and the lock', ['Pool.Allocate']],
+    ['the checkpoint alone', []],
+    ['the checkpoint and the lock', ['Pool.Allocate']],
   ] as const) {
-    it(`starts the guest once, from ${what}, although the frozen leader comes back`, async () => {
+    it(`starts the stopped guest only once, using ${what}, although the frozen former leader resumes`, async () => {
       const config = { hostpci0: '0000:01:00.0', onboot: 0 };
       const guest = { vmid: 900, type: 'qemu', node: 'pve2', cpus: 2, memory: '4Gi', config } as const;
       world = await openRebootWorld(

@@ -41,26 +41,26 @@ describe('a maintenance on three nodes that are too full to empty', function () 
   const tasksOf = (...types: readonly string[]) =>
     world.simulator.cluster.tasks().filter(({ type }) => types.includes(type));
 
-  it('previews one shutdown with its cause, and how full the targets get', async () => {
+  it("previews one shutdown with its cause, and the targets' resulting memory usage", async () => {
     expect(await planOf(REBOOT)).to.match(
       /migrate live 106 metrics \(copies disks\) restart 208 dns \(copies disks\) shut down 206 db why down 206 db: the other nodes lack at least 1\.\dGi of memory below relieveAbove to take all guests\. fills memory pve\d to 8\d\.\d%/,
     );
   });
 
-  it('previews a drain with one blocker, which has the shortfall and blames no guest that fits', async () => {
+  it('previews a drain with a single blocker that states the missing memory, and blames no guest that fits', async () => {
     expect(await planOf({ ...MOVES, action: 'Drain' })).to.match(
       /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack at least 1\.\dGi [^:]*; shutting down 206 db would end that\. → /,
     );
   });
 
-  it('previews how full the targets get with overfill: Allow', async () => {
+  it("previews the targets' memory usage above 90 %, and no blocker, with overfill: Allow", async () => {
     const text = await planOf({ ...MOVES, action: 'Drain' }, { overfill: 'Allow' });
     expect(text)
       .to.match(/fills memory pve\d to 9\d\.\d%/)
       .and.not.include('Blocked');
   });
 
-  it('shuts down the announced VM, although a container would do after the load has dropped during the drain', async () => {
+  it('shuts down the VM that the preview announced, even if a container would suffice after the load has dropped', async () => {
     const build = vm(150, 'pve2', 4, {
       demand: { cpu: 0.1, memory: '2560Mi' },
       disks: [{ storage: 'local-lvm', size: '8Gi' }],
@@ -87,7 +87,7 @@ describe('a maintenance on three nodes that are too full to empty', function () 
     ).to.deep.equal([106]);
   });
 
-  it('asks for VM.PowerMgmt before it starts, if it names guests that may shut down', async () => {
+  it('reports the missing privilege VM.PowerMgmt in its preview if guestsThatMayShutDown is set', async () => {
     const privileges = MAINTENANCE_PRIVILEGES.filter((name) => name !== 'VM.PowerMgmt');
     const spec = { nodes: ['pve1'], onlyIf: 'Always', guestsThatMayShutDown: [100] };
     world = await openRebootWorld(ordinaryCluster([vm(100, 'pve1', 4)], {}, privileges), { spec });
@@ -99,7 +99,7 @@ describe('a maintenance on three nodes that are too full to empty', function () 
     ['one node', FULL_WITH_DATABASE, ['pve3']],
     ['a whole home lab', FULL_HOME_LAB, ['*']],
   ] as const) {
-    it(`shuts down exactly the guests of its preview in ${title}, although the operator restarts after each migration`, async () => {
+    it(`shuts down exactly the guests of its preview when it reboots ${title}, although the operator restarts after each migration`, async () => {
       const spec = { ...REBOOT, nodes };
       world = await openRebootWorld(scenario, { spec: { ...spec, suspend: true } });
       await world.pass(HOUR_MS, () => world.maintenance().status?.preview !== undefined);

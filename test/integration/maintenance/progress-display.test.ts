@@ -8,7 +8,7 @@ import { NEW_KERNEL, outdatedCluster } from '../../support/maintenance/host-worl
 import { container, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { openRebootWorld } from '../../support/maintenance/reboot-world.ts';
 
-describe('the progress of a reboot of two nodes, of which the second shuts a container down', () => {
+describe('the progress display of a two-node reboot that shuts a container down', () => {
   /** Every status that the maintenance had, with whether the container ran then. */
   const moments: { readonly maintenance: StoredMaintenance; readonly isRouterUp: boolean }[] = [];
 
@@ -40,7 +40,7 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
     return io.written.stdout.split('\n').map((line) => line.replace(/^\d\d:\d\d:\d\d /, ''));
   }
 
-  it('names the container as down at every moment at which it does not run, and not at the end', () => {
+  it('shows the container as down whenever it is stopped, and no longer at the end', () => {
     const down = moments.filter(({ isRouterUp }) => !isRouterUp);
     expect(down).to.not.be.empty;
     for (const { maintenance } of down)
@@ -49,7 +49,7 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
     expect(settled && viewMaintenance(settled.maintenance).down).to.deep.equal([]);
   });
 
-  it('is one line per change in a pipe, without repeats, and never calls a node drained', () => {
+  it('prints one line per change to a pipe, without repeats and without calling a node drained', () => {
     const lines = piped().filter((line) => line !== '' && !line.startsWith(' '));
     expect(lines).to.deep.equal([...new Set(lines)]);
     const order = ['is node 1 of 2.', 'is node 2 of 2.'].map((end) =>
@@ -71,7 +71,7 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
     expect(text).to.match(/Now on pve\d: 100 vm-100 \(from pve1\)\./);
   });
 
-  it('is one picture on a terminal, which shows the position, each node and who is down', async () => {
+  it("draws a single picture on a terminal, with the position, each node's step and the guests that are down", async () => {
     const terminal = openTerminal({ columns: 80, rows: 24 });
     const display = createProgressDisplay(recordedIo({ terminal }));
     const until = moments.findIndex(({ isRouterUp }) => !isRouterUp);
@@ -84,7 +84,7 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
     expect(screen.match(/Maintenance kernel/g)).to.have.lengthOf(1);
   });
 
-  it('offers no button to suspend the maintenance once it is complete', () => {
+  it('marks the maintenance as finished only in its last status', () => {
     expect(
       moments.map(({ maintenance }) => viewMaintenance(maintenance).isFinished).filter(Boolean),
     ).to.have.lengthOf(1);
@@ -94,7 +94,7 @@ describe('the progress of a reboot of two nodes, of which the second shuts a con
   });
 });
 
-describe('the progress of a reboot whose container crashes on the new kernel', () => {
+describe('the progress display of a reboot whose container crashes on the new kernel', () => {
   it('names the container as down again, and does not announce it as back after that', async () => {
     const guests = [container(200, 'pve2', 1, { ...ON_ZFS, name: 'router', config: { onboot: '1' } })];
     const spec = { nodes: ['pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };

@@ -51,7 +51,7 @@ function emptyCluster({ hasCeph }: Hazard): ScenarioDocument {
   return { ...cluster, ...(hasCeph && ceph && { ceph }) };
 }
 
-describe('a maintenance of which one GET request keeps failing @extended', () => {
+describe('a maintenance with a hazard that a failed read could hide', () => {
   let world: OutageWorld;
 
   afterEach(() => world.close());
@@ -73,13 +73,13 @@ describe('a maintenance of which one GET request keeps failing @extended', () =>
   for (const [name, hazard] of Object.entries(HAZARDS)) {
     const spec = { nodes: ['pve1'], nodesThatMayBeOff: ['pve3'] };
 
-    it(`reboots within one trial unless ${name}`, async () => {
+    it(`reboots promptly in the control run, which lacks the hazard that ${name} @extended`, async () => {
       (await open(hazard)).maintain(spec);
       const requests = (await trial()).map(({ method, path }) => `${method} ${path}`);
       expect(requests).to.include('POST /nodes/pve1/status');
     });
 
-    it(`neither locks the cluster nor reboots while ${name}`, async () => {
+    it(`neither takes the lock nor reboots while ${name}, whichever GET request fails @extended`, async () => {
       const objects = await open(hazard);
       const { control } = world.simulator;
       hazard.cause(control);

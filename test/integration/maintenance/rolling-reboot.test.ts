@@ -11,7 +11,7 @@ describe('the maintenance of a simulated cluster', () => {
 
   afterEach(() => world.close());
 
-  it('reboots five nodes with 60 guests one after the other, stops nobody, and moves each guest 1.3 times at most, though its operator is killed at each request @extended', async () => {
+  it('reboots five nodes in turn with no guest stopped and at most 1.3 migrations per guest, although the operator is killed after each reboot request @extended', async () => {
     world = await openRebootWorld(rebootCluster());
     const { cluster } = world.simulator;
     for (let node = 1; node <= 5; node += 1) {
@@ -60,7 +60,7 @@ describe('the maintenance of a simulated cluster', () => {
     expect(world.operators.faults()).to.deep.equal([]);
   }).timeout(1_800_000);
 
-  it('starts the guests even if a user deletes it during the reboot, and the operator dies', async () => {
+  it('starts the stopped guests even if the maintenance is deleted during the reboot and the operator is killed', async () => {
     const config = { hostpci0: '0000:01:00.0', onboot: 0 };
     const scenario = rebootCluster(
       { guests: [{ ...BOUND, vmid: 900, type: 'qemu', config }], judge: { mayStop: [900] } },

@@ -94,7 +94,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     expect(guestsOn('pve1')).to.deep.equal(vmids);
   });
 
-  it('drains a guest to the fuller node if only that one has its backup storage', async () => {
+  it("drains a guest to the fuller node if only that node has the guest's backup storage", async () => {
     const scenario = threeNodes({
       storages: [CEPH, { name: 'usb', type: 'dir', content: 'backup', nodes: ['pve1', 'pve2'] }],
       backupJobs: [{ id: 'daily', storage: 'usb', guests: [100] }],
@@ -106,7 +106,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     expect(condition()).to.equal(undefined);
   });
 
-  it('takes the guests of a private bridge to one node and back, although its operator is killed', async () => {
+  it('moves the guests of a private bridge to one node and back, although the operator is killed', async () => {
     const vmids = [100, 101, 102, 103];
     const guests = [
       ...vmids.map((vmid) => vm(vmid, PRIVATE)),
@@ -144,7 +144,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     await complete();
   });
 
-  it('names each drained guest with its harm and its home, until the harm is accepted', async () => {
+  it('names each displaced guest with its risk and its home node, until ignoreTies accepts the ties', async () => {
     world = await openRebootWorld(TIED, { spec: DRAIN });
     await complete();
     world.operators.leader()?.kill();
@@ -160,7 +160,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     expect(await world.pass(5 * MINUTE_MS, () => condition() === undefined)).to.equal(true);
   });
 
-  it('lets a policy take the guests home, and nowhere else, after the drain is deleted', async () => {
+  it('lets a policy move the tied guests back, and nowhere else, after the drain is deleted', async () => {
     world = await openRebootWorld(TIED, { spec: DRAIN });
     applyPolicy({ mode: 'Automatic' });
     await complete();

@@ -59,7 +59,7 @@ describe('a node with half-installed packages', function () {
     expect(world.ready()?.reason).to.equal('UpgradeUnfinished');
   });
 
-  it('does not reboot if a step that has passed its gate has left them', async () => {
+  it("does not reboot if the user's step at the gate has left the packages half installed", async () => {
     const spec = { ...PVE1, clusterRef: { name: 'soak' }, gates: ['BeforeReboot'] };
     const world = await open(outdatedCluster([]), spec);
     expect(await world.pass(10 * MINUTE_MS, () => world.status().gate !== undefined)).to.equal(true);
@@ -71,14 +71,14 @@ describe('a node with half-installed packages', function () {
     expect(await untilReboot(world)).to.equal(true);
   });
 
-  it('lets another node go first', async () => {
+  it('is skipped, so that another node reboots first', async () => {
     const world = await open(outdatedCluster([]), { onlyIf: 'Always' });
     answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
     await untilReboot(world);
     expect(world.rebooted()).to.deep.equal(['pve2']);
   });
 
-  it('is not ruled out while the packages cannot be read, so the node does not reboot', async () => {
+  it('does not reboot while the state of its packages cannot be read', async () => {
     const world = await open(outdatedCluster([]), PVE1);
     failReads(world.simulator, PACKAGES);
     expect(await untilReboot(world, 3)).to.equal(false);
@@ -93,7 +93,7 @@ describe('a node that serves a storage', function () {
       storages: [{ name: 'tank', type: 'nfs', content: 'images', shared: true, server: 'pve1' }],
     });
 
-  it("does not reboot under other nodes' guests until the maintenance accepts that", async () => {
+  it("does not reboot while other nodes' guests use the storage, until storagesThatMayBeOff lists the storage", async () => {
     const world = await open(withTank({}), PVE1);
     await world.settle(3);
     expect(world.stalled()).to.include({ reason: 'ServesStorage' });
@@ -115,7 +115,7 @@ describe('a node that serves a storage', function () {
     expect(world.ready()?.message).to.include('It is unknown which storages it serves');
   });
 
-  it('is drained, because a drain leaves the node running', async () => {
+  it('can still be drained, because a drain leaves the node running', async () => {
     const world = await open(withTank({}), { nodes: ['pve1'], action: 'Drain' });
     expect(await world.finish(5)).to.equal(true);
   });
@@ -128,7 +128,7 @@ describe('a node with network changes that nobody has applied', function () {
     '@@ -9,3 +9,3 @@\n iface vmbr0 inet static\n-\tbridge-ports eno1\n+\tbridge-ports secret2\n';
   const edit = (world: HostWorld) => answerWith(world.simulator, /^\/nodes\/pve1\/network$/, [], { changes });
 
-  it('has the interfaces named in the preview, without the lines, and the pending SDN changes too', async () => {
+  it('has the changed interfaces and pending SDN changes named in the preview, but not the lines of the diff', async () => {
     const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
     edit(world);
     answerWith(world.simulator, /^\/cluster\/sdn\/vnets$/, [
@@ -142,7 +142,7 @@ describe('a node with network changes that nobody has applied', function () {
     expect(notesOf(world)).not.to.include('secret2');
   });
 
-  it('has changes named during its reboot that were made during its drain', async () => {
+  it('has the changes named in its message during the reboot if they were made during the drain', async () => {
     const world = await open(outdatedCluster([vm(100, 'pve1', 4)]), PVE1);
     await world.pass(10 * MINUTE_MS, () => world.entry('pve1')?.state === 'Draining');
     edit(world);
@@ -185,14 +185,14 @@ describe('a node whose guests HA moves under shutdown_policy=migrate', function 
     expect(await untilReboot(world, 10), blockersOf(world)).to.equal(true);
   });
 
-  it('does not reboot if that node has room for each guest, but not for both', async () => {
+  it('does not reboot if the next node by priority has room for each of two guests, but not for both', async () => {
     const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
     const world = await open(preferringPve1(RANKED, guests), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
     expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA may move it to pve2');
   });
 
-  it("does not reboot if one of two equal nodes lacks the guest's bridge", async () => {
+  it("does not reboot if one of two nodes of equal priority lacks the guest's bridge", async () => {
     const guests = [vm(100, 'pve1', 4, { ...HA, config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1' } })];
     const networks = [{ name: 'vmbr0' }, { name: 'vmbr1', nodes: ['pve1', 'pve2'] }];
     const world = await open(preferringPve1(EQUAL, guests, { networks }), PVE1);
@@ -227,14 +227,14 @@ describe('a node with a stopped HA guest', function () {
     });
   const nodeOfGuest = (world: HostWorld) => world.simulator.cluster.guests()[0]?.node;
 
-  it('does not reboot under failover if the guest has local disks', async () => {
+  it('does not reboot under the shutdown policy failover if the guest has local disks', async () => {
     const world = await open(withStopped('failover', 'stopped', ON_ZFS), PVE1);
     await world.settle(3);
     expect(world.stalled()?.message).to.include('`ha-manager set vm:100 --state disabled`');
     expect(world.rebooted()).to.deep.equal([]);
   });
 
-  it('reboots under failover if its disks are shared, and says beforehand that HA moves the guest', async () => {
+  it("reboots under the shutdown policy failover if the guest's disks are shared, and the preview says that HA moves the guest", async () => {
     const world = await open(withStopped('failover', 'stopped'), PVE1);
     await untilReboot(world);
     expect(notesOf(world))
@@ -248,7 +248,7 @@ describe('a node with a stopped HA guest', function () {
     ['failover', 'disabled'],
     ['conditional', 'stopped'],
   ] as const) {
-    it(`reboots under ${policy} if the guest is ${state}, and the guest stays with its local disks`, async () => {
+    it(`reboots under the shutdown policy ${policy} if the guest's HA state is ${state}, and the guest stays with its local disks`, async () => {
       const world = await open(withStopped(policy, state, ON_ZFS), PVE1);
       expect(await world.finish(15)).to.equal(true);
       expect(nodeOfGuest(world)).to.equal('pve1');

@@ -8,8 +8,8 @@ import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts'
 const signal = new AbortController().signal;
 const GUEST = { type: 'qemu', cpus: 1, memory: '1Gi', ha: {} } as const;
 
-describe('HA guests while a node is dead, on the simulator', () => {
-  it('are held until HA has recovered those of the node, and not for as long as it is off', async () => {
+describe('in a simulated cluster with a dead node, HA guests', () => {
+  it("may migrate again once HA has recovered the dead node's guests, even if that node stays off", async () => {
     const clock = createVirtualClock(START);
     const guests = [100, 101].map((vmid) => ({ ...GUEST, vmid, node: vmid === 100 ? 'pve3' : 'pve1' }));
     const simulator = await startSimulator({

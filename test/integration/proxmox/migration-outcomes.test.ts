@@ -44,7 +44,7 @@ describe('a migration in the simulator', () => {
     ['8.4', '8.4', false],
     ['8.4', '9.1', false],
   ] as const) {
-    it(`from ${source} to ${target} ${isMoved ? 'moves' : 'loses'} the state of connections`, async () => {
+    it(`from version ${source} to ${target} ${isMoved ? 'transfers' : 'does not transfer'} the conntrack state`, async () => {
       const traits = { cpus: 16, memory: '32Gi' };
       await start({
         nodes: [
@@ -63,7 +63,7 @@ describe('a migration in the simulator', () => {
     });
   }
 
-  it('fails when the VM cannot be started on its target, says why, and the VM runs on its source', async () => {
+  it('fails with the cause if the VM cannot start on the target, and the VM keeps running on the source', async () => {
     await start();
     simulator.control.failStarts('pve2');
 
@@ -76,7 +76,7 @@ describe('a migration in the simulator', () => {
     expect(guest).to.deep.include({ status: 'running', lock: undefined });
   });
 
-  it('fails when the container does not start on its target, says why, and the container is down there', async () => {
+  it('fails with the cause if the container cannot start on the target, and the container stays stopped there', async () => {
     await start();
     const reason =
       "hookscript error for 200 on pre-start: command 'hook.pl 200 pre-start' failed: exit code 1";
@@ -90,7 +90,7 @@ describe('a migration in the simulator', () => {
     expect(cause).to.deep.equal({ kind: 'StartFailed', errorText: reason });
   });
 
-  it('fails when the VM cannot be resumed, which stays paused', async () => {
+  it('fails, and leaves the VM paused, if the VM cannot be resumed', async () => {
     await start();
     simulator.control.failNextMigration(100, 'migration problems', 'VM 100 not running', 'paused');
 
@@ -100,7 +100,7 @@ describe('a migration in the simulator', () => {
     expect(guest).to.deep.include({ status: 'paused', lock: undefined });
   });
 
-  it('of a container through HA succeeds, and only the start on the target reports why it is down', async () => {
+  it('of an HA container ends with OK although the container cannot start, which only the start task reveals', async () => {
     await start({
       guests: [{ vmid: 200, type: 'lxc', node: 'pve1', cpus: 1, memory: '1Gi', ha: { maxRestart: 10 } }],
     });
@@ -116,7 +116,7 @@ describe('a migration in the simulator', () => {
     expect(cause).to.have.property('kind').that.is.oneOf(['StartFailed', 'Pending']);
   });
 
-  it('fails when a rule of HA forbids it, and names the other guest', async () => {
+  it('fails, and names the other guest, if an HA anti-affinity rule forbids the target', async () => {
     const traits = { type: 'qemu', cpus: 1, memory: '1Gi', ha: {} } as const;
     await start({
       guests: [

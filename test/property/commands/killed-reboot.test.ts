@@ -94,10 +94,10 @@ async function rebootWithCrash(at?: number, flags: MaintenanceValues = {}) {
   return { code, proxmox, held, steps, calls: calls.count, output: io.written.stdout };
 }
 
-describe('cslb reboot that is killed', function () {
+describe('cslb reboot that is killed and run again', function () {
   this.timeout(600_000);
 
-  it('reboots each node and restarts its guests exactly once, whichever call it was killed at', async () => {
+  it('reboots each node and restarts its guests exactly once, wherever the kill happened', async () => {
     const { calls } = await rebootWithCrash();
     expect(calls).to.be.above(100);
     // The last call forgets the finished maintenance, after the command has reported its success.
@@ -120,7 +120,7 @@ describe('cslb reboot that is killed', function () {
     return near.filter((at) => at < calls);
   }
 
-  it('reboots each node once, between its two steps, whichever call at a gate it was killed at', async () => {
+  it('reboots each node once, between its two steps, wherever at a gate the kill happened', async () => {
     const flags = { 'before-reboot': 'before', 'after-reboot': 'after' };
     for (const at of await callsAtSteps(flags)) {
       const { code, proxmox, steps, output } = await rebootWithCrash(at, flags);
@@ -135,7 +135,7 @@ describe('cslb reboot that is killed', function () {
     }
   });
 
-  it('reboots no node with a failing --before-reboot, whichever call at the gate it was killed at', async () => {
+  it('reboots no node if --before-reboot fails, wherever at the gate the kill happened', async () => {
     const flags = { 'before-reboot': 'fail' };
     for (const at of await callsAtSteps(flags)) {
       const { code, proxmox, output } = await rebootWithCrash(at, flags);

@@ -66,8 +66,8 @@ function retry(world: PolicyWorld): void {
   world.maintain({}, 'kernel', { [RETRY_NODES]: String(world.clock.now()) });
 }
 
-describe('a maintenance, whatever happens meanwhile,', () => {
-  it('never has two nodes down, shuts no guest down, and reboots only nodes with an outdated kernel', async () => {
+describe('a rolling reboot under any sequence of faults and user actions', () => {
+  it('never takes two nodes down at once, shuts no guest down, and reboots only nodes with an outdated kernel', async () => {
     const course = fc.array(fc.tuple(fc.integer({ min: 0, max: 12 * MINUTE }), act), { maxLength: 12 });
     await fc.assert(
       fc.asyncProperty(course, async (acts) => {

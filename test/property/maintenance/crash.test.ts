@@ -30,7 +30,7 @@ describe('an operator that is killed while it reboots nodes', () => {
   // Each test tries every fifth call, so that none takes long. Reconcile timeouts are rare, and get only one test.
   const SLICES = [...[1, 2, 3, 4, 5].map((first) => ['After', first] as const), ['Late', 1] as const];
   for (const [when, first] of SLICES) {
-    it(`reboots each node and restarts its guests exactly once, whichever call it was killed at (${when.toLowerCase()}, every fifth from call ${first})`, async () => {
+    it(`reboots each node and restarts its guests exactly once, for a ${when === 'Late' ? 'timeout' : 'kill'} at every fifth call from call ${first}`, async () => {
       const calls = await callsUndisturbed();
       for (let at = first; at <= calls; at += 5) {
         const world = begin();
@@ -73,7 +73,7 @@ describe('an operator that is killed while nodes pass gates', () => {
     return calls;
   }
 
-  it('asks once at each gate and reboots each node between its gates, whichever call at a gate it was killed at', async () => {
+  it('waits once at each gate and reboots each node between its gates, wherever at a gate the kill happened', async () => {
     const calls = await callsAtGates();
     expect(calls.length).to.be.above(40);
     for (const at of calls) {
@@ -93,7 +93,7 @@ describe('an operator that is killed while nodes pass gates', () => {
   });
 
   for (const outcome of ['Failed', 'TimedOut'] as const) {
-    it(`reboots no node if the first gate ends as ${outcome}, whichever call it was killed at`, async () => {
+    it(`reboots no node if the first gate ends as ${outcome}, wherever the kill happened`, async () => {
       async function reachOutcome(world: PolicyWorld): Promise<boolean> {
         return await world.run(HOUR, () => {
           if (outcome === 'Failed') answerGate(world, 'Fail');

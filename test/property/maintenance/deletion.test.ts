@@ -75,7 +75,7 @@ async function deleteMaintenance(deletion: Deletion): Promise<void> {
 }
 
 describe('a maintenance that is deleted at any time', () => {
-  it('gives everything back, or reports each thing that is left with its command', () =>
+  it('releases its lock and cordons and starts its guests, or reports each leftover with the command that removes it', () =>
     fc.assert(fc.asyncProperty(deletions, deleteMaintenance), {
       numRuns: 40,
       examples: [[LOSES_ALL_ACCESS]],

@@ -5,7 +5,7 @@ import { createPolicyWorld } from '../../support/policies/policy-world.ts';
 const HOUR = 3_600_000;
 
 describe('a maintenance that reboots nodes', () => {
-  it('moves each guest of five equal nodes 1.3 times at most', async () => {
+  it('needs at most 1.3 migrations per guest on five equal nodes', async () => {
     const world = createPolicyWorld(5);
     world.maintain({ onlyIf: 'Always' });
     expect(await world.run(12 * HOUR, () => isComplete(world))).to.equal(true);

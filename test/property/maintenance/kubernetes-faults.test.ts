@@ -91,9 +91,9 @@ async function reboot(request: string, fault: Fault): Promise<void> {
   expectNoHarm(world);
 }
 
-describe("the reboot of another cluster's control-plane node", () => {
+describe('the reboot of a host with a control-plane Node of another Kubernetes cluster', () => {
   for (const request of REQUESTS) {
-    it(`is safe, and leaves nothing behind without Stalled, if '${request}' fails`, () =>
+    it(`stays safe, and either cleans up or stalls, if the request '${request}' fails`, () =>
       fc.assert(
         fc.asyncProperty(faults, (fault) => reboot(request, fault)),
         { numRuns: 3 },

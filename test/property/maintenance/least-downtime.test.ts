@@ -125,7 +125,7 @@ function fewestShutdowns({ leavers, room, named }: RoomCase): number {
 describe('the guests that a reboot shuts down on nearly full nodes', () => {
   const seeds = Array.from({ length: CLUSTERS }, (_, at) => FIRST_SEED + at);
 
-  it('are as few as a brute-force search finds, and no VM is among them that the spec does not name', async () => {
+  it('are as few as a brute-force search finds, and include a VM that could migrate live only if the spec lists it', async () => {
     const seen = { fits: 0, shutsDown: 0, isBlocked: 0 };
     for (const seed of seeds) {
       const given = randomCase(seed);
@@ -166,7 +166,7 @@ describe('the guests that a reboot shuts down on nearly full nodes', () => {
     expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).to.be.at.least(CLUSTERS / 20);
   }).timeout(600_000);
 
-  it('stay the same after each migration of the drain, without any stored state', async () => {
+  it('stay the same when the decision is made anew after each migration of the drain', async () => {
     for (const seed of seeds.slice(0, CLUSTERS / 3)) {
       const { cluster, traits } = randomCase(seed);
       const first = await decidedDrain(cluster, traits);

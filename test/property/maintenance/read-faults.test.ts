@@ -160,18 +160,18 @@ function pickCall(pick: Choose, states: readonly string[]): number {
   return pick([states.indexOf(state), states.lastIndexOf(state)]);
 }
 
-describe('a maintenance of which one read fails, goes stale or comes back partial', () => {
-  it('requests no reboot that the true state forbids', () =>
+describe('a maintenance in which one read fails, is stale or is incomplete', () => {
+  it("never requests a reboot that the cluster's real state forbids", () =>
     tryEachFault((pick, states, read) => ({
       from: pick([0, Math.max(0, states.indexOf('Drained'))]),
       count: read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,
       hazard: pick(Object.keys(HAZARDS)),
     })));
 
-  it('completes and leaves nothing behind if the fault passes', () =>
+  it('completes and cleans up if the fault is temporary', () =>
     tryEachFault((pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) })));
 
-  it('leaves nothing cordoned, locked or stopped without Stalled if the fault stays', () =>
+  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent', () =>
     tryEachFault((pick, states, read) => ({
       from: pickCall(pick, states),
       count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,

@@ -116,7 +116,7 @@ async function liveThroughMonth(
 }
 
 describe('two operators and two tenants that reboot the nodes of one cluster for a year', () => {
-  it('never take two nodes down, update each every month, and need no intervention until one breaks', async () => {
+  it('never take two nodes down at once, update every node each month, and need no intervention until a node breaks', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(TROUBLE, { minLength: 12, maxLength: 12 }),

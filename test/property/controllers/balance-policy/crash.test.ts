@@ -28,8 +28,8 @@ async function undisturbed() {
   return { calls: world.ioCalls, tasks: world.proxmox.tasks.length };
 }
 
-describe('a killed operator', () => {
-  it('loses and duplicates nothing, whichever call it was killed at', async () => {
+describe('an operator that is interrupted while it balances', () => {
+  it('neither loses nor repeats a migration if it is killed after any one call', async () => {
     const { calls } = await undisturbed();
     for (let at = 1; at <= calls; at += 1) {
       const world = begin();
@@ -48,7 +48,7 @@ describe('a killed operator', () => {
     }
   });
 
-  it('loses and duplicates nothing if a reconcile times out at any call, and reports the timeout', async () => {
+  it('neither loses nor repeats a migration if a reconcile times out at any one call, and reports the timeout', async () => {
     const { calls } = await undisturbed();
     let told = 0;
     for (let at = 1; at <= calls; at += 1) {
@@ -68,7 +68,7 @@ describe('a killed operator', () => {
     expect(told).to.be.greaterThan(calls / 4);
   });
 
-  it('loses and duplicates nothing when it is killed again while it recovers', async () => {
+  it('neither loses nor repeats a migration if it is killed again during its recovery', async () => {
     const { calls } = await undisturbed();
     for (let at = 1; at <= calls; at += 3) {
       const world = begin();

@@ -22,7 +22,7 @@ const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('guests that HA moves together', () => {
-  it('are asked for once, and recorded once at most, if the status is wiped at any time', async () => {
+  it('get one migrate request and at most one history entry, whenever the status is wiped', async () => {
     for (let at = 100; at < 80_000; at += 1_300) {
       const world = createGroupWorld();
       await world.run(at);
@@ -39,7 +39,7 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('are tracked by the next process, wherever HA is with them', async () => {
+  it('are followed to a successful end, whenever the operator restarts during their migration', async () => {
     for (let at = 500; at < 90_000; at += 3_500) {
       const world = createGroupWorld();
       const slow: TaskScript = { milliseconds: 40 * SECOND_MS };
@@ -52,7 +52,7 @@ describe('guests that HA moves together', () => {
     }
   });
 
-  it('succeed only when all of them are on the target, whatever HA makes of each and whenever the operator dies', async () => {
+  it('get the outcome Succeeded only if all are on the target, whatever HA does and whenever the operator is killed', async () => {
     const fate = fc.record({
       course: fc.constantFrom('Moves', 'Drops', 'MovesBack', 'Errs'),
       seconds: fc.integer({ min: 1, max: 200 }),
@@ -87,7 +87,7 @@ describe('guests that HA moves together', () => {
     );
   });
 
-  it('are neither lost nor moved twice by an operator killed at any call', async () => {
+  it('are migrated and recorded exactly once if the operator is killed after any one call', async () => {
     const undisturbed = createGroupWorld();
     expect(await runToTheEnd(undisturbed)).to.equal(true);
     for (let at = 1; at <= undisturbed.ioCalls; at += 1) {

@@ -14,7 +14,7 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
 }
 
 describe('a guest that HA manages', () => {
-  it('is tracked by the next process, wherever HA is with it', async () => {
+  it('is followed to a successful end, whenever the operator restarts during its migration', async () => {
     for (let at = 500; at < 70_000; at += 1_500) {
       const world = createHaWorld();
       await world.run(at);
@@ -25,7 +25,7 @@ describe('a guest that HA manages', () => {
     }
   });
 
-  it('is asked for once, even if the status is wiped while HA has the request', async () => {
+  it('gets only one migrate request, even if the status is wiped while HA has the request', async () => {
     for (let at = 500; at < 50_000; at += 1_500) {
       const world = createHaWorld();
       await world.run(at);
@@ -37,10 +37,10 @@ describe('a guest that HA manages', () => {
   });
 });
 
-describe('an operator that is killed while it moves guests of HA', () => {
+describe('an operator that is killed while it migrates HA guests', () => {
   const crashSpec = { migration: { concurrency: { total: 2, perNode: 1 } } };
 
-  it('loses and duplicates nothing, whichever call it was killed at', async () => {
+  it('neither loses nor repeats a migration, wherever the kill happened', async () => {
     const undisturbed = createHaWorld(crashSpec);
     expect(await runToTheEnd(undisturbed)).to.equal(true);
     for (let at = 1; at <= undisturbed.ioCalls; at += 1) {

@@ -69,8 +69,8 @@ function mend({ proxmox }: PolicyWorld): void {
   }
 }
 
-describe('a cluster in any trouble', () => {
-  it('is balanced again once it is fixed', async () => {
+describe('a cluster that has had any sequence of faults', () => {
+  it('is balanced again once the faults are repaired', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyTrouble, { minLength: 1, maxLength: 25 }),

@@ -126,7 +126,7 @@ function watch(proxmox: FakeProxmoxCluster, input: Case): readonly string[] {
 }
 
 describe('a policy with the strategy Optimize', () => {
-  it('respects rules, drained nodes and capacity at every request, whatever fails, and converges', async () => {
+  it('respects rules, drained nodes and capacity at every migrate request, and comes to rest, whichever migrations fail', async () => {
     let moves = 0;
     await fc.assert(
       fc.asyncProperty(anyAcceptedCase, async (input) => {

@@ -22,7 +22,7 @@ const RUNS = { Cslb: 300, Optimize: 30 } as const;
 
 describe('the statistics of a plan', () => {
   for (const strategy of ['Cslb', 'Optimize'] as const) {
-    it(`of ${strategy} fit into the status, whatever the cluster is`, () => {
+    it(`by ${strategy} are valid in the status for any cluster`, () => {
       fc.assert(
         fc.property(anyCluster(bounded), anySettings, (cluster, settings) => {
           const plan = makePlan(cluster, { ...settings, strategy });
