@@ -15,19 +15,19 @@ describe('a container that exits a minute after kubectl cslb drain has moved it'
   });
   after(() => world.close());
 
-  it('makes the command exit with 3, and name the command that starts the container', () => {
+  it('makes the drain exit with 3 and print the command that starts the container', () => {
     expect(drain.code).to.equal(3);
     expect(`${drain.stdout}${drain.stderr}`).to.contain('`pct start 100`').and.not.contain('Complete');
   });
 
-  it('comes first in `status` and `why`', async () => {
+  it('is reported first by `status` and `why`', async () => {
     expect((await world.run('status')).stdout.split('\n')[1]).to.match(
       /^Critical: Guest .*100.* is stopped on pve/,
     );
     expect((await world.run('why 100')).text).to.match(/^Guest 100 \(ct-100\) is stopped on pve/);
   });
 
-  it('is accepted by the printed command, under a field manager that Flux does not take over', async () => {
+  it('is accepted as harm by the printed command, whose annotation has the field manager cslb', async () => {
     const [, command = ''] = /`kubectl (annotate [^`]*)`/.exec(`${drain.stdout}${drain.stderr}`) ?? [];
     const { kubectl } = await sharedControlPlane();
     expect(await kubectl(command.split(' '))).to.include({ code: 0 });

@@ -3,11 +3,11 @@ import { parse } from 'yaml';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import { FULL_HOME_LAB, FULL_OF_VMS } from '../support/maintenance/full-clusters.ts';
 
-describe('kubectl cslb reboot on nodes that are too full to empty', function () {
+describe('on nodes that are too full to empty', function () {
   this.timeout(900_000);
   let world: CommandWorld;
 
-  describe('with VMs that could all migrate', () => {
+  describe('and whose VMs could all migrate, kubectl cslb reboot', () => {
     before(async () => {
       world = await openCommandWorld(FULL_OF_VMS);
     });
@@ -51,7 +51,7 @@ describe('kubectl cslb reboot on nodes that are too full to empty', function () 
     });
   });
 
-  describe('with containers on local disks', () => {
+  describe('and have containers on local disks, kubectl cslb reboot', () => {
     before(async () => {
       world = await openCommandWorld(FULL_HOME_LAB);
     });

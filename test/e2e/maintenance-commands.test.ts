@@ -41,7 +41,7 @@ describe('kubectl cslb drain and reboot', function () {
         .and.include('shut down 102 vm-102');
     });
 
-    it('with --export, which prints only a valid manifest for one round', async () => {
+    it('with --export, which only prints a manifest', async () => {
       const { code, stdout } = await world.run('reboot pve1 --export');
       expect(code).to.equal(0);
       const manifest = parse(stdout);
@@ -94,7 +94,7 @@ describe('kubectl cslb drain and reboot', function () {
     });
   });
 
-  describe('in a fresh cluster', () => {
+  describe('on a new cluster', () => {
     afterEach(() => world.close());
 
     it('start nothing if the token lacks privileges, and name those privileges and `init --maintenance`', async () => {
@@ -114,7 +114,7 @@ describe('kubectl cslb drain and reboot', function () {
       await expectNothingStarted();
     });
 
-    describe('that are killed during the preview', () => {
+    describe('if killed during the preview,', () => {
       /** Leaves the draft behind, because the command's clock never advances again. */
       async function leaveDraft(): Promise<StoredMaintenance> {
         world = await openCommandWorld(ordinaryCluster(GUESTS));
@@ -141,7 +141,7 @@ describe('kubectl cslb drain and reboot', function () {
       });
     });
 
-    describe('that are repeated for an existing drain', () => {
+    describe('if repeated for an existing drain,', () => {
       const words = 'drain pve1 --yes --restart-containers';
       const guestsOnPve1 = () =>
         world

@@ -75,7 +75,7 @@ describe('on a simulated cluster,', () => {
   for (const { kind, to, same, other, says } of TIES) {
     describe(`the migration of a running VM to ${to}`, () => {
       for (const strategy of STRATEGIES) {
-        it(`is not planned by ${strategy} unless the tie is ignored, also from an anonymised snapshot`, async () => {
+        it(`is not planned by ${strategy} unless the tie is ignored, live or from an anonymised snapshot`, async () => {
           const { plan, snapshot } = await start(crowded([same, other, other], OLD_MACHINE));
           for (const source of [[], await snapshot()]) {
             const { migrations, stays } = await plan({ strategy }, ...source);
@@ -159,10 +159,10 @@ describe('on a simulated cluster,', () => {
     expect((await (await start(crowded(nodes))).plan()).stays).to.include('from Intel to AMD');
   });
 
-  describe('the migration of a container with an option that the older release does not know', () => {
+  describe('the migration of a container to an older release', () => {
     const HOST_MANAGED = { net0: 'name=eth0,bridge=vmbr0,host-managed=1,type=veth' };
 
-    it('leaves the container down in the simulator', () => {
+    it('leaves the container stopped if that release does not know one of its options', () => {
       const world = createWorld(crowded([{}, V8], { ...CONTAINER, config: HOST_MANAGED }));
       migrate(world, 100, 'pve2', { restart: true });
       wait(world, 600);
@@ -174,7 +174,7 @@ describe('on a simulated cluster,', () => {
       entrypoint: { entrypoint: '/app/run' },
       env: { env: 'PORT=80' },
     })) {
-      it(`is not planned for the option ${option}, even by a drain that ignores OlderRelease, live or from a snapshot`, async () => {
+      it(`is never planned if the container has the newer option ${option}, even with ignoreTies`, async () => {
         const { plan, snapshot } = await start(crowded([{}, V8], { ...CONTAINER, config }));
         const spec = { ...DRAIN, migration: { ...RESTART, ignoreTies: ['OlderRelease'] } };
         for (const source of [[], await snapshot()]) {
@@ -185,7 +185,7 @@ describe('on a simulated cluster,', () => {
       });
     }
 
-    it("is planned if the target's minor release is older but does know the option", async () => {
+    it("is planned if that release knows all of the container's options", async () => {
       const { plan } = await start(crowded([{}, { version: '9.1' }], { ...CONTAINER, config: HOST_MANAGED }));
       expect((await plan()).targets).to.deep.equal(['pve2']);
     });
@@ -200,7 +200,7 @@ describe('on a simulated cluster,', () => {
     }
 
     for (const strategy of STRATEGIES) {
-      it(`is not planned by ${strategy} until the job has ended, also from an anonymised snapshot`, async () => {
+      it(`is not planned by ${strategy} until the job has ended, live or from an anonymised snapshot`, async () => {
         const { plan, snapshot, advance } = await startJob();
         for (const source of [[], await snapshot()])
           expect((await plan({ strategy }, ...source)).migrations).to.deep.equal([]);
@@ -222,7 +222,7 @@ describe('on a simulated cluster,', () => {
       expect((await plan()).targets).to.deep.equal(['pve2']);
     });
 
-    it("waits for the job in a reboot's preview, which lists the guest that the job has stopped as locked", async () => {
+    it('is previewed as waiting for the job, and a guest that the job has stopped is shown as locked', async () => {
       const { preview } = await startJob(HOUR_MS, 'stop');
       const text = (await preview({ action: 'Reboot', onlyIf: 'Always', migration: RESTART })).replace(
         /\s+/g,

@@ -88,7 +88,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.down()).to.have.lengthOf(1);
   });
 
-  it('stays stalled after the harm is accepted, while another maintenance drains the broken node', async () => {
+  it('stays stalled after the harm is accepted, but lets another maintenance drain the broken node', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [2, 2, 2])));
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '1m' });
     await world.settle(30);
@@ -135,7 +135,7 @@ describe('a drain', () => {
     expect(await world.finish(5)).to.equal(true);
   });
 
-  it('advises the unlock before the start, and starts nothing itself, if a killed task leaves a container locked', async () => {
+  it('suggests `pct unlock` and then `pct start`, and starts nothing itself, if a killed task leaves a container locked', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [2])), { ...DRAIN, ...RESTART });
     for (const vmid of [100, 101]) world.control.failNextMigration(vmid, 'unexpected status');
     await expectNeverComplete(world, 15);

@@ -134,7 +134,7 @@ describe('a maintenance that could harm a guest', () => {
     ['CpuVendor', AMD],
     ['OlderRelease', V8],
   ] as const) {
-    it(`breaks the tie ${kind} for a reboot without another target, records it, and brings the VM back`, async () => {
+    it(`migrates a VM despite the tie ${kind} if there is no other target, records the tie, and brings the VM back`, async () => {
       const spec = { ...REBOOT, afterwards: 'Stay' };
       world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec });
       await world.pass(HOUR_MS, () => guestsOn('pve1').length === 0);

@@ -142,7 +142,7 @@ describe('a node with network changes that nobody has applied', function () {
     expect(notesOf(world)).not.to.include('secret2');
   });
 
-  it('has the changes named in its message during the reboot if they were made during the drain', async () => {
+  it('names the changes in its status while it reboots, even if they were made during the drain', async () => {
     const world = await open(outdatedCluster([vm(100, 'pve1', 4)]), PVE1);
     await world.pass(10 * MINUTE_MS, () => world.entry('pve1')?.state === 'Draining');
     edit(world);

@@ -26,11 +26,11 @@ async function callsUndisturbed(): Promise<number> {
   return world.ioCalls;
 }
 
-describe('an operator that is killed while it reboots nodes', () => {
+describe('an interrupted rolling reboot', () => {
   // Each test tries every fifth call, so that none takes long. Reconcile timeouts are rare, and get only one test.
   const SLICES = [...[1, 2, 3, 4, 5].map((first) => ['After', first] as const), ['Late', 1] as const];
   for (const [when, first] of SLICES) {
-    it(`reboots each node and restarts its guests exactly once, for a ${when === 'Late' ? 'timeout' : 'kill'} at every fifth call from call ${first}`, async () => {
+    it(`reboots each node and restarts its guests exactly once if ${when === 'Late' ? 'a reconcile times out' : 'the operator is killed'} at call ${first}, ${first + 5}, ${first + 10} and so on`, async () => {
       const calls = await callsUndisturbed();
       for (let at = first; at <= calls; at += 5) {
         const world = begin();

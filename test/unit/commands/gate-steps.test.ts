@@ -86,7 +86,7 @@ describe('the flags for steps at gates', () => {
     [{ 'after-reboot': 'true', export: true }, 'with --export'],
     [{ 'after-reboot': 'true', 'no-wait': true }, 'with --no-wait'],
   ] as const)
-    it(`are rejected with '${says}' for ${JSON.stringify(values)}`, () => {
+    it(`are rejected in the combination ${JSON.stringify(values)}`, () => {
       expect(() => gateStepsOf(values, { canPrompt: false })).to.throw(says);
     });
 

@@ -169,7 +169,7 @@ describe("the reboot of the host with the operator's own pod", () => {
     expect(messageOf(world, 'Stalled')).to.include('came back to worker-1');
   });
 
-  describe('with scheduling constraints between pods,', () => {
+  describe('checks inter-pod constraints, and', () => {
     const term = { topologyKey: 'zone', labelSelector: {} };
     const required = (kind: string, more = {}) => ({
       affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: [{ ...term, ...more }] } },

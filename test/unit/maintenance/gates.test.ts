@@ -75,7 +75,7 @@ describe('a node at the gate before its reboot', () => {
     });
   }
 
-  it('has a newly arrived guest migrated away before the reboot', async () => {
+  it('is drained again if a guest has arrived meanwhile', async () => {
     const { world, gate } = await atFirstGate();
     world.proxmox.addGuest(900, gate.node);
     answerGate(world, 'Pass');

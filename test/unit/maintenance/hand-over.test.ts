@@ -51,7 +51,7 @@ async function reinstall(world: PolicyWorld, delayMs: number): Promise<void> {
 
 describe('an operator whose own namespace is deleted', () => {
   for (const delayMs of [MINUTE, 72 * HOUR]) {
-    it(`leaves the reboot to an operator that is installed ${delayMs / MINUTE} minutes later`, async () => {
+    it(`leaves the reboot to an operator that is installed ${delayMs / MINUTE} min later`, async () => {
       const world = await rebooting();
       await reinstall(world, delayMs);
       await world.adoptOrphan();

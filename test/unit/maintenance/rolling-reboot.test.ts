@@ -22,7 +22,7 @@ function eventsOf(world: PolicyWorld, node: string): readonly string[] {
     .map(({ reason }) => reason);
 }
 
-describe('a maintenance that reboots nodes', () => {
+describe('a rolling reboot', () => {
   it('drains and reboots each node once, one at a time, and emits an Event for each step', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' });
@@ -201,7 +201,7 @@ describe('a maintenance that reboots nodes', () => {
     expect(eventsOf(world, 'pve3').filter((reason) => reason === 'NodeDraining')).to.have.lengthOf(1);
   });
 
-  it("does not time a node out because the operator's clock was set forward", async () => {
+  it("does not time a node out when the operator's clock is set forward", async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');

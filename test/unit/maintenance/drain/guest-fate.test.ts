@@ -230,7 +230,7 @@ function judge(kind: BlockKind, situation: Situation) {
 describe('in a reboot that may shut guests down, the fate of a guest', () => {
   for (const [kind, [nature, cause]] of Object.entries(ROWS) as [BlockKind, Row][]) {
     if ('ofGuest' in cause || 'ofTarget' in cause) {
-      it(`is Stays if only the planner finds the block ${kind}, which is classified as ${nature}`, () => {
+      it(`is Stays if the guest is blocked by ${kind}, a ${nature} block that only the planner detects`, () => {
         const traits =
           'ofGuest' in cause ? traitsOfGuestBlock(cause.ofGuest) : traitsOfTargetBlock(cause.ofTarget);
         expect(traits.nature).to.equal(nature);

@@ -161,7 +161,7 @@ describe('a migration whose task has ended', () => {
     ['something that no version of PVE has said so far', 'Failed', 'Succeeded'],
   ];
   for (const [exitStatus, onSource, onTarget] of cases) {
-    it(`with '${exitStatus}' is ${onSource} if the guest is on the source, and ${onTarget} if it is on the target`, () => {
+    it(`with '${exitStatus}' is ${onTarget} if the guest is on the target, and ${onSource} if the guest is on the source`, () => {
       expect(judgeTask(exitStatus, { source: present() })).to.include({ outcome: onSource });
       expect(judgeTask(exitStatus, { target: present() })).to.include({ outcome: onTarget });
     });

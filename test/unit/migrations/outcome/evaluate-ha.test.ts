@@ -67,8 +67,8 @@ describe('a migration by HA', () => {
   const left = { onSource: present('started') };
   const ended = { ...left, newerTasks: [task(false)], exitStatus: 'migration problems' };
   const cases: readonly (readonly [string, number, Observation, string])[] = [
-    ['is still started on the source after 59 s', 59, left, 'Undecided'],
-    ['is still started on the source after 60 s', 60, left, 'Refused'],
+    ['still runs on the source after 59 s', 59, left, 'Undecided'],
+    ['still runs on the source after 60 s', 60, left, 'Refused'],
     ['is on the source in the HA state migrate', 3_600, { onSource: present('migrate') }, 'Undecided'],
     ['is on the source in the HA state relocate', 3_600, { onSource: present('relocate') }, 'Undecided'],
     [

@@ -197,7 +197,7 @@ describe('the log of a task', () => {
     ['no content', undefined],
   ];
   for (const [line, target] of targets) {
-    it(`with the line "${line.slice(-50)}" names ${target ?? 'no node'} as the target`, () => {
+    it(`names ${target ?? 'no node'} as the target in the line "${line}"`, () => {
       expect(targetInLog(['something', line], 'pve1')).to.equal(target);
     });
   }

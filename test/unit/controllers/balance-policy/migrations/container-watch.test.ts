@@ -39,7 +39,7 @@ describe('a container whose migration failed', () => {
     expectConsistentRecord(world);
   });
 
-  it('is left to HA if HA manages it, and reported if HA does not start it within a minute', async () => {
+  it('is left to HA if it is an HA guest, and reported if still stopped after a minute', async () => {
     const world = await failed();
     stop(world);
     Object.assign(world.proxmox.guests.get(400) ?? {}, { haManaged: true });
