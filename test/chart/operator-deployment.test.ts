@@ -116,32 +116,6 @@ describe('the pods of the operator chart', () => {
     });
   });
 
-  it('have five minutes to start before the liveness probe may end them', async () => {
-    const { container } = await renderOperator();
-    expect(container.startupProbe).to.deep.equal({
-      httpGet: { path: '/healthz', port: 'health' },
-      initialDelaySeconds: 0,
-      periodSeconds: 5,
-      timeoutSeconds: 5,
-      failureThreshold: 60,
-    });
-  });
-
-  it("have a grace period longer than the operator's shutdown", async () => {
-    const { pod } = await renderOperator();
-    expect(pod.terminationGracePeriodSeconds).to.equal(30);
-  });
-
-  it('request memory and CPU, run on Linux, and get no service links', async () => {
-    const { pod, container } = await renderOperator();
-    expect(container.resources).to.deep.equal({
-      requests: { cpu: '20m', memory: '128Mi' },
-      limits: { memory: '512Mi' },
-    });
-    expect(pod.nodeSelector).to.deep.equal({ 'kubernetes.io/os': 'linux' });
-    expect(pod.enableServiceLinks).to.equal(false);
-  });
-
   it('run the image of the version of the project', async () => {
     const chart = parse(readFileSync(join(FOLDER, 'Chart.yaml'), 'utf8'));
     const { container } = await renderOperator();

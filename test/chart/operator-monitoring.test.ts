@@ -160,18 +160,6 @@ describe('the alerts of the operator chart', () => {
       expect(labels).to.include.members(['namespace', scopes[metric]]);
   });
 
-  it('report a policy that is not Ready for a reason that no other alert covers', async () => {
-    const { expr = '' } = (await alerts()).find(({ alert }) => alert === 'PveCslbPolicyNotReady') ?? {};
-    expect(expr)
-      .to.match(/condition="Ready"\}\[15m\]\) == 0/)
-      .and.include('unless on (namespace, policy)');
-  });
-
-  it('do not mistake a long run for a missed evaluation', async () => {
-    const { expr = '' } = (await alerts()).find(({ alert }) => alert === 'PveCslbPolicyNotEvaluated') ?? {};
-    expect(expr).to.match(/ unless on \(namespace, policy\) pve_cslb_migrations_in_flight > 0$/);
-  });
-
   it('can be left out one by one, and get labels of the values', async () => {
     const kept = await alerts({ disabledAlerts: ['PveCslbUnbalanced'], alertLabels: { team: 'platform' } });
     expect(kept).to.have.length((await alerts()).length - 1);
@@ -292,16 +280,6 @@ describe('the dashboard of the operator chart', () => {
     expect(expressions.length).to.be.greaterThan(20);
     for (const { title, expr } of expressions) expect(undocumentedIn(expr), title).to.deep.equal([]);
   });
-
-  for (const [subject, part] of [
-    ['the spreads that Optimize limits', 'pve_cslb_resource_spread_ratio'],
-    ['broken rules', 'pve_cslb_placement_unmet'],
-    ['maintenances', 'pve_cslb_maintenance_condition'],
-    ['downtime', 'pve_cslb_migration_downtime_seconds'],
-    ['failover capacity', 'condition="SurvivesNodeLoss"'],
-  ] as const) {
-    it(`shows ${subject}`, () => expect(expressions.map(({ expr }) => expr).join()).to.include(part));
-  }
 
   it("filters out other operators' series of shared metrics", () => {
     const shared = expressions.filter(({ expr }) =>

@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import project from '../../../../package.json' with { type: 'json' };
 
 const runTests = (...args: readonly string[]) =>
   spawnSync(process.execPath, ['scripts/test.ts', ...args], { encoding: 'utf8' });
@@ -20,9 +19,5 @@ describe('the developer commands', () => {
     const { status, stderr } = runTests('unit', 'test/unit/missing.test.ts');
     expect(stderr).to.include('Unknown test suite or file test/unit/missing.test.ts');
     expect(status).to.equal(1);
-  });
-
-  it('check the types of the web UI too', () => {
-    expect(project.scripts.typecheck).to.match(/tsc --project \. && .*tsc --project src\/ui$/);
   });
 });

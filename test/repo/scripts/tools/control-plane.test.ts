@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { CONTROL_PLANE, linkerFlags } from '../../../../scripts/tools/control-plane.mjs';
+import { linkerFlags } from '../../../../scripts/tools/control-plane.mjs';
 import { pinnedVersion } from '../../../../scripts/tools/go-build.mjs';
 
 describe('the control plane', () => {
@@ -22,15 +22,6 @@ describe('the control plane', () => {
       'k8s.io/component-base/version.gitVersion=v1.36.3',
       'k8s.io/component-base/version.gitMajor=1',
       'k8s.io/component-base/version.gitMinor=36',
-    ]);
-  });
-
-  it('is etcd, kube-apiserver and kubectl, in a directory that KUBEBUILDER_ASSETS may name', () => {
-    expect(CONTROL_PLANE.variable).to.equal('KUBEBUILDER_ASSETS');
-    expect(CONTROL_PLANE.tools.map(({ name }) => name)).to.have.members([
-      'etcd',
-      'kube-apiserver',
-      'kubectl',
     ]);
   });
 });

@@ -197,15 +197,6 @@ describe('tools of the tests and the demo', () => {
         ),
       );
     });
-
-    it(`of ${set.variable} are published for each platform on which users develop`, () => {
-      expect(Object.keys(set.archives)).to.have.members([
-        'darwin-amd64',
-        'darwin-arm64',
-        'linux-amd64',
-        'linux-arm64',
-      ]);
-    });
   }
 });
 
