@@ -74,9 +74,10 @@ export function withAverageLoads(
 /**
  * Returns a function that gives the average load of a guest on `node`, or of that node's overhead.
  *
- * If any guest's memory is an estimate, a node's memory is averaged only since its guests last changed. The error
- * of an estimate is offset in the node's overhead, and would stay there after the guest has left. If no sample
- * since then has the key, the memory is that of `latest`.
+ * The memory of a node's overhead is averaged only since the node's guests last changed. A VM on its way to the node
+ * is part of the overhead, and would count twice after it has arrived. If any guest's memory is an estimate, the same
+ * holds for the guests, because the overhead offsets the estimates' errors. If no sample since then has the key, the
+ * memory is that of `latest`, or else of the oldest sample, which is the most likely to be from before the migration.
  */
 function averager(samples: readonly LoadSample[], present: SampledPlacement) {
   const hasEstimates = present.hasEstimates || samples.some(({ placement }) => placement?.hasEstimates);
@@ -90,11 +91,15 @@ function averager(samples: readonly LoadSample[], present: SampledPlacement) {
         placement !== undefined &&
         (placement.checksums.get(node) !== present.checksums.get(node) || !keys.includes(node)),
     );
+  const oldest = averageLoads(samples.slice(0, 1));
   return (key: LoadKey, node: string, latest?: Load): Load | undefined => {
     const whole = averagesFrom(0).get(key);
-    if (whole === undefined || !hasEstimates) return whole;
+    if (whole === undefined || !(key === node || hasEstimates)) return whole;
     const start = getOrCreate(starts, node, () => lastChangeOn(node) + 1);
-    return { ...whole, memoryBytes: (averagesFrom(start).get(key) ?? latest ?? whole).memoryBytes };
+    return {
+      ...whole,
+      memoryBytes: (averagesFrom(start).get(key) ?? latest ?? oldest.get(key) ?? whole).memoryBytes,
+    };
   };
 }
 

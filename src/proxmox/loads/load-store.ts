@@ -15,7 +15,7 @@ import { isRecent } from '../../lib/clock.ts';
 import { getOrCreate, sumBy } from '../../lib/collections.ts';
 import { SETTLE_SECONDS } from '../inventory/guest-entry.ts';
 import type { VmMemories } from '../inventory/host-memory.ts';
-import { taskList } from '../responses/cluster.ts';
+import { isRunning, taskList } from '../responses/cluster.ts';
 import { guestResource, loadedNodeResource, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { type OpenAccount, type Reservation, reserveMemory } from '../responses/memory-budget.ts';
 import { type BoundReader, bind, ifReadable, type ProxmoxReader } from '../responses/reader.ts';
@@ -163,18 +163,20 @@ export function createLoadStore(reader: ProxmoxReader, openAccount?: OpenAccount
 
 /**
  * Returns the Proxmox time since which the statistics show every guest on its present node. Older node history
- * counts a migrated guest on its source, and would send another one after it. Without the tasks, that is `now`.
+ * counts a migrated guest on its source, and would send another one after it. That time is `now` if the tasks cannot be
+ * read, or if a migration runs, whose target then holds memory that belongs to none of its guests.
  */
 async function readSettledTime(reader: BoundReader, now: number): Promise<number> {
   const tasks = await ifReadable(reader.read(taskList, '/cluster/tasks'), reader.signal);
   if (tasks === undefined) return now;
   const settleMs = SETTLE_SECONDS * 1_000;
-  const endTimes = tasks.data
-    .filter(({ type, status }) => isMigrateTask(type) && succeeded(status))
+  const migrations = tasks.data.filter(({ type }) => isMigrateTask(type));
+  const endTimes = migrations
+    .filter(({ status }) => succeeded(status))
     .map(({ endtime = 0 }) => endtime * 1_000)
     // A task that ended far in the future is from before the clock was set back.
     .filter((endTime) => endTime < now + settleMs);
-  return Math.max(0, ...endTimes) + settleMs;
+  return Math.max(Math.max(0, ...endTimes) + settleMs, migrations.some(isRunning) ? now : 0);
 }
 
 /**

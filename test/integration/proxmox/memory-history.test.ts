@@ -25,8 +25,12 @@ describe("the operator's account of memory over time", () => {
     const { clock } = simulators;
     const credentials = { kind: 'Token', ...OPERATOR_TOKEN } as const;
     const client = testClient([simulator.url], { credentials, caCertificates: simulator.caCertificate });
-    const proxmox = createProxmoxCluster(client);
+    let proxmox = createProxmoxCluster(client);
     close = proxmox.close;
+    /** Forgets the samples, as a restart of the operator does. */
+    function restart() {
+      proxmox = createProxmoxCluster(client);
+    }
 
     async function read() {
       const { cluster, proxmoxTime: now } = await proxmox.readInventory(signal);
@@ -43,10 +47,11 @@ describe("the operator's account of memory over time", () => {
         if (minute % 5 === 0) await read();
       }
     }
-    async function migrate(vmid: number, target: string) {
+    /** @param wait Lets some time pass while the migration runs. */
+    async function migrate(vmid: number, target: string, wait = () => clock.advance(250)) {
       await proxmox.startMigration({ vmid, type: 'qemu', node: 'pve1', target }, signal, () => true);
       const isRunning = () => simulator.cluster.tasks().some(({ endTime }) => endTime === undefined);
-      while (isRunning()) await clock.advance(250);
+      while (isRunning()) await wait();
       expect(simulator.cluster.nodeOf(vmid)).to.equal(target);
     }
     /** Returns by how many GiB each node's average differs from what the node truly uses. */
@@ -57,7 +62,7 @@ describe("the operator's account of memory over time", () => {
       );
     }
     await pass(15);
-    return { simulator, read, pass, migrate, averageErrorsGib };
+    return { simulator, restart, read, pass, migrate, averageErrorsGib };
   }
 
   const BESIDE_CONTAINERS: Partial<ScenarioDocument> = {
@@ -91,6 +96,33 @@ describe("the operator's account of memory over time", () => {
     it(`has the true average of both nodes in the minutes after a VM has left ${situation}`, async () => {
       const { migrate, pass, averageErrorsGib } = await watch(scenario);
       await migrate(100, 'pve2');
+      for (const minutes of [1, 2, 5]) {
+        await pass(minutes);
+        for (const errorGib of await averageErrorsGib()) expect(errorGib).to.be.closeTo(0, 0.1);
+      }
+    });
+  }
+
+  for (const [situation, restartMinute] of [
+    ['', undefined],
+    [', and the operator restarted near its end', 9],
+  ] as const) {
+    it(`counts a VM once on its target after a migration that took ten minutes${situation}`, async () => {
+      const { restart, migrate, pass, averageErrorsGib } = await watch({
+        migrationBandwidth: '12Mi',
+        nodes: [host('pve1', 32), host('pve2', 32)],
+        guests: [
+          ...vms(3, { firstVmid: 100, node: 'pve1', gib: 8, usedGib: 7 }),
+          ...vms(1, { firstVmid: 200, node: 'pve2', gib: 8, usedGib: 7 }),
+        ],
+      });
+      let minute = 0;
+      await migrate(100, 'pve2', async () => {
+        minute += 1;
+        if (minute === restartMinute) restart();
+        await pass(1);
+      });
+      expect(minute).to.be.at.least(10);
       for (const minutes of [1, 2, 5]) {
         await pass(minutes);
         for (const errorGib of await averageErrorsGib()) expect(errorGib).to.be.closeTo(0, 0.1);

@@ -1,6 +1,11 @@
 import { expect } from 'chai';
 import { withAverageLoads } from '../../../../src/balancing/load/average-load.ts';
-import { type LoadKey, type LoadSample, packLoads } from '../../../../src/balancing/load/load-history.ts';
+import {
+  type LoadKey,
+  type LoadSample,
+  packLoads,
+  samplePlacement,
+} from '../../../../src/balancing/load/load-history.ts';
 import type { Cluster, Guest } from '../../../../src/balancing/model/cluster.ts';
 import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../../src/balancing/planner.ts';
@@ -64,6 +69,20 @@ describe('average loads', () => {
       [0, 0],
       [25, 20],
     ]);
+  });
+
+  it("count a VM once in the seconds after it has arrived, although its target's overhead included it on the way", () => {
+    const there = loaded(NODES, [vm(101, 'pve2', 10, 8, { settling: true }), vm(102, 'pve2', 10, 0)]);
+    const placement = samplePlacement([
+      { vmid: 101, node: 'pve1' },
+      { vmid: 102, node: 'pve2' },
+    ]);
+    const onTheWay = [0, 5, 10].map((arrivedGib, minute) => ({
+      ...sample(3 - minute, { 101: [8, 10], 102: [0, 10], pve1: [0, 0], pve2: [0, arrivedGib] }),
+      placement,
+    }));
+
+    expect(sharesOf(withAverageLoads(there, [LONG_AGO, ...onTheWay], WINDOW))[1]).to.include({ memory: 20 });
   });
 
   it('forget what was before the window, and are the current ones with a window of 0', () => {
