@@ -4,28 +4,29 @@
  *   schema in the charts;
  * - from `src/commands/`: the tables of options in `docs/reference/cslb.md`;
  * - from the charts' values.yaml: their READMEs;
- * - from `package.json`: the versions in other files.
+ * - from `package.json`: the version and the repository's address in other files.
  *
  * With `--check` it writes nothing and exits with 1 when a file is out of date.
  */
 
+import { readProject } from './generate/addresses.ts';
 import { chartCrds } from './generate/charts/chart-crds.ts';
 import { chartReadmes } from './generate/charts/chart-readme.ts';
 import { generatePoliciesSchema } from './generate/charts/policies-schema.ts';
 import { generateDocs } from './generate/docs/api-page.ts';
 import { generateCslbPage } from './generate/docs/cslb-page.ts';
 import { staleFiles, writeFiles } from './generate/generated-file.ts';
-import { stampedFiles } from './generate/stamped-files.ts';
+import { projectStamps, stampedFiles } from './generate/stamped-files.ts';
 import { generateTypes } from './generate/types/generated-files.ts';
 import { generateStatusLimits } from './generate/types/status-limits.ts';
 
 const root = new URL('../', import.meta.url);
 const check = process.argv.includes('--check');
-const versions = stampedFiles(root);
-// Write these first, because some of the others read their version from them.
-if (!check) writeFiles(root, versions);
+const stamped = stampedFiles(root, projectStamps(readProject(root)));
+// Write these first, because the charts' READMEs are made from them.
+if (!check) writeFiles(root, stamped);
 const files = [
-  ...versions,
+  ...stamped,
   ...(await generateTypes(root)),
   generateStatusLimits(root),
   ...generateDocs(root),

@@ -35,7 +35,7 @@ jobs:
       - name: Test the image, and cslb over SSH
         run: |
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends buildah busybox-static cron openssh-server
+          sudo apt-get install --yes --no-install-recommends buildah busybox-static cron docker-registry openssh-server
           sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- image
           sudo env "PATH=$PATH" "XDG_CACHE_HOME=$HOME/.cache" npm test -- integration --grep 'over SSH'
 

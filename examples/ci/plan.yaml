@@ -12,7 +12,7 @@ permissions:
 env:
   MANIFESTS: apps/proxmox # one BalancePolicy, and any NodeMaintenances
   SNAPSHOT: snapshots/lab.json # from `cslb snapshot`; it has all guest configurations, so keep it private
-  CSLB_PACKAGE: tools/pve-cslb-operator.tgz # from `npm pack`
+  CSLB_PACKAGE: tools/pve-cslb-operator.tgz # the npm package of a release, or from `npm pack`
 
 defaults:
   run:

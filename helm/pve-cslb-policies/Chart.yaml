@@ -6,7 +6,7 @@ version: 0.1.0
 appVersion: 0.1.0
 kubeVersion: '>= 1.31.0-0'
 home: https://github.com/pve-cslb/pve-cslb-operator
-icon: https://raw.githubusercontent.com/pve-cslb/pve-cslb-operator/main/docs/images/icon.svg
+icon: https://github.com/pve-cslb/pve-cslb-operator/raw/main/docs/images/icon.svg
 sources:
   - https://github.com/pve-cslb/pve-cslb-operator
 keywords:
@@ -18,7 +18,6 @@ keywords:
   - virtualization
 maintainers:
   - name: The pve-cslb-operator authors
-    url: https://github.com/pve-cslb/pve-cslb-operator
 annotations:
   artifacthub.io/category: integration-delivery
   artifacthub.io/license: Apache-2.0

@@ -1,50 +1,63 @@
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { addressesOf, installVariables, type Project } from './addresses.ts';
 import type { GeneratedFile } from './generated-file.ts';
 
-/** A generated version number in a handwritten file. */
-interface Stamp {
-  /** Group 1 is the text before the version, group 2 the version. */
-  readonly place: RegExp;
-  readonly version: string;
-}
+/** A generated value in a handwritten file. The pattern matches the value alone, wherever it stands. */
+export type Stamp = readonly [place: RegExp, value: string];
 
-interface Package {
-  readonly version: string;
+/** The stamps of each file, by its path. */
+export type Stamps = Readonly<Record<string, readonly Stamp[]>>;
+
+const REPOSITORY = /https:\/\/[^/\s]+\/[\w.-]+\/[\w.-]+/g;
+/** The repository's address in a link to one of its files. */
+export const LINKED_REPOSITORY = new RegExp(`${REPOSITORY.source}(?=/blob/)`, 'g');
+
+/** Every place that repeats the version or the repository of `package.json`. */
+export function projectStamps(project: Project): Stamps {
+  const { version, repository } = project;
+  const { owner, name, image, imageRepository } = addressesOf(project);
+  const chart: readonly Stamp[] = [
+    [/(?<=^(?:version|appVersion): ).*/gm, version],
+    [REPOSITORY, repository],
+  ];
+  const clone: readonly Stamp[] = [[/(?<=^git clone ).*/gm, `${repository} && cd ${name}`]];
+  return {
+    Dockerfile: [
+      [/(?<=^ARG VERSION=).*/gm, version],
+      [/(?<=^ARG SOURCE=).*/gm, repository],
+    ],
+    'README.md': clone,
+    'docs/guides/install.md': [...clone, [/^VERSION=[^`]*(?=\n```)/gm, installVariables(project)]],
+    // An annotation tells catalogues of charts which image the chart uses.
+    'helm/pve-cslb-operator/Chart.yaml': [...chart, [/(?<=^ {6}image: ).*/gm, `${image}:${version}`]],
+    'helm/pve-cslb-operator/values.yaml': [
+      [/(?<=^ {2}registry: ).*/gm, project.publishing.registry],
+      [/(?<=^ {2}repository: ).*/gm, imageRepository],
+      [LINKED_REPOSITORY, repository],
+    ],
+    'helm/pve-cslb-policies/Chart.yaml': chart,
+    'packaging/debian/control': [
+      [REPOSITORY, repository],
+      [/(?<=<)[^@<]+(?=@users\.noreply\.)/g, owner],
+    ],
+    'packaging/debian/cslb.service': [[LINKED_REPOSITORY, repository]],
+  };
 }
 
 /**
- * The files that get their versions from `package.json`: the Dockerfile, the charts and commands that users
- * copy.
+ * Returns the files with their stamps replaced.
+ *
+ * @throws Error if a file has no place for one of its stamps
  */
-export function stampedFiles(root: URL): readonly GeneratedFile[] {
-  const { version }: Package = JSON.parse(read(root, 'package.json'));
-  const stamps: readonly (readonly [path: string, ...Stamp[]])[] = [
-    ['Dockerfile', { place: /^(ARG VERSION=)(.*)$/m, version }],
-    ['docs/development/releasing.md', { place: /^(VERSION=)(.*)$/m, version }],
-    ...globSync('helm/*/Chart.yaml', { cwd: root }).map(
-      (path) => [path, ...chartStamps(path, version)] as const,
+export function stampedFiles(root: URL, stamps: Stamps): readonly GeneratedFile[] {
+  return Object.entries(stamps).map(([path, ofFile]) => ({
+    path,
+    text: ofFile.reduce(
+      (text, [place, value]) => {
+        if (text.search(place) === -1) throw new Error(`${path} has nothing that matches ${place.source}.`);
+        return text.replaceAll(place, () => value);
+      },
+      readFileSync(new URL(path, root), 'utf8'),
     ),
-  ];
-  return stamps.map(([path, ...given]) => ({ path, text: stamped(path, read(root, path), given) }));
-}
-
-function chartStamps(path: string, version: string): readonly Stamp[] {
-  return [
-    { place: /^(version: )(.*)$/m, version },
-    { place: /^(appVersion: )(.*)$/m, version },
-    // An annotation tells catalogues of charts which image the chart uses.
-    ...(path.includes('operator') ? [{ place: /^( +image: \S+:)(\S+)$/m, version }] : []),
-  ];
-}
-
-/** Replaces the versions in a text. Throws if a stamp's pattern does not match. */
-export function stamped(path: string, text: string, stamps: readonly Stamp[]): string {
-  return stamps.reduce((current, { place, version }) => {
-    if (!place.test(current)) throw new Error(`${path} has no version at ${place.source}.`);
-    return current.replace(place, (_, before: string) => `${before}${version}`);
-  }, text);
-}
-
-function read(root: URL, path: string): string {
-  return readFileSync(new URL(path, root), 'utf8');
+  }));
 }

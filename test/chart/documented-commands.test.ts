@@ -5,10 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { addressesOf, readProject } from '../../scripts/generate/addresses.ts';
 import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { createIdentity } from '../../simulator/access/certificates.ts';
 import { chartTool } from '../support/chart/helm.ts';
 import { type ControlPlane, startControlPlane } from '../support/control-plane/control-plane.ts';
+import { blocksBelow } from '../support/documentation/shell-blocks.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -17,19 +19,13 @@ function read(page: string): string {
   return readFileSync(new URL(page, ROOT), 'utf8');
 }
 
-/** Returns a section's shell blocks, without list indentation. */
-function blocksOf(page: string, heading: string): readonly string[] {
-  const section = page.split(/^(?=## )/m).find((each) => each.startsWith(`## ${heading}\n`)) ?? '';
-  return [...section.matchAll(/^( *)```sh\n(.*?)^ *```$/gms)].map(({ 1: indent = '', 2: block = '' }) =>
-    block.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
-  );
-}
+const PAGE = 'docs/guides/install.md';
+const guide = (heading: string) => blocksBelow(PAGE, heading);
 
-describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
-  const page = read('docs/guides/install.md');
-  const [prepare = '', build = '', ...connect] = blocksOf(page, 'Install');
+describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
+  const [, clone = ''] = guide('Choose a release or a clone');
   // The second block uses a variable of the first.
-  const install = `${prepare}${build}`;
+  const install = guide('The operator from a clone').join('');
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-install-'));
   let controlPlane: ControlPlane;
   let path: string;
@@ -40,13 +36,13 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
     path = `${directory}:${await ensureControlPlane(process.env)}:${helm}:${process.env.PATH}`;
     const { authority } = await createIdentity('lab', [], Date.now());
     writeFileSync(join(directory, 'pve-root-ca.pem'), authority.certificate);
-    const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(page) ?? [];
+    const [, values = ''] = /^```yaml values\n(.*?)^```$/ms.exec(read(PAGE)) ?? [];
     writeFileSync(join(directory, 'lab.yaml'), values);
     // Imitate the directory layout after `git clone` and `cd`.
-    symlinkSync('.', join(directory, 'pve-cslb-operator'));
+    symlinkSync('.', join(directory, addressesOf(readProject(ROOT)).name));
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
-    // These tools are stubs, because the image tests cover the build.
-    for (const program of ['npm', 'docker']) symlinkSync('/bin/true', join(directory, program));
+    // Docker is a stub, because the image tests cover the build.
+    symlinkSync('/bin/true', join(directory, 'docker'));
     checkOut('1234567');
   });
 
@@ -57,10 +53,10 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
 
   /** Makes `git` report this commit, which becomes the image's tag. */
   function checkOut(commit: string): void {
-    writeFileSync(join(directory, 'git'), `#!/bin/sh\necho ${commit}\n`, { mode: 0o755 });
+    writeFileSync(join(directory, 'git'), `#!/bin/sh\n[ $1 = clone ] || echo ${commit}\n`, { mode: 0o755 });
   }
 
-  /** Runs a block as a user would, except that watches time out. */
+  /** Runs a block as a user would in a clone, except that watches time out. */
   function type(block: string): Promise<CommandResult> {
     const script = block.replaceAll('--watch', '--watch --request-timeout=2s');
     const environment = {
@@ -69,7 +65,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
       KUBECONFIG: controlPlane.adminKubeconfig,
       KUBERC: 'off',
     };
-    return runCommand('sh', ['-e', '-c', `cd '${directory}'\n${script}`], environment);
+    return runCommand('sh', ['-e', '-c', `cd '${directory}'\n${clone}${script}`], environment);
   }
 
   async function names(...kinds: readonly string[]): Promise<readonly string[]> {
@@ -86,7 +82,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   };
 
   it('install', async () => {
-    await succeeds([install, ...connect]);
+    await succeeds([install, ...guide('Connect a cluster with Helm')]);
     expect(await names('deployments', 'pve', 'bpol', 'secrets')).to.include.members([
       'deployment.apps/pve-cslb-operator',
       'pvecluster.pve-cslb.io/lab',
@@ -98,7 +94,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   it('and those of docs/runbook.md are understood', async () => {
     const runbook = read('docs/runbook.md');
     const blocks = [...runbook.matchAll(/^## (.*)$/gm)].flatMap(({ 1: alert = '' }) =>
-      blocksOf(runbook, alert),
+      blocksBelow('docs/runbook.md', alert),
     );
     expect(blocks.length).to.be.greaterThan(8);
     for (const block of blocks) {
@@ -113,11 +109,10 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
       (await controlPlane.kubectl(['get', 'deployments', '--all-namespaces', '--output=jsonpath={..image}']))
         .stdout;
     const before = await images();
-    const [upgrade = '', ...rollback] = blocksOf(page, 'Upgrade');
     checkOut('89abcde');
-    await succeeds([install, upgrade]);
+    await succeeds([install, ...guide('Upgrade')]);
     expect(await images()).to.not.equal(before);
-    await succeeds(rollback);
+    await succeeds(guide('Version skew and rollback'));
     const { stdout } = await controlPlane.kubectl([
       ...['get', 'bpol/lab', '--namespace=pve-cslb-system'],
       '--output=jsonpath={.spec.mode}',
@@ -128,7 +123,7 @@ describe('the commands of docs/guides/install.md, on an empty cluster,', () => {
   it('uninstall, and leave nothing', async () => {
     // Without a kubelet, no operator has run to create the Lease.
     await controlPlane.kubectl(['create', '--filename=-'], JSON.stringify(LEASE));
-    await succeeds(blocksOf(page, 'Uninstall'));
+    await succeeds(guide('Uninstall'));
     const left = await names('deployments', 'secrets', 'leases', 'customresourcedefinitions');
     expect(left.filter((name) => /pve|lab/.test(name))).to.deep.equal([]);
   });

@@ -45,8 +45,8 @@ describe('what the documentation installs', () => {
     expect(commands).to.not.be.empty;
     for (const [verb = '', ...options] of commands) {
       const [release = '', chart = ''] = options.filter((word) => !word.startsWith('--'));
-      expect(chart).to.match(/^\.\/helm\/pve-cslb-(operator|policies)$/);
-      const name = chart.split('/').at(-1) ?? '';
+      const [, name] = /^(?:\.\/helm|"\$CHARTS)\/(pve-cslb-(?:operator|policies))"?$/.exec(chart) ?? [];
+      expect(name, chart).to.be.a('string');
       expect(release).to.equal(name === 'pve-cslb-operator' ? name : 'lab');
       const { stdout } = await runHelm([verb, '--help']);
       const flags = options.filter((word) => word.startsWith('--'));

@@ -20,13 +20,17 @@ import {
 } from '../support/commands/init-cluster.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
+import { blocksBelow } from '../support/documentation/shell-blocks.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
 const PAGE = readFileSync(new URL('../../docs/getting-started.md', import.meta.url), 'utf8');
-const [PREPARE = '', INSTALL = '', INIT = '', ...LATER_STEPS] = Array.from(
+const [PREPARE = '', INSTALL = ''] = blocksBelow('docs/guides/install.md', 'The operator from a clone').map(
+  (block) => block.replaceAll(/\\\n */g, ''),
+);
+const [CHECK = '', INIT = '', ...LATER_STEPS] = Array.from(
   PAGE.matchAll(/^```sh\n(.*?)^```$/gms),
   ([, block = '']) => block.replaceAll(/\\\n */g, ''),
 );
@@ -42,8 +46,8 @@ describe('kubectl cslb init', () => {
   before(async () => {
     lab = await openChartLab();
     shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
-    // Other tests cover the image and the npm package, so their tools are stubs here.
-    for (const program of ['git', 'docker', 'npm']) {
+    // Other tests cover the image, so its tools are stubs here.
+    for (const program of ['git', 'docker']) {
       writeFileSync(join(lab.directory, program), '#!/bin/sh\necho "$COMMIT"\n', { mode: 0o755 });
     }
     symlinkSync(CHARTS, join(lab.directory, 'helm'));
@@ -123,6 +127,7 @@ describe('kubectl cslb init', () => {
     });
 
     it('follows docs/getting-started.md from a password in a terminal to one approved migration', async () => {
+      await paste(CHECK);
       const cluster = await start({ totp: true, speed: 5 });
       const { code, screen } = await runInTerminal(
         INIT.replace('pve1.example', cluster.host),

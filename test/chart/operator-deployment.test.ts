@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
+import { addressesOf } from '../../scripts/generate/addresses.ts';
 import { readFlags } from '../../src/commands/operator/flags.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { renderOperator } from '../support/chart/workload.ts';
@@ -121,7 +122,7 @@ describe('the pods of the operator chart', () => {
     const { container } = await renderOperator();
     expect(chart.version).to.equal(PACKAGE.version);
     expect(chart.appVersion).to.equal(PACKAGE.version);
-    expect(container.image).to.equal(`ghcr.io/pve-cslb/pve-cslb-operator:${PACKAGE.version}`);
+    expect(container.image).to.equal(`${addressesOf(PACKAGE).image}:${PACKAGE.version}`);
   });
 
   it('run the configured image, preferring the digest and the global registry', async () => {

@@ -36,7 +36,7 @@ describe('Chart.yaml of the operator chart', () => {
   });
 
   it('has an icon that is in the repository', () => {
-    const [, path = ''] = /\/main\/(.*)$/.exec(METADATA.icon) ?? [];
+    const [, path = ''] = /\/raw\/main\/(.*)$/.exec(METADATA.icon) ?? [];
     expect(path).to.match(/\.svg$/);
     expect(existsSync(new URL(path, ROOT))).to.equal(true);
   });

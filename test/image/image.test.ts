@@ -47,7 +47,7 @@ describe('the image', () => {
   });
 
   it('describes itself in labels', () => {
-    const { version, description, license } = readJson<Record<string, string>>('package.json');
+    const { version, description, license, repository } = readJson<Record<string, string>>('package.json');
     const prefix = 'org.opencontainers.image.';
     const labels = Object.entries(image.config.Labels)
       .filter(([name]) => name.startsWith(prefix))
@@ -59,7 +59,7 @@ describe('the image', () => {
       version,
       revision: BUILD_ARGUMENTS.REVISION,
       created: BUILD_ARGUMENTS.CREATED,
-      source: 'https://github.com/pve-cslb/pve-cslb-operator',
+      source: repository,
       'base.name': image.standIns.base,
     });
   });

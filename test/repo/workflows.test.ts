@@ -2,24 +2,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { matchesGlob } from 'node:path';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-
-interface Step {
-  readonly uses?: string;
-  readonly run?: string;
-  readonly with?: Readonly<Record<string, unknown>>;
-}
-
-interface Job {
-  readonly needs?: string | readonly string[];
-  readonly uses?: string;
-  readonly strategy?: { readonly matrix: Readonly<Record<string, readonly string[]>> };
-  readonly steps?: readonly Step[];
-}
-
-interface Workflow {
-  readonly permissions: Readonly<Record<string, string>>;
-  readonly jobs: Readonly<Record<string, Job>>;
-}
+import type { Workflow } from '../support/release/run-workflow.ts';
 
 const PROJECT = new URL('../../', import.meta.url);
 
@@ -69,7 +52,7 @@ describe('the workflows', () => {
         const commands = steps(each)
           .map(({ run = '' }) => run)
           .join('\n');
-        for (const [, name = ''] of commands.matchAll(/npm (?:run )?((?!ci)[\w:]+)/g))
+        for (const [, name = ''] of commands.matchAll(/npm (?:run )?((?!ci|install|pack)[\w:]+)/g))
           expect(scripts).to.have.property(name);
         for (const [, file = ''] of commands.matchAll(/node (scripts\/\S+)/g)) {
           expect(existsSync(new URL(file, PROJECT)), file).to.equal(true);
@@ -113,7 +96,7 @@ describe('the workflows', () => {
       uses?.startsWith('docker/build-push-action@'),
     );
     const names = [...String(build?.with?.['build-args']).matchAll(/^(\w+)=/gm)].map(([, name = '']) => name);
-    expect(names).to.have.members(['REVISION', 'SOURCE', 'CREATED']);
+    expect(names).to.have.members(['REVISION', 'CREATED']);
     for (const name of names) expect(read('Dockerfile')).to.match(new RegExp(`^ARG ${name}=`, 'm'));
   });
 

@@ -38,12 +38,10 @@ describe('the manual', () => {
     expect(users.filter(({ text }) => text !== 'cslb@pve' && text !== 'admin@pve')).to.deep.equal([]);
   });
 
-  it('installs the plugin and the operator with the same commands on every page', () => {
-    const plugin = /^npm pack\n.*/gm;
-    const image = /^docker build .*\n.*/gm;
-    const chart = /^helm (install|upgrade).* \.\/helm\/pve-cslb-operator .*/gm;
-    for (const command of [plugin, image, chart]) {
-      expect([...new Set(matchesOf(command).map(({ text }) => text))]).to.have.lengthOf(1);
-    }
+  it('has the commands that install the plugin and the operator only in the installation guide', () => {
+    const commands =
+      /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
+    const pages = matchesOf(commands).map(({ page }) => page);
+    expect([...new Set(pages)]).to.deep.equal(['docs/guides/install.md']);
   });
 });

@@ -1,4 +1,4 @@
-import { mkdtemp } from 'node:fs/promises';
+import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,6 +22,12 @@ export interface BuiltImage extends UnpackedImage {
   run(command: readonly string[]): Promise<string>;
   /** Writes the image to an archive that containerd can import under this name. */
   save(file: string, name: string): Promise<void>;
+  /**
+   * Pushes the image to a registry, and returns its digest.
+   *
+   * @param authorities The directory with the registry's CA.
+   */
+  push(name: string, authorities: string): Promise<string>;
   remove(): Promise<void>;
 }
 
@@ -32,25 +38,30 @@ const CONTEXT = fileURLToPath(new URL('../../../', import.meta.url));
 export const BUILD_ARGUMENTS = { REVISION: '0123456789abcdef', CREATED: '2026-01-02T03:04:05Z' } as const;
 
 /** Builds the image. This takes a minute or two, mostly for npm. */
-export async function buildImage(): Promise<BuiltImage> {
+export async function buildImage(context = CONTEXT, given: object = BUILD_ARGUMENTS): Promise<BuiltImage> {
   const directory = await mkdtemp(join(tmpdir(), 'pve-cslb-image-'));
   const reaper = createReaper(directory);
   try {
-    return await buildIn(directory, () => reaper.reap());
+    return await buildIn(directory, context, given, () => reaper.reap());
   } catch (error) {
     await reaper.reap();
     throw error;
   }
 }
 
-async function buildIn(directory: string, remove: () => Promise<void>): Promise<BuiltImage> {
+async function buildIn(
+  directory: string,
+  context: string,
+  given: object,
+  remove: () => Promise<void>,
+): Promise<BuiltImage> {
   const buildah = createBuildah(directory);
   const standIns = await buildStandInImages(buildah, join(directory, 'roots'));
   const npm = await npmAccess(directory);
   const buildArguments = Object.entries({
     BUILD_IMAGE: standIns.build,
     BASE_IMAGE: standIns.base,
-    ...BUILD_ARGUMENTS,
+    ...given,
   }).map(([name, value]) => `--build-arg=${name}=${value}`);
   const volumes = npm.volumes.map(({ source, target }) => `--volume=${source}:${target}`);
   await buildah([
@@ -60,7 +71,7 @@ async function buildIn(directory: string, remove: () => Promise<void>): Promise<
     ...volumes,
     ...buildArguments,
     `--tag=${NAME}`,
-    CONTEXT,
+    context,
   ]);
   const description = await buildah(['inspect', '--type', 'image', NAME]);
   const container = (await buildah(['from', '--pull-never', NAME])).trim();
@@ -74,6 +85,17 @@ async function buildIn(directory: string, remove: () => Promise<void>): Promise<
     run: (command) => buildah(['run', container, '--', ...command]),
     async save(file, name) {
       await buildah(['push', NAME, `docker-archive:${file}:${name}`]);
+    },
+    async push(name, authorities) {
+      const digestFile = join(directory, 'digest');
+      await buildah([
+        'push',
+        `--cert-dir=${authorities}`,
+        `--digestfile=${digestFile}`,
+        NAME,
+        `docker://${name}`,
+      ]);
+      return readFile(digestFile, 'utf8');
     },
     remove,
   };

@@ -1,3 +1,4 @@
+import project from '../../../../package.json' with { type: 'json' };
 import { API_VERSION } from '../../../api/resource.ts';
 import { PODS } from '../../../kubernetes/client/api-client.ts';
 import { ApiError } from '../../../kubernetes/client/api-error.ts';
@@ -32,7 +33,7 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
   const context = client.context ?? client.server;
   report(io, 'waiting', `checking namespace ${namespace} in Kubernetes context ${context}`);
   if ((await client.getDocument(`/apis/${API_VERSION}`, NEVER_ABORTED)) === undefined) {
-    printInstallCommands(target);
+    printInstallCommands(target, project.publishing.charts);
     throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
   }
   if (!skipsOperator) await checkOperator(target);
@@ -72,7 +73,7 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
   // The CRDs alone do not prove that the operator is installed, because uninstalling the chart leaves them
   // behind.
   if (deployments.items.length === 0) {
-    printInstallCommands(target);
+    printInstallCommands(target, project.publishing.charts);
     throw invalidInput(
       'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
     );
@@ -127,12 +128,20 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   }
 }
 
-function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
-  const helm = commandLine(
-    ...['helm', 'upgrade', '--install', 'pve-cslb-operator', './helm/pve-cslb-operator'],
-    ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
-    ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
-  );
+/** @param charts The OCI address of the charts, which only a published build has. */
+function printInstallCommands({ io, contextFlags }: KubernetesTarget, charts: string | null): void {
+  const helm = (...chart: readonly string[]) =>
+    commandLine(
+      ...['helm', 'upgrade', '--install', 'pve-cslb-operator', ...chart],
+      ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
+      ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
+    );
+  if (charts !== null) {
+    printSection(io, 'To install the operator, run:', [
+      helm(`${charts}/pve-cslb-operator`, '--version', project.version),
+    ]);
+    return;
+  }
   printSection(
     io,
     'In a checkout of pve-cslb-operator, with REGISTRY set to a registry that Kubernetes can pull from:',
@@ -140,7 +149,7 @@ function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
       'TAG=$(git rev-parse --short HEAD)',
       'docker build --tag "$REGISTRY/pve-cslb-operator:$TAG" .',
       'docker push "$REGISTRY/pve-cslb-operator:$TAG"',
-      `${helm} --set-string "image.registry=$REGISTRY,image.repository=pve-cslb-operator,image.tag=$TAG"`,
+      `${helm('./helm/pve-cslb-operator')} --set-string "image.registry=$REGISTRY,image.repository=pve-cslb-operator,image.tag=$TAG"`,
     ],
   );
 }

@@ -1,32 +1,66 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { stamped, stampedFiles } from '../../../../scripts/generate/stamped-files.ts';
+import { addressesOf, readProject } from '../../../../scripts/generate/addresses.ts';
+import { projectStamps, stampedFiles } from '../../../../scripts/generate/stamped-files.ts';
+import { projectFiles } from '../../../support/release/checkout-copy.ts';
 
-const PROJECT = new URL('../../../../', import.meta.url);
+const ROOT = new URL('../../../../', import.meta.url);
+const PROJECT = readProject(ROOT);
 
-describe('versions in files', () => {
-  it('are replaced where they stand and nowhere else', () => {
-    const text = 'apiVersion: v2\nversion: 0.1.0\n# version: 0.1.0\n';
-    const stamp = { place: /^(version: )(.*)$/m, version: '1.2.3-rc.1' };
-    expect(stamped('Chart.yaml', text, [stamp])).to.equal(
-      'apiVersion: v2\nversion: 1.2.3-rc.1\n# version: 0.1.0\n',
+const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
+
+/** Returns the text of each stamped file, by path, after these changes to package.json. */
+function stampedWith(changes: object): ReadonlyMap<string, string> {
+  return new Map(
+    stampedFiles(ROOT, projectStamps({ ...PROJECT, ...changes })).map(({ path, text }) => [path, text]),
+  );
+}
+
+describe('stamping the files from package.json', () => {
+  it("gives a chart the project's version, and leaves its apiVersion and kubeVersion alone", () => {
+    const chart = stampedWith({ version: '1.2.3-rc.1' }).get('helm/pve-cslb-policies/Chart.yaml');
+    expect(chart?.split('\n').filter((line) => line.includes('1.2.3'))).to.deep.equal([
+      'version: 1.2.3-rc.1',
+      'appVersion: 1.2.3-rc.1',
+    ]);
+  });
+
+  it('leaves the former repository in no file but those that are generated afterwards', () => {
+    const { owner, name } = addressesOf(PROJECT);
+    const former = new RegExp(`${owner}/(${name}|charts)|${owner}@users`, 'i');
+    const stamped = stampedWith({ repository: 'https://github.com/Acme-Labs/Balancer' });
+    const naming = projectFiles().filter((path) => former.test(stamped.get(path) ?? read(path)));
+    expect(naming).to.have.members(['package.json', 'helm/pve-cslb-operator/README.md']);
+  });
+
+  it("writes the image's name in lower case, and keeps the capitals of web addresses", () => {
+    const stamped = stampedWith({ repository: 'https://github.com/Acme-Labs/Balancer' });
+    expect(stamped.get('helm/pve-cslb-operator/values.yaml')).to.include('repository: acme-labs/balancer\n');
+    expect(stamped.get('README.md')).to.include(
+      'git clone https://github.com/Acme-Labs/Balancer && cd Balancer\n',
     );
   });
 
-  it('are reported if missing', () => {
-    const stamp = { place: /^(version: )(.*)$/m, version: '1.2.3' };
-    expect(() => stamped('Chart.yaml', 'name: x\n', [stamp])).to.throw('Chart.yaml has no version');
+  it('rejects a file that has no place for a stamp', () => {
+    expect(() => stampedFiles(ROOT, { Dockerfile: [[/(?<=^ARG OWNER=).*/gm, 'x']] })).to.throw(
+      'Dockerfile has nothing that matches',
+    );
   });
 
-  it('are those of package.json, as they stand in every file', () => {
-    const { version } = JSON.parse(readFileSync(new URL('package.json', PROJECT), 'utf8'));
-    const lock = JSON.parse(readFileSync(new URL('package-lock.json', PROJECT), 'utf8'));
-    expect([lock.version, lock.packages[''].version]).to.deep.equal([version, version]);
-    const files = stampedFiles(PROJECT);
-    expect(files.map(({ path }) => path)).to.include.members(['Dockerfile', 'docs/development/releasing.md']);
-    for (const { path, text } of files) {
-      expect(readFileSync(new URL(path, PROJECT), 'utf8'), path).to.equal(text);
-      expect(text, path).to.include(version);
-    }
+  for (const repository of [
+    'acme/balancer',
+    'git+https://github.com/acme/balancer',
+    'https://github.com/acme/balancer.git',
+  ]) {
+    it(`rejects the repository ${repository}, and shows the form that it needs`, () => {
+      expect(() => stampedWith({ repository })).to.throw('must be written as https://github.com/OWNER/NAME.');
+    });
+  }
+});
+
+describe('package-lock.json', () => {
+  it('has the version of package.json', () => {
+    const lock = JSON.parse(read('package-lock.json'));
+    expect([lock.version, lock.packages[''].version]).to.deep.equal([PROJECT.version, PROJECT.version]);
   });
 });
