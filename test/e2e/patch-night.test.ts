@@ -9,8 +9,14 @@ import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { findCondition } from '../../src/api/condition-updates.ts';
 import { waitingGate } from '../../src/api/gates.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
+import { blocksOf, expectShown, transcriptsOf } from '../support/documentation/documented-blocks.ts';
+import {
+  PATCH_NIGHT_COMMANDS as COMMANDS,
+  PATCH_NIGHT,
+} from '../support/documentation/patch-night-commands.ts';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import { ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../support/maintenance/standalone-command.ts';
 import { createReaper, type Reaper } from '../support/processes/reaper.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
@@ -23,7 +29,6 @@ import {
 import { ANSIBLE, skipWithoutAnsible } from '../support/third-party/ansible.ts';
 
 const RECIPES = fileURLToPath(new URL('../../examples/patch-night', import.meta.url));
-const GUIDE = readFileSync(new URL('../../docs/guides/patch-night.md', import.meta.url), 'utf8');
 const NODES = ['pve1', 'pve2', 'pve3'];
 /** The programs of a node that only note their call. */
 const PROGRAMS = ['apt-get', 'ceph', 'systemctl'];
@@ -91,23 +96,71 @@ describe('the recipes of the patch night guide', function () {
     expect(world.simulator().cluster.violations()).to.deep.equal([]);
   }
 
-  /** Runs the guide's command that contains the text, as a shell splits it, with the recipes at `./`. */
-  async function runFromGuide(text: string) {
-    const line = GUIDE.split('\n').find((each) => each.startsWith('cslb reboot') && each.includes(text));
-    const { stdout } = await runCommand('sh', ['-c', `printf '%s\\n' ${line}`], { PATH: process.env.PATH });
-    const words = stdout.trim().replaceAll('./', `${RECIPES}/`).split('\n').slice(1);
-    return await world.run(words, { env: user.env, typed: ['y'] });
+  /** Returns the arguments of a `cslb` command as a shell splits them, with the recipes at `./`. */
+  async function argumentsOf(command: string): Promise<readonly string[]> {
+    const { stdout } = await runCommand('sh', ['-c', `printf '%s\\n' ${command}`], {
+      PATH: process.env.PATH,
+    });
+    return stdout.trim().replaceAll('./', `${RECIPES}/`).split('\n').slice(1);
   }
 
-  it('update each node over SSH with the opening command, and show the output', async () => {
-    const { code, stdout, stderr } = await runFromGuide('apt-get');
+  async function runWithOperator(command: string) {
+    return await world.run(await argumentsOf(command), { env: user.env, typed: ['y'] });
+  }
+
+  /** Runs the lines in one shell in the recipes' directory, and returns what they print. */
+  async function runInShell(...lines: readonly string[]): Promise<string> {
+    const script = [`cd '${RECIPES}'`, ...lines].join('\n').replaceAll('pve-cslb-system', world.namespace);
+    const { code, stdout, stderr } = await runCommand('sh', ['-e', '-c', script], {
+      PATH: `${await ensureControlPlane(process.env)}:${user.env.PATH}`,
+      HOME: folder,
+      KUBECONFIG: (await sharedControlPlane()).adminKubeconfig,
+    });
+    expect(code, stdout + stderr).to.equal(0);
+    return stdout;
+  }
+
+  it('update each node over SSH with the opening command, and print what the guide shows', async () => {
+    const cslb = standaloneCommand(world.simulator(), folder, world.pass);
+    const { code, stdout, stderr } = await cslb(await argumentsOf(COMMANDS.opening), {
+      env: user.env,
+      typed: ['y'],
+    });
+    expect(code, stdout + stderr).to.equal(0);
+    expectOnEachNode(() => ['apt-get update', 'apt-get -y dist-upgrade']);
+    expectShown(stdout, blocksOf(PATCH_NIGHT, 'text')[0]);
+  });
+
+  it('update each node over SSH with the opening command of kubectl cslb, and show the output of apt-get', async () => {
+    const { code, stdout, stderr } = await runWithOperator(COMMANDS.opening);
     expect(code, stdout + stderr).to.equal(0);
     expect(stdout).to.include('pve2 apt-get -y dist-upgrade\n');
     expectOnEachNode(() => ['apt-get update', 'apt-get -y dist-upgrade']);
   });
 
+  it('remove noout from one host by hand', async () => {
+    await runInShell(COMMANDS.unsetNoout);
+    expect(calls()).to.deep.equal(['pve1 ceph osd unset-group noout pve1']);
+  });
+
+  it('reboot a node once its gate is passed with kubectl, and not before', async () => {
+    await runInShell(COMMANDS.apply);
+    await world.pass(600_000);
+    expect(rebooted()).to.deep.equal([]);
+    const output = await runInShell(
+      COMMANDS.waitForGate,
+      COMMANDS.readId,
+      COMMANDS.readGate,
+      COMMANDS.passGate,
+    );
+    expectShown(output, transcriptsOf(PATCH_NIGHT)[0]?.output);
+    await world.pass(1_200_000);
+    expect(rebooted()).to.deep.equal(['pve2']);
+    expect(await runInShell(COMMANDS.readGate)).to.equal('AfterReboot pve2');
+  });
+
   it('set noout for one host at a time, after its updates', async () => {
-    const { code, stdout, stderr } = await runFromGuide('noout.sh');
+    const { code, stdout, stderr } = await runWithOperator(COMMANDS.withNoout);
     expect(code, stdout + stderr).to.equal(0);
     expectOnEachNode((node) => [
       ...UNATTENDED,
@@ -118,7 +171,7 @@ describe('the recipes of the patch night guide', function () {
 
   it('neither upgrade nor reboot a node whose package lists cannot be updated', async () => {
     writeFileSync(join(folder, 'broken'), '');
-    expect((await runFromGuide('--before-reboot ./update.sh')).code).to.equal(3);
+    expect((await runWithOperator(COMMANDS.unattended)).code).to.equal(3);
     expect(calls()).to.have.lengthOf(1);
     expect(rebooted()).to.deep.equal([]);
   });
@@ -133,11 +186,15 @@ describe('the recipes of the patch night guide', function () {
       const { adminKubeconfig } = await sharedControlPlane();
       const tools = await ensureControlPlane(process.env);
       const inventory = join(folder, 'inventory.ini');
-      writeFileSync(inventory, `[proxmox]\n${NODES.map((node) => `${node} ansible_user=root\n`).join('')}`);
+      writeFileSync(inventory, blocksOf(PATCH_NIGHT, 'ini')[0] ?? '');
+      const files: Readonly<Record<string, string>> = {
+        'inventory.ini': inventory,
+        'playbook.yml': join(RECIPES, 'playbook.yml'),
+      };
+      const [, ...args] = COMMANDS.playbook.split(' ').map((word) => files[word] ?? word);
       const variables = { cslb_namespace: world.namespace, poll_seconds: 1 };
-      const args = ['--inventory', inventory, '--extra-vars', JSON.stringify(variables)];
       let hasEnded = false;
-      const ended = runCommand(ANSIBLE, [...args, join(RECIPES, 'playbook.yml')], {
+      const ended = runCommand(ANSIBLE, [...args, '--extra-vars', JSON.stringify(variables)], {
         PATH: `${tools}:${user.env.PATH}`,
         HOME: folder,
         LC_ALL: 'C.UTF-8',

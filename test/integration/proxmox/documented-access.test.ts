@@ -26,7 +26,7 @@ const MIGRATIONS = [
   { vmid: 104, type: 'qemu', node: 'pve3', withLocalDisks: true },
 ] as const;
 
-const MAINTENANCE = ['Rolling reboots', 'Guests that cannot move'];
+const MAINTENANCE = ['Privileges'];
 
 describe('the access that docs/guides/maintenance.md adds', () => {
   const simulators = runningSimulators();

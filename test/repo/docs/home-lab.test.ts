@@ -1,42 +1,43 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseScenario } from '../../../simulator/scenario/read-document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { COMMANDS } from '../../../src/commands/commands.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
+import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import {
+  blocksOf,
+  commandsOf,
+  expectShown,
+  inlineCommandsOf,
+} from '../../support/documentation/documented-blocks.ts';
+import { runCommand } from '../../support/processes/run-command.ts';
+import { waitFor } from '../../support/processes/wait-for.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/guides/home-lab.md', import.meta.url), 'utf8');
+const PAGE = 'docs/guides/home-lab.md';
+const [SCENARIO = ''] = blocksOf(PAGE, 'yaml scenario');
+const PRACTICE_ADDRESS = '127.0.0.1:8263';
+const SHOWN_COMMANDS = [...new Set([...commandsOf(PAGE), ...inlineCommandsOf(PAGE)])];
+const PRACTICE_COMMANDS = SHOWN_COMMANDS.filter((command) => command.includes(PRACTICE_ADDRESS));
 /** Longer sleeps are the timeouts of requests, which need real time. */
 const MAX_WAIT_MS = 30_000;
 /** A command that waits sleeps at least this long, so that it sends fewer requests. */
 const MIN_WAIT_MS = 16_000;
 
-function blocksOf(language: string): readonly string[] {
-  const blocks = [...PAGE.matchAll(/^```(.*?)\n(.*?)^```$/gms)];
-  return blocks.filter((block) => block[1] === language).map(({ 2: text = '' }) => text);
-}
-
-/** Normalizes output so that line breaks and measured fractions do not matter. */
-function shapeOf(output: string): string {
-  return output
-    .replaceAll(/\d+\.\d+|\d+ms/g, '0')
-    .replaceAll(/\s+/g, ' ')
-    .trim();
-}
-
-describe('docs/guides/home-lab.md', function () {
+describe(PAGE, function () {
   this.timeout(300_000);
   const labs = liveLabs();
   let running: Simulator | undefined;
   afterEach(() => running?.stop());
 
-  it('leads from init to a reboot of every node of its scenario, with the output that it shows', async () => {
+  it('leads from init to a reboot and a drain with every one of its commands, and shows their output', async () => {
     const { advance, ...time } = createVirtualClock();
-    const [scenario = ''] = blocksOf('yaml scenario');
-    const simulator = await startSimulator({ scenario: parseScenario(scenario), clock: time });
+    const simulator = await startSimulator({ scenario: parseScenario(SCENARIO), clock: time });
     running = simulator;
     await advance(60_000);
     async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
@@ -45,22 +46,24 @@ describe('docs/guides/home-lab.md', function () {
       await advance(Math.max(milliseconds, MIN_WAIT_MS));
     }
     const clock = { now: time.now, monotonic: time.monotonic, sleep };
-    const commands = blocksOf('sh').flatMap((block) => block.split('\n'));
+    const typedCommands = new Set<string>();
     async function type(command: string, more: readonly string[] = [], code = 0): Promise<string> {
-      expect(commands).to.include(command);
+      typedCommands.add(command);
       const words = command.replace('~', labs.folder).replace('pve1.example', simulator.url).split(' ');
-      const typed = command === 'cslb reboot' ? { typed: ['y'] } : {};
       const run = await runCslb([...words.slice(1), ...more], {
         env: { HOME: labs.folder },
         clock,
-        ...typed,
+        typed: ['y'],
       });
       expect(run.code, `${command}\n${run.stdout}${run.stderr}`).to.equal(code);
-      return shapeOf(`${run.stdout} ${run.stderr}`);
+      return `${run.stdout} ${run.stderr}`;
     }
-    const [stuck, plan, , rebootPreview, drainPreview] = blocksOf('text').map(shapeOf);
-    const [, , progress = ''] = blocksOf('text');
-    const [policy = ''] = blocksOf('yaml');
+    async function typeInShell(command: string): Promise<void> {
+      typedCommands.add(command);
+      expect(await runCommand('/bin/sh', ['-c', command], { HOME: labs.folder })).to.include({ code: 0 });
+    }
+    const [stuck, plan, progress = '', rebootPreview, drainPreview, drained] = blocksOf(PAGE, 'text');
+    const [policy = ''] = blocksOf(PAGE, 'yaml');
     const configFile = join(labs.folder, '.config/cslb/config.yaml');
     const policyFile = join(labs.folder, '.config/cslb/policy.yaml');
 
@@ -69,22 +72,60 @@ describe('docs/guides/home-lab.md', function () {
       ...['--password-file', labs.save('password', 'sesame')],
       ...['--ca-file', labs.save('ca.pem', simulator.caCertificate)],
     ]);
-    expect(await type('cslb plan')).to.include(stuck);
+    expectShown(await type('cslb plan'), stuck);
 
     writeFileSync(policyFile, policy);
-    appendFileSync(configFile, `policy: ${policyFile}\n`);
-    expect(await type('cslb plan')).to.include(plan);
+    await typeInShell('echo "policy: $HOME/.config/cslb/policy.yaml" >> ~/.config/cslb/config.yaml');
+    expectShown(await type('cslb plan'), plan);
 
     writeFileSync(policyFile, policy.replace('DryRun', 'Automatic'));
     writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(/^dry_run.*/m, ''));
     const balanced = await type('cslb balance --config-file ~/.config/cslb/config.yaml');
     // Some of the lines go to stderr, so their order is not compared.
-    for (const line of progress.split('\n')) expect(balanced, balanced).to.include(shapeOf(line));
+    for (const line of progress.split('\n')) expectShown(balanced, line);
     await advance(60_000);
 
-    expect(await type('cslb drain pve3 --dry-run', [], 3)).to.include(drainPreview);
-    expect(await type('cslb reboot --dry-run')).to.include(rebootPreview);
+    expectShown(await type('cslb reboot --dry-run'), rebootPreview);
     expect(await type('cslb reboot')).to.include('every selected node has rebooted');
     expect(simulator.cluster.guests().filter(({ status }) => status !== 'running')).to.deep.equal([]);
+    await type('cslb reboot --end');
+
+    expectShown(await type('cslb drain pve3 --dry-run', [], 3), drainPreview);
+    simulator.control.setGuestStatus(104, 'stopped');
+    await advance(60_000);
+    expectShown(await type('cslb drain pve3'), drained);
+    expect(simulator.cluster.guests().filter(({ node }) => node === 'pve3')).to.deep.equal([]);
+    await type('cslb drain --end');
+
+    expect([...typedCommands, ...PRACTICE_COMMANDS]).to.have.members(SHOWN_COMMANDS);
+  });
+
+  it('connects to the simulator with the two commands for practising', async () => {
+    const files: Readonly<Record<string, string>> = {
+      'lab.yaml': labs.save('lab.yaml', SCENARIO),
+      'ca.pem': join(labs.folder, 'ca.pem'),
+    };
+    const argumentsOf = (command: string, address: string) =>
+      command
+        .replaceAll(PRACTICE_ADDRESS, address)
+        .split(' ')
+        .slice(1)
+        .map((word) => files[word] ?? word);
+    const [serve = '', connect = '', ...others] = PRACTICE_COMMANDS;
+    expect(others).to.deep.equal([]);
+    const stop = new AbortController();
+    const io = recordedIo({ signal: stop.signal });
+    const served = runCommandLine(argumentsOf(serve, '127.0.0.1:0'), io, COMMANDS);
+    try {
+      const listening = async () => /127\.0\.0\.1:\d+/.exec(io.written.stdout + io.written.stderr)?.[0] ?? '';
+      const address = await waitFor('the simulator listens', listening, Boolean);
+      const env = { HOME: labs.folder };
+      const connected = await runCslb(argumentsOf(connect, address), { env, typed: ['sesame', 'y'] });
+      expect(connected.code, connected.stdout + connected.stderr).to.equal(0);
+      expectShown((await runCslb(['plan'], { env })).stdout, blocksOf(PAGE, 'text')[0]);
+    } finally {
+      stop.abort();
+      await served;
+    }
   });
 });

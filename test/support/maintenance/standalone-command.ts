@@ -29,7 +29,7 @@ export function standaloneCommand(
 ) {
   const { env } = openLiveLab(simulator, folder, createVirtualClock(), OPERATOR_TOKEN);
   const { now, monotonic } = simulator.clock;
-  return async (words: string, { stopsWhen, ...options }: RunOptions = {}) => {
+  return async (words: string | readonly string[], { stopsWhen, ...options }: RunOptions = {}) => {
     const stop = new AbortController();
     const endsAt = monotonic() + MAX_VIRTUAL_MS;
     async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
@@ -39,7 +39,13 @@ export function standaloneCommand(
       await pass(milliseconds <= 2_000 ? milliseconds * WAIT_FACTOR : milliseconds);
     }
     const clock = { now, monotonic, sleep };
-    const result = await runCslb(words.split(' '), { ...options, env, clock, signal: stop.signal });
+    const args = typeof words === 'string' ? words.split(' ') : words;
+    const result = await runCslb(args, {
+      ...options,
+      env: { ...options.env, ...env },
+      clock,
+      signal: stop.signal,
+    });
     return { ...result, text: `${result.stdout} ${result.stderr}`.replaceAll(/\s+/g, ' ') };
   };
 }
