@@ -1,4 +1,5 @@
 import type { PlanStatus } from '../api/generated/balance-policy.ts';
+import type { SettingTerms } from '../balancing/model/setting-terms.ts';
 import { orAborted } from '../lib/abort.ts';
 import { invalidInput, messageOf } from '../lib/errors.ts';
 import { YAML_FILE } from '../lib/limited-yaml.ts';
@@ -32,6 +33,7 @@ import { watchPolicy } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
+import { balanceTerms } from './files/advice-terms.ts';
 import { readText } from './files/manifest-file.ts';
 import { parsePolicy } from './files/policy-file.ts';
 import { mergeOptions, outputFormat } from './option-table.ts';
@@ -80,6 +82,11 @@ export const balance: Command = {
     const checkPolicy =
       source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
     const given = balancePolicy(options, policy?.spec).spec;
+    const terms = balanceTerms({
+      ...options.places,
+      hasPolicy: policy !== undefined,
+      isPolicyDryRun: policy?.spec.mode === 'DryRun',
+    });
     const { 'accept-harm': acceptedUntil } = options.run;
     const isDryRun = given.mode === 'DryRun' && acceptedUntil === undefined;
     const needsApproval = policy?.spec.mode === 'Approve' && !isDryRun && acceptedUntil === undefined;
@@ -107,7 +114,7 @@ export const balance: Command = {
         const record = await createRunRecord({ store: state.store, spec, identity, args, isDryRun });
         if (acceptedUntil !== undefined)
           return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
-        return await balanceOnce(cluster, options, { record, checkPolicy }, state.lock, io);
+        return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);
       } finally {
         await state.lock.release();
       }
@@ -162,7 +169,11 @@ function reportLocked(
 async function balanceOnce(
   cluster: LiveCluster,
   options: BalanceOptions,
-  { record, checkPolicy }: Pick<BalanceRun, 'checkPolicy'> & { readonly record: RunRecord },
+  {
+    record,
+    checkPolicy,
+    terms,
+  }: Pick<BalanceRun, 'checkPolicy'> & { readonly record: RunRecord; readonly terms: SettingTerms },
   lock: RunLock,
   io: CommandIo,
 ): Promise<ExitCode> {
@@ -179,7 +190,7 @@ async function balanceOnce(
     warnings,
     view: tableViewOf(io, screen ? style : plainStyle),
   };
-  const progress = createBalanceProgress(output, logger);
+  const progress = createBalanceProgress(output, logger, terms);
   const signal = AbortSignal.any([io.stopSignal(), lock.lost]);
   let isSettling = false;
   let isWatching = false;
@@ -200,6 +211,7 @@ async function balanceOnce(
       signal,
       leadership: lock,
       checkPolicy,
+      terms,
       wait: options.run['no-wait'] !== true,
       seekApproval(plan) {
         screen?.hide();

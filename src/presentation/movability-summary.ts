@@ -1,12 +1,8 @@
 import type { Movability } from '../balancing/diagnostics/movability.ts';
 import { ALL_PERMISSIONS, type MovePermission, PERMISSIONS } from '../balancing/model/permissions.ts';
 import type { StayGroup } from '../balancing/model/reason-row.ts';
+import { type SettingTerms, SPEC_TERMS } from '../balancing/model/setting-terms.ts';
 import { countOf, present } from '../lib/text/listing.ts';
-
-/** Says how a user grants a permission. */
-export type PermissionTerms = (permission: MovePermission) => string;
-
-export const policyTermOf: PermissionTerms = (permission) => `\`${PERMISSIONS[permission].field}\``;
 
 /** What follows the number of guests, for one guest and for several. */
 const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
@@ -22,6 +18,10 @@ const GROUP_PHRASES: Readonly<Record<StayGroup, readonly [string, string]>> = {
     'depends on a network or another resource of its node',
     'depend on networks or other resources of their nodes',
   ],
+  Platform: [
+    'would move to another CPU vendor or an older Proxmox VE release',
+    'would move to another CPU vendor or an older Proxmox VE release',
+  ],
   Rules: ['is held by HA or a rule', 'are held by HA or rules'],
   NoTarget: ['suits no other node', 'suit no other node'],
 };
@@ -36,7 +36,7 @@ export interface MovabilitySummary {
   readonly isFew: boolean;
   /** How many guests can move, in a sentence. */
   readonly count: string;
-  /** What the other guests need, in a sentence. Empty if all can move. */
+  /** What the other guests need, in sentences. Empty if all can move. */
   readonly others: string;
 }
 
@@ -46,7 +46,7 @@ export interface MovabilitySummary {
  */
 export function summarizeMovability(
   movability: Movability | undefined,
-  terms = policyTermOf,
+  terms = SPEC_TERMS,
 ): MovabilitySummary | undefined {
   if (movability === undefined || movability.guests === 0) return undefined;
   const { guests, movable, others } = movability;
@@ -59,10 +59,16 @@ export function summarizeMovability(
     const earlier = others.slice(0, position).flatMap(({ reasons }) => reasons);
     return describeGroup(group, terms, earlier);
   });
+  const needsPolicy = others.some(({ reasons }) => {
+    const needed = permissionsIn(reasons);
+    return needed.length > 0 && ownTermOf(needed, terms) === undefined;
+  });
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} can move.`,
-    others: phrases.length === 0 ? '' : `${phrases.join('; ')}.`,
+    others: present([phrases.length > 0 && `${phrases.join('; ')}.`, needsPolicy && terms.addPolicy]).join(
+      ' ',
+    ),
   };
 }
 
@@ -76,25 +82,40 @@ function describeCount(movable: number, unknown: number, isFew: boolean): string
   return isFew ? `Only ${movable}` : String(movable);
 }
 
+function permissionsIn(reasons: readonly string[]): readonly MovePermission[] {
+  return ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
+}
+
+/** Returns the one setting outside of a policy that grants all of these permissions, if there is one. */
+function ownTermOf(needed: readonly MovePermission[], terms: SettingTerms): string | undefined {
+  return needed.every((each) => each === 'RestartContainers') ? terms.restartContainers : undefined;
+}
+
 /** @param earlier The reasons of the groups before this one. A cost is stated once. */
 function describeGroup(
   { reasons, count }: Movability['others'][number],
-  terms: PermissionTerms,
+  terms: SettingTerms,
   earlier: readonly string[],
 ): string {
-  const needed = ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
+  const needed = permissionsIn(reasons);
   if (needed.length === 0) {
     const [one, several] = new Map(Object.entries(GROUP_PHRASES)).get(reasons[0] ?? '') ?? OTHER_PHRASES;
     return `${count} ${count === 1 ? one : several}`;
   }
+  const ownTerm = ownTermOf(needed, terms);
+  // A new policy takes all settings. If the user has one, a restart is allowed where it is forbidden now.
+  const hasPolicy = terms.addPolicy === undefined;
+  const termOf = (each: MovePermission) =>
+    (hasPolicy ? ownTermOf([each], terms) : ownTerm) ?? `\`${PERMISSIONS[each].field}\``;
   return present([
     needed.includes('RestartContainers') ? countOf(count, 'container') : countOf(count, 'guest'),
     count === 1 ? 'needs' : 'need',
     needed.length < reasons.length && 'at least',
+    !hasPolicy && ownTerm === undefined && 'a policy with',
     needed
       .map((each) => {
         const { storedAs, costPerMove } = PERMISSIONS[each];
-        return earlier.includes(storedAs) ? terms(each) : `${terms(each)} (${costPerMove})`;
+        return earlier.includes(storedAs) ? termOf(each) : `${termOf(each)} (${costPerMove})`;
       })
       .join(' and '),
   ]).join(' ');

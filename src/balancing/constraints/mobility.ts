@@ -138,7 +138,8 @@ function blockedBy(block: GuestBlock, guest: Guest, index: ClusterIndex): Mobili
 /** A block names only the first tie, but the guest's group depends on all of them. */
 function groupOfTies(guest: Guest, { settings }: ClusterIndex): BlockTraits['group'] {
   const ties = examined(guest)?.ties?.filter(({ kind }) => !settings.ignoredTies?.includes(kind)) ?? [];
-  if (ties.length === 0) return 'Ties';
+  // What ties a guest without ties of its own is the platform, unless the guest waits to return home.
+  if (ties.length === 0) return guest.homeNode === undefined ? 'Platform' : 'Ties';
   const known = ties.filter(({ harm }) => harm !== 'Unread');
   if (known.length === 0) return 'Unexamined';
   return known.every(({ kind }) => kind === 'BackupJob') ? 'Backups' : 'Ties';

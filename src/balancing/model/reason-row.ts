@@ -19,6 +19,7 @@ export type StayGroup =
   | 'Volumes'
   | 'Backups'
   | 'Ties'
+  | 'Platform'
   | 'Rules'
   | 'NoTarget';
 

@@ -1,6 +1,6 @@
 /**
- * The phrases with which messages refer to a policy's settings and status. They differ between the operator
- * and `cslb balance`, which has no BalancePolicy.
+ * The phrases with which messages refer to a policy's settings and status. They follow the place that the user
+ * edits: a BalancePolicy, a configuration file, the environment or the command line.
  */
 export interface SettingTerms {
   /** An instruction to select the Optimize strategy. */
@@ -11,17 +11,23 @@ export interface SettingTerms {
   readonly honourProxlbTags: string;
   /** What forbids migrating running containers. The phrase completes "a restart, which ...". */
   readonly containersNever: string;
+  /** The setting that allows those migrations, if the user has to write it elsewhere than in a policy. */
+  readonly restartContainers?: string | undefined;
   /**
    * The setting that lets a guest migrate despite a dependency on its node (`NodeTie`). `KIND` is a
    * placeholder for the kind of dependency.
    */
   readonly ignoreTie: string;
+  /** What stands between several kinds in `ignoreTie`. */
+  readonly kindSeparator: string;
   /** Where exclusions are configured. Messages use the phrase as in "In spec.exclusions, ...". */
   readonly exclusions: string;
   /** Where the outcomes of earlier migrations are listed. */
   readonly history: string;
   /** Where the guests in cooldown are listed. */
   readonly cooldowns: string;
+  /** A sentence that says how to use a policy, for advice that needs one. Undefined if the user has a policy. */
+  readonly addPolicy?: string | undefined;
 }
 
 /** The phrases for a BalancePolicy. */
@@ -31,6 +37,7 @@ export const SPEC_TERMS: SettingTerms = {
   honourProxlbTags: 'set it to true',
   containersNever: 'the policy forbids (migration.containers: Never)',
   ignoreTie: 'migration.ignoreTies: [KIND]',
+  kindSeparator: ', ',
   exclusions: 'spec.exclusions',
   history: 'status.history',
   cooldowns: 'status.cooldowns',
@@ -47,5 +54,6 @@ export function termsOf({ terms = SPEC_TERMS }: HasTerms): SettingTerms {
 
 /** Names the setting that lets a guest migrate despite ties of these kinds. */
 export function ignoreTiesTerm(settings: HasTerms, ...kinds: readonly string[]): string {
-  return termsOf(settings).ignoreTie.replace('KIND', kinds.join(', '));
+  const { ignoreTie, kindSeparator } = termsOf(settings);
+  return ignoreTie.replaceAll('KIND', kinds.join(kindSeparator));
 }

@@ -202,7 +202,8 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   const configFile = run['config-file'] ?? (io.env.CSLB_CONFIG_FILE || undefined);
   const file = configFile === undefined ? {} : await readConfigFile(configFile, io);
   if (configFile === undefined) mentionUnreadFile(values, io);
-  const sources: readonly BalanceValues[] = [file, optionsInEnvironment(BALANCE_OPTIONS, io.env), values];
+  const environment = optionsInEnvironment(BALANCE_OPTIONS, io.env);
+  const sources: readonly BalanceValues[] = [file, environment, values];
   return {
     connection: connectionSettings(values, io, DEFAULT_CONNECTION, file),
     run,
@@ -210,6 +211,8 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
     isPreview: values['dry-run'] === true,
     /** The balancing options of the file, the environment and the command line. Later sources win. */
     sources,
+    /** The same options by their place, for advice. */
+    places: { file: configFile === undefined ? undefined : file, environment, flags: values },
   };
 }
 

@@ -20,18 +20,6 @@ import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { printable } from '../terminal/table.ts';
 
-/** How messages name settings: by the flags of `cslb balance`, and not by policy field. */
-export const BALANCE_TERMS: SettingTerms = {
-  chooseOptimize: 'try --strategy Optimize',
-  enableMigrations: "remove --dry-run and the file's dry_run, and set a policy's mode to Automatic",
-  ignoreTie: '--ignore-tie KIND',
-  honourProxlbTags: 'use --proxlb-tags',
-  containersNever: 'the policy forbids (--containers never)',
-  exclusions: 'the exclusions',
-  history: '`history` in the file of --state',
-  cooldowns: '`cooldowns` in the file of --state',
-};
-
 export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
 interface ProgressOutput {
@@ -50,6 +38,7 @@ interface ProgressOutput {
 export function createBalanceProgress(
   { info, plans, steps, warnings, view }: ProgressOutput,
   logger: Logger,
+  terms: SettingTerms,
 ) {
   const ended: (MigrationEnd & { readonly entry: MigrationEntry })[] = [];
   const shown = new Map<string, string>();
@@ -62,7 +51,7 @@ export function createBalanceProgress(
     ),
     planned(newPlan) {
       plan = newPlan;
-      for (const message of describeSpecWarnings(newPlan, BALANCE_TERMS)) print(warnings, `cslb: ${message}`);
+      for (const message of describeSpecWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
       print(plans, `Plan, imbalance ${change}:`);
       for (const line of planLines(plannedSteps(newPlan.migrations), view)) plans.write(`${line}\n`);

@@ -1,6 +1,7 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
+import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
@@ -24,7 +25,6 @@ import { migrationLimits } from '../../policy/settings.ts';
 import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
-import { BALANCE_TERMS } from './balance-progress.ts';
 import type { RunRecord } from './run-record.ts';
 
 /**
@@ -32,7 +32,8 @@ import type { RunRecord } from './run-record.ts';
  * and the next run tracks them.
  */
 export interface BalanceRun
-  extends Pick<EvaluationContext, 'proxmox' | 'identity' | 'announce' | 'clock' | 'logger' | 'signal'> {
+  extends HasTerms,
+    Pick<EvaluationContext, 'proxmox' | 'identity' | 'announce' | 'clock' | 'logger' | 'signal'> {
   readonly record: PolicyStore & Pick<RunRecord, 'watch'>;
   readonly announceWatch: WatchAnnouncer;
   /** Whether to wait until all migrations have ended, and their guests have run for a while. */
@@ -191,7 +192,7 @@ export function standaloneContext(
       );
     },
     leadership: run.leadership ?? SOLE_LEADERSHIP,
-    planning: { ...commandPlanning(run, planner), terms: BALANCE_TERMS },
+    planning: { ...commandPlanning(run, planner), terms: run.terms },
     sharesUserWithAdmins: proxmox.user === 'root@pam',
     random: Math.random,
     ended: never,

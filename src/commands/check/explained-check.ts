@@ -9,12 +9,16 @@ import { buildFailoverModel } from '../../balancing/capacity/model/failover-mode
 import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/model/loss.ts';
 import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
+import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { unique } from '../../lib/collections.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { present } from '../../lib/text/listing.ts';
 import { cpuTimeLimit } from '../../plan-worker/planning-time.ts';
+import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
 import { examineRunning, type LoadedCluster, settingsOf } from '../plan/loaded-cluster.ts';
 
 /**
@@ -78,6 +82,7 @@ export async function explainCheck(
     loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),
     ...absent.slice(0, 5),
+    ...(failover.answer === 'Yes' ? [] : describeUnstatedCache(examined, settings)),
     describeCpuShortage(model, failover),
     !isConfigured && growth === 0 && describeBooting(model.resized),
     overcommitment && `${overcommitment} --configured-memory counts all of it.`,
@@ -115,11 +120,16 @@ function lossesOf(
   return losses;
 }
 
-export function describeUnmatchedExclusions(
-  cluster: Cluster,
-  { exclusions }: BalanceSettings,
-): readonly string[] {
-  return findUnmatchedExclusions(cluster, exclusions).map(
-    ({ subject, reason }) => `spec.exclusions.${subject} ${reason}.`,
+function describeUnstatedCache(cluster: Cluster, settings: BalanceSettings): readonly string[] {
+  const problems = findUnstatedCache(accountMemory(cluster, settings), settings);
+  return describeSpecWarnings({ problems }, termsOf(settings));
+}
+
+export function describeUnmatchedExclusions(cluster: Cluster, settings: BalanceSettings): readonly string[] {
+  const { exclusions, addPolicy } = termsOf(settings);
+  return findUnmatchedExclusions(cluster, settings.exclusions).map(({ subject, reason }) =>
+    addPolicy === undefined
+      ? `spec.exclusions.${subject} ${reason}.`
+      : `In ${exclusions}, ${subject} ${reason}.`,
   );
 }

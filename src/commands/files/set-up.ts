@@ -17,6 +17,7 @@ import {
 import { type LiveCluster, type LiveOptions, withLiveCluster } from '../connection/live-cluster.ts';
 import { mergeOptions, type OptionValues, optionsInEnvironment } from '../option-table.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
+import type { SettingSources } from './advice-terms.ts';
 import { defaultConfigFiles } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
 import { readPolicyFile } from './policy-file.ts';
@@ -45,6 +46,8 @@ export interface SetUp {
   readonly fileSettings: BalanceValues | undefined;
   /** The policy that `cslb balance` follows with that file. Undefined if `--policy` replaces it. */
   readonly configuredPolicy: BalancePolicy | undefined;
+  /** Where the settings of `configuredPolicy` come from. */
+  readonly configuredSources?: SettingSources;
 }
 
 /**
@@ -69,10 +72,13 @@ export async function readSetUp(options: SetUpOptions, io: CommandIo): Promise<S
 /** Adds the policy of the configuration file, if there is such a file and its policy has not been read yet. */
 export async function withConfiguredPolicy(setUp: SetUp, io: CommandIo): Promise<SetUp> {
   if (setUp.fileSettings === undefined || setUp.configuredPolicy !== undefined) return setUp;
-  const sources = [setUp.fileSettings, optionsInEnvironment(BALANCE_OPTIONS, io.env)];
+  const file = setUp.fileSettings;
+  const environment = optionsInEnvironment(BALANCE_OPTIONS, io.env);
+  const sources = [file, environment];
   const { policy } = mergeOptions(BALANCE_OPTIONS, ...sources);
   const base = policy === undefined ? undefined : await readPolicyFile(policy, io);
-  return { ...setUp, configuredPolicy: balancePolicy({ sources }, base?.spec) };
+  const configuredSources = { hasPolicy: base !== undefined, file, environment };
+  return { ...setUp, configuredPolicy: balancePolicy({ sources }, base?.spec), configuredSources };
 }
 
 /** Drops the secret of a token that `tokenId` replaces. */

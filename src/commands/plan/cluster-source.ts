@@ -4,10 +4,10 @@ import type { StrategyName } from '../../balancing/model/plan.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
-import { type PermissionTerms, policyTermOf } from '../../presentation/movability-summary.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
 import type { CommandIo } from '../command.ts';
 import { CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
+import { readingTerms } from '../files/advice-terms.ts';
 import { PROXLB_OPTION, readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
 import {
   readSetUp,
@@ -110,10 +110,6 @@ export async function readPolicyOptions(
   };
 }
 
-/** A configuration file has a setting only for restarts, but can name a policy. */
-const configFileTermOf: PermissionTerms = (permission) =>
-  permission === 'RestartContainers' ? '`containers: restart`' : `a policy with ${policyTermOf(permission)}`;
-
 /**
  * Gives the cluster the policy that the command follows.
  * @throws OperatorError `InvalidInput` for misspelled exclusions. A policy from a snapshot is not checked,
@@ -121,13 +117,19 @@ const configFileTermOf: PermissionTerms = (permission) =>
  */
 export function withPolicy(
   cluster: LoadedCluster,
-  { configuredPolicy }: SetUp,
+  { configuredPolicy, configuredSources }: SetUp,
   options: PolicyOptions,
 ): LoadedCluster {
   const given = options.policy ?? configuredPolicy;
   if (given) rejectMisspelledExclusions(cluster.inventory.cluster, given.spec.exclusions);
   const policy = withFlags(given ?? cluster.policy, options);
-  return { ...cluster, policy, ...(configuredPolicy && { allowanceTerms: configFileTermOf }) };
+  // `--policy` replaces all that the configuration file says about balancing.
+  const sources = options.policy ? { hasPolicy: true } : configuredSources;
+  return {
+    ...cluster,
+    policy,
+    terms: readingTerms(sources ?? { hasPolicy: false }),
+  };
 }
 
 export function withFlags(policy: BalancePolicy, { strategy, proxlbTags }: PolicyOptions): BalancePolicy {

@@ -8,14 +8,13 @@ import {
 } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { balanceSettings } from '../../policy/settings.ts';
-import type { PermissionTerms } from '../../presentation/movability-summary.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -34,13 +33,6 @@ import type { LiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
-
-/** How messages name settings: by flag if the setting has one, and otherwise by policy field. */
-export const PLAN_TERMS: SettingTerms = {
-  ...SPEC_TERMS,
-  chooseOptimize: 'try --strategy Optimize',
-  honourProxlbTags: 'use --proxlb-tags',
-};
 
 /** A cluster as a command has read it, live or from a snapshot. */
 export interface LoadedCluster {
@@ -71,8 +63,8 @@ export interface LoadedCluster {
   assumed(): string | undefined;
   /** Returns notes about data that the credentials may not read. */
   unseen(): readonly string[];
-  /** How the user allows restarts and copies, if not in a BalancePolicy. */
-  readonly allowanceTerms?: PermissionTerms;
+  /** How advice names settings. The default is the spelling of a policy. */
+  readonly terms?: SettingTerms;
   /** Is called often while a plan is searched for. */
   readonly onSearching?: () => void;
 }
@@ -88,8 +80,8 @@ interface RebootFacts {
   wouldStart(node: string): Promise<readonly Guest[]>;
 }
 
-export function settingsOf({ policy }: LoadedCluster): BalanceSettings {
-  return { ...balanceSettings(policy.spec), terms: PLAN_TERMS };
+export function settingsOf({ policy, terms }: LoadedCluster): BalanceSettings {
+  return { ...balanceSettings(policy.spec), terms };
 }
 
 /** Formats when the cluster was read, such as `2026-01-31 12:00 UTC`. */

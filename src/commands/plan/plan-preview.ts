@@ -9,7 +9,7 @@ import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-po
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
-import { type Examinations, examineAll, type LoadedCluster, PLAN_TERMS } from './loaded-cluster.ts';
+import { type Examinations, examineAll, type LoadedCluster } from './loaded-cluster.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
@@ -53,7 +53,7 @@ export async function previewPlan(
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));
   const made = await planPolicy(
-    { ...planning, terms: PLAN_TERMS },
+    { ...planning, terms: cluster.terms },
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false },
     {},
   );
@@ -134,7 +134,7 @@ function doubtsAbout(
 
 function notesOnInput(
   plan: Plan,
-  { inventory, unseen, assumed, hasExamination }: LoadedCluster,
+  { inventory, unseen, assumed, hasExamination, terms }: LoadedCluster,
   listed: Plan['problems'],
 ): readonly string[] {
   const { cluster, quorate } = inventory;
@@ -157,6 +157,7 @@ function notesOnInput(
         ? "Each guest's own configuration and preconditions were not examined and are assumed to be harmless."
         : `The configuration or preconditions of ${abbreviateList(unexamined)} are assumed to be harmless.`),
     ...shortened(problems, 'more parts of the policy cannot be satisfied.'),
+    listed.some(({ kind }) => kind === 'UnstatedCache') && terms?.addPolicy,
     describeExemptPlan(plan),
     quorate &&
       plan.postponed &&

@@ -28,7 +28,7 @@ const MAX_NAMED_GUESTS = 3;
  */
 export function formatPlan(preview: PlanPreview, view: TableView): string {
   const { cluster, plan, notes, movability } = preview;
-  const movabilitySummary = summarizeMovability(movability, cluster.allowanceTerms);
+  const movabilitySummary = summarizeMovability(movability, cluster.terms);
   const { style } = view;
   const summary = movabilityLines(movabilitySummary, view);
   return paragraphs([

@@ -2,6 +2,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Remedy } from '../../api/remedies.ts';
 import { awaitedTarget, mobilityOf } from '../../balancing/constraints/mobility.ts';
 import { privateNetworksOf } from '../../balancing/constraints/node-ties.ts';
+import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import {
   excessBytes,
   findRuleConflicts,
@@ -46,6 +47,8 @@ export interface RoomShortage {
   /** What the other nodes lack, as a phrase. */
   readonly lack: string;
   readonly lacksDiskSpace: boolean;
+  /** Whether memory is short, and a ZFS cache may count as used on a node. */
+  readonly mayCountCache: boolean;
   /** Why a node that may bring more room takes no guests at the moment. */
   readonly awaited: string | undefined;
   consentFor(guest: Guest): Consent;
@@ -97,6 +100,9 @@ export function assessRoom(
     alternatives: alternativesIn(room, isGiven),
     lack: describeLack(shortfalls, staying, question),
     lacksDiskSpace: shortfalls.some(({ scarcity }) => scarcity.kind === 'Storage'),
+    mayCountCache:
+      shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage') &&
+      findUnstatedCache(index.cluster, settings).length > 0,
     awaited: firstAwaited(guests, question, index),
     consentFor,
     whyTooLarge: (guest) => describeLackOfRoom(guest, mobilityOf(guest, index, horizonOf(spec))),
@@ -183,7 +189,7 @@ function describeShortfall({ scarcity, bytes, isLowerBound }: Shortfall): string
  * that `guestsThatMayShutDown` would have to add to end the shortage.
  */
 export function shortageReason(
-  { lack, lacksDiskSpace, awaited, consentFor, whyTooLarge }: RoomShortage,
+  { lack, lacksDiskSpace, mayCountCache, awaited, consentFor, whyTooLarge }: RoomShortage,
   stuck: readonly Guest[],
   { spec }: DrainQuestion,
 ): { readonly why: WaitReason; readonly proposed: readonly number[] } {
@@ -206,6 +212,7 @@ export function shortageReason(
     helps && `shutting down ${names} would end that`,
     proposed.length > 0 &&
       `\`guestsThatMayShutDown: [${[...(spec.guestsThatMayShutDown ?? []), ...proposed].join(', ')}]\` allows it`,
+    mayCountCache && 'a ZFS cache counts as used memory unless a policy states its size in load.zfsCache',
   ]).join('; ');
   const settings = unique(
     stuck.map(({ ha }): Remedy => (ha === undefined ? 'ShutDownGuests' : 'ShutDownHaGuests')),

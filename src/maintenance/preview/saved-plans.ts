@@ -37,6 +37,7 @@ const IS_GUESTS_OWN: Readonly<Record<BlockTraits['group'], boolean>> = {
   Excluded: true,
   Backups: false,
   Ties: false,
+  Platform: false,
   Rules: false,
   NoTarget: false,
   Unexamined: false,

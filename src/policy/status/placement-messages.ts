@@ -1,5 +1,6 @@
 import { lacksData, type PlacementProblem, type Plan, type Violation } from '../../balancing/model/plan.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 
 /** Messages about a policy's placement rules and drained nodes. */
@@ -32,7 +33,10 @@ export function describeSpecWarnings(
   return WARNINGS.flatMap((wanted) => {
     const found = problems.filter(({ kind }) => kind === wanted);
     const field = wanted === 'Unmatched' ? terms.exclusions : `spec.${fieldOf(wanted)}`;
-    return found.length === 0 ? [] : [`In ${field}, ${listOf(found)}.`];
+    if (found.length === 0) return [];
+    return present([`In ${field}, ${listOf(found)}.`, wanted === 'UnstatedCache' && terms.addPolicy]).join(
+      ' ',
+    );
   });
 }
 

@@ -4,6 +4,7 @@ import { type BalanceResult, balanceResult } from '../../../src/commands/balance
 import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
 import { runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
+import { balanceTerms } from '../../../src/commands/files/advice-terms.ts';
 import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
@@ -74,8 +75,10 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       view: { columns: 80, style: plainStyle, isVerbose: false },
       warnings: { write: (text: string) => warnings.push(text) },
     };
-    const progress = createBalanceProgress(output, silentLogger);
+    const terms = balanceTerms({ hasPolicy: false, flags: { 'dry-run': true } });
+    const progress = createBalanceProgress(output, silentLogger, terms);
     await runBalance({
+      terms,
       proxmox: calls.mortal<ProxmoxCluster>(proxmox, PROXMOX_CALLS, () => process),
       identity: proxmox.identity,
       record,

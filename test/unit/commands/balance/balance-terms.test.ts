@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BALANCE_TERMS } from '../../../../src/commands/balance/balance-progress.ts';
+import { balanceTerms } from '../../../../src/commands/files/advice-terms.ts';
 import { type Activity, reportActivity } from '../../../../src/policy/status/activity.ts';
 
 const KUBERNETES = /status\.|pve-cslb\.io|kubectl/;
@@ -12,7 +12,7 @@ describe('the messages of `cslb balance`', () => {
   for (const activity of activities) {
     it(`name nothing that only an object in Kubernetes has: ${activity.kind}`, () => {
       expect(reportActivity(activity).message).to.match(KUBERNETES);
-      expect(reportActivity(activity, BALANCE_TERMS).message).not.to.match(KUBERNETES);
+      expect(reportActivity(activity, balanceTerms({ hasPolicy: true })).message).not.to.match(KUBERNETES);
     });
   }
 });

@@ -1,0 +1,107 @@
+import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { BalanceValues } from '../balance/balance-options.ts';
+
+/** Chooses the spelling of advice by where this user keeps each setting. */
+
+/** The places from which a command takes its settings. A later place overrides an earlier one. */
+export interface SettingSources {
+  readonly hasPolicy: boolean;
+  readonly isPolicyDryRun?: boolean;
+  /** The settings of the configuration file. Undefined if no such file is in use. */
+  readonly file?: BalanceValues | undefined;
+  readonly environment?: BalanceValues;
+  readonly flags?: BalanceValues;
+}
+
+type Place = 'Policy' | 'File' | 'Environment' | 'Flag';
+
+const IN_FILE = 'in the configuration file';
+
+/** The terms of each place. A policy has those of the operator. */
+const TERMS = {
+  Policy: SPEC_TERMS,
+  File: {
+    chooseOptimize: `set \`strategy: Optimize\` ${IN_FILE}`,
+    honourProxlbTags: `set \`proxlb_tags: true\` ${IN_FILE}`,
+    containersNever: 'the configuration file forbids (containers: never)',
+    restartContainers: `\`containers: restart\` ${IN_FILE}`,
+    ignoreTie: `\`ignore_ties: [KIND]\` ${IN_FILE}`,
+    kindSeparator: ', ',
+  },
+  Environment: {
+    chooseOptimize: 'set CSLB_STRATEGY=Optimize',
+    honourProxlbTags: 'set CSLB_PROXLB_TAGS=true',
+    containersNever: 'the environment forbids (CSLB_CONTAINERS=never)',
+    restartContainers: 'CSLB_CONTAINERS=restart',
+    ignoreTie: 'KIND in CSLB_IGNORE_TIES',
+    kindSeparator: ',',
+  },
+  Flag: {
+    chooseOptimize: 'try --strategy Optimize',
+    honourProxlbTags: 'use --proxlb-tags',
+    containersNever: 'the policy forbids (--containers never)',
+    restartContainers: '--containers restart',
+    ignoreTie: '--ignore-tie KIND',
+    kindSeparator: ',',
+  },
+} as const satisfies Record<Place, Partial<SettingTerms>>;
+
+/** Returns the place whose value of an option is in force, if any sets it. */
+function overridingPlace({ file, environment, flags }: SettingSources, name: keyof BalanceValues) {
+  if (flags?.[name] !== undefined) return 'Flag';
+  if (environment?.[name] !== undefined) return 'Environment';
+  return file?.[name] === undefined ? undefined : 'File';
+}
+
+/** Returns the terms of the place where an option is set, or else where this user keeps settings. */
+function termsFor(sources: SettingSources, name: keyof BalanceValues) {
+  const usual = sources.file === undefined ? 'Flag' : 'File';
+  return TERMS[overridingPlace(sources, name) ?? (sources.hasPolicy ? 'Policy' : usual)];
+}
+
+/** The ties of a policy and of the options add up. So a user who types `--policy` may edit either. */
+function tieTerms(sources: SettingSources): Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> {
+  if (sources.flags?.policy === undefined) return termsFor(sources, 'ignore-tie');
+  return { ...TERMS.Flag, ignoreTie: `${TERMS.Policy.ignoreTie} or ${TERMS.Flag.ignoreTie}` };
+}
+
+/** Returns how `cslb balance` names settings. */
+export function balanceTerms(sources: SettingSources): SettingTerms {
+  const { containersNever, restartContainers } = termsFor(sources, 'containers');
+  const { ignoreTie, kindSeparator } = tieTerms(sources);
+  const policyOption = sources.file === undefined ? '--policy FILE' : `\`policy: FILE\` ${IN_FILE}`;
+  return {
+    ...{ containersNever, restartContainers, ignoreTie, kindSeparator },
+    chooseOptimize: termsFor(sources, 'strategy').chooseOptimize,
+    honourProxlbTags: termsFor(sources, 'proxlb-tags').honourProxlbTags,
+    enableMigrations: howToEndDryRun(sources),
+    exclusions: 'the exclusions',
+    history: '`history` in the file of --state',
+    cooldowns: '`cooldowns` in the file of --state',
+    ...(!sources.hasPolicy && { addPolicy: `To use a policy, name its file with ${policyOption}.` }),
+  };
+}
+
+/** Returns how the commands that only read name settings. They have flags for the strategy and ProxLB's tags only. */
+export function readingTerms(sources: SettingSources): SettingTerms {
+  const terms = balanceTerms(sources);
+  const { exclusions, history, cooldowns } = SPEC_TERMS;
+  if (sources.file !== undefined || sources.hasPolicy) {
+    const trial = TERMS.Flag.chooseOptimize;
+    const chooseOptimize = `${trial}; to keep it, ${terms.chooseOptimize}`;
+    return { ...terms, chooseOptimize, ...(sources.hasPolicy && { exclusions }), history, cooldowns };
+  }
+  const { chooseOptimize, honourProxlbTags } = terms;
+  return { ...SPEC_TERMS, chooseOptimize, honourProxlbTags };
+}
+
+/** Names everything that asks for a dry run, because each place alone prevents migrations. */
+function howToEndDryRun({ isPolicyDryRun, file, environment, flags }: SettingSources): string {
+  return present([
+    flags?.['dry-run'] && 'remove --dry-run',
+    environment?.['dry-run'] && 'unset CSLB_DRY_RUN',
+    file?.['dry-run'] && 'remove dry_run from the configuration file',
+    isPolicyDryRun && "set a policy's mode to Automatic",
+  ]).join(', and ');
+}
