@@ -11,6 +11,7 @@ import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from './balance/
 import type { Command, CommandIo, ExitCode } from './command.ts';
 import { backendOf, CONNECTION_OPTIONS, namesCluster } from './connection/connection-options.ts';
 import type { LiveCluster } from './connection/live-cluster.ts';
+import { readingTerms } from './files/advice-terms.ts';
 import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
 import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
 import type { Help } from './help.ts';
@@ -179,6 +180,7 @@ async function maintain(
           }),
           stateName: store.name,
           policy: policy?.spec,
+          terms: setUp.configuredSources && readingTerms(setUp.configuredSources),
           announceWatch: {
             // The maintenance stalls with a message that names the harmed guests.
             harmed: () => undefined,

@@ -27,8 +27,8 @@ export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
 export interface MaintenanceHome {
   /** Returns the maintenance that an earlier command created for the same work, if it is still under way. */
   findUnderWay(spec: NewSpec): Promise<StoredMaintenance | undefined>;
-  /** Called once before the first preview. Returns whether a policy may pass on `containers: Restart`. */
-  beginPreviews(): Promise<{ readonly mayInheritRestarts: boolean }>;
+  /** Called once before the first preview. Returns whether a policy may pass on restarts and copies of disks. */
+  beginPreviews(): Promise<{ readonly mayInheritRestarts: boolean; readonly mayInheritCopies: boolean }>;
   previewOf(spec: NewSpec): Promise<PreviewStatus>;
   /** Returns the manifest for `--export`. */
   manifestOf(name: string, spec: NewSpec): object;
@@ -46,7 +46,7 @@ export interface MaintenanceHome {
   wordingFor(name: string): HomeWording;
 }
 
-/** What the commands say about a maintenance, where that depends on its home. All but the command are sentences. */
+/** What the commands say about a maintenance, where that depends on its home. All but the commands are sentences. */
 export interface HomeWording {
   readonly created: string;
   readonly resumed: string;
@@ -54,6 +54,8 @@ export interface HomeWording {
   readonly interrupted: string;
   /** How a stalled maintenance goes on. */
   readonly afterStall: string;
+  /** The command that retries nodes with the user's steps, which the maintenance's own messages cannot quote. */
+  readonly retryCommand?: string | undefined;
   /** A warning for a preview in which guests may be shut down. */
   readonly beforeShutdown?: string;
   /** The command that ends the maintenance and releases everything. */

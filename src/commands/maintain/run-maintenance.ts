@@ -82,7 +82,7 @@ export async function runMaintenance(
     noteLines(describeSteps(order.steps)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
-    noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, order)]),
+    noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, wish)]),
     isBlocked ? noteLines([BLOCKED]) : [],
   ]);
   const once = reboots ? oneRound(preview.time) : {};
@@ -167,10 +167,11 @@ function busyGuestNotes({ preview, used, settings }: MaintenanceProposal): reado
 /** Names the flags that choose another way than the proposed one. */
 function alternatives(
   { used, preview }: MaintenanceProposal,
-  { accepted }: MaintenanceOrder,
+  { accepted, mayInheritCopies }: Pick<MaintenanceOrder, 'accepted'> & { readonly mayInheritCopies: boolean },
 ): readonly string[] {
   return present([
     used.includes('ShutDownGuests') &&
+      !mayInheritCopies &&
       !accepted.includes('CopyLocalDisks') &&
       'If only local disks keep a guest, --copy-local-disks moves it instead.',
     preview.blockers.some(({ remedy }) => remedy === 'LetHaMigrate') &&
@@ -252,6 +253,10 @@ function finish(
       return end.failure.kind === 'Declined' ? 2 : 3;
     case 'Stalled':
       say(`Stalled: ${end.message}`, wording.afterStall);
+      if (wording.retryCommand !== undefined)
+        write(io.stdout, [
+          ['To retry a failed or defective node, with your steps:', `  ${wording.retryCommand}`],
+        ]);
       howToEnd(ending);
       return 3;
   }

@@ -14,6 +14,7 @@ import { holdPoolOf } from '../../proxmox/inventory/hold-pools.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../command.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
+import { argumentsOfSteps, describeStepFlags } from '../maintain/gates/gate-options.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/maintenance-home.ts';
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
@@ -109,13 +110,20 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       if (stored && isSameWork(stored.spec, spec)) return stored;
       if (!stored || isOver(stored) || wish.goal !== 'Watch') return undefined;
       const [action = '', ...nodes] = wordsOf(stored.spec);
+      const continuation = present([
+        `\`${commandFor([action, ...nodes])}\``,
+        describeStepFlags(stored.spec.gates),
+      ]);
       throw invalidInput(
-        `the maintenance ${stored.metadata.name} has not ended: continue it with \`${commandFor([action, ...nodes])}\`, or end it with \`${commandFor([action, '--end'])}\`.`,
+        `the maintenance ${stored.metadata.name} has not ended: continue it with ${continuation.join(' and ')}, or end it with \`${commandFor([action, '--end'])}\`.`,
       );
     },
     async beginPreviews() {
       io.stderr.write('Working out a preview…\n');
-      return { mayInheritRestarts: policy?.migration.containers === 'Restart' };
+      return {
+        mayInheritRestarts: policy?.migration.containers === 'Restart',
+        mayInheritCopies: policy?.migration.localDisks === true,
+      };
     },
     previewOf: (spec) => previewOf(run, spec),
     manifestOf: plainManifest,
@@ -140,6 +148,10 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       interrupted:
         'Paused. Nothing more starts, not even guests that a reboot has shut down, until you run this command again.',
       afterStall: 'Once that is fixed, run this command again to continue.',
+      retryCommand:
+        wish.steps.size === 0
+          ? undefined
+          : commandFor([...wordsOf(wish.spec), '--retry', ...argumentsOfSteps(wish.steps)]),
       beforeShutdown: NO_EVICTION,
       endCommand: commandFor([wish.spec.action.toLowerCase(), '--end']),
       keepsCompleteReboot: false,

@@ -1,4 +1,5 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
 import { nodesHeldBy, nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
@@ -17,6 +18,7 @@ import { blockingPlanner } from '../../plan-worker/planner.ts';
 import type { NodeHolds } from '../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../proxmox/nodes/reboot-lock.ts';
 import type { RunRecord } from '../balance/run-record.ts';
+import { describeStepFlags } from '../maintain/gates/gate-options.ts';
 import type { FiledRecord } from './filed-maintenance.ts';
 
 /** What a maintenance needs in order to run in this process. */
@@ -29,6 +31,8 @@ export interface LocalRun
   readonly stateName: string;
   /** The policy from which the maintenance inherits its settings. */
   readonly policy: BalancePolicySpec | undefined;
+  /** How messages name the settings of that policy. */
+  readonly terms?: SettingTerms | undefined;
   readonly announceWatch: WatchAnnouncer;
   /** Returns a command that can be pasted. It has the options that select this cluster and this state. */
   commandFor(words: readonly string[]): string;
@@ -37,7 +41,10 @@ export interface LocalRun
 export type LocalEngine = ReturnType<typeof createLocalEngine>;
 
 /** Returns the words with which the maintenance was started, without any option. */
-export function wordsOf({ action, nodes }: FiledRecord['object']['spec']): readonly string[] {
+export function wordsOf({
+  action,
+  nodes,
+}: Pick<FiledRecord['object']['spec'], 'action' | 'nodes'>): readonly string[] {
   return [action.toLowerCase(), ...(nodes.join() === '*' ? [] : nodes)];
 }
 
@@ -56,7 +63,12 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
     announce: createMaintenanceAnnouncer(() => undefined, logger),
     host: {
       key: `cslb/${name}`,
-      terms: { program: 'cslb', retryCommand: run.commandFor([...wordsOf(record.object.spec), '--retry']) },
+      terms: {
+        program: 'cslb',
+        retryCommand: run.commandFor([...wordsOf(record.object.spec), '--retry']),
+        retryOptions: describeStepFlags(record.object.spec.gates),
+        settings: run.terms,
+      },
       connectionId: () => undefined,
       setHolding: async () => undefined,
       releaseCluster: () => undefined,

@@ -10,6 +10,7 @@ import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
+import type { MaintenanceTerms } from '../state/maintenance.ts';
 
 /** The settings that a maintenance inherits from the BalancePolicies of its cluster. */
 
@@ -128,6 +129,12 @@ export function returnSettings(
     'Preferences',
   ]);
   return { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } };
+}
+
+/** Makes the messages of a plan name ties as this user has to write them. */
+export function withTermsOf(own: MaintenanceTerms['settings'], settings: PlanSettings): PlanSettings {
+  if (own === undefined) return settings;
+  return { ...settings, terms: { ...TERMS, ignoreTie: own.ignoreTie, kindSeparator: own.kindSeparator } };
 }
 
 /** Returns the settings for a maintenance's own goals. The policy's limits on balancing do not apply. */

@@ -33,11 +33,13 @@ import {
   type PolicySpec,
   returnSettings,
   withOwnSettings,
+  withTermsOf,
 } from './inherited-settings.ts';
 
 /** Plans and starts the migrations that drain a node and return its guests after the reboot. */
 
 type SpecContext = Pick<MaintenanceContext, 'peers' | 'record'>;
+type SettingsContext = SpecContext & Pick<MaintenanceContext, 'host'>;
 
 /** The number of history entries that fit into the status. */
 const HISTORY_LIMIT = 50;
@@ -96,18 +98,20 @@ export function policySpecOf({ peers, record }: SpecContext): PolicySpec {
 
 /** Returns the settings for the node's drain, or for the return of its guests. */
 export function settingsFor(
-  { peers, record }: SpecContext,
+  { peers, record, host }: SettingsContext,
   { name, state }: MaintainedNode,
   nodes: Cluster['nodes'],
 ): PlanSettings {
   const spec = policySpecOf({ peers, record });
-  return state === 'Returning'
-    ? returnSettings(spec, name, record.status.away ?? [], nodes)
-    : drainSettings(spec, name, record.object.spec.action, nodes);
+  const settings =
+    state === 'Returning'
+      ? returnSettings(spec, name, record.status.away ?? [], nodes)
+      : drainSettings(spec, name, record.object.spec.action, nodes);
+  return withTermsOf(host.terms.settings, settings);
 }
 
 /** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
-function settingsDigest(context: SpecContext): string {
+function settingsDigest(context: SettingsContext): string {
   const node = activeNode(context.record.status);
   const { drainNodes } = inheritedSpec(context.peers.policies).placement;
   return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });

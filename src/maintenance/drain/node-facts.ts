@@ -22,7 +22,7 @@ import {
   type KubernetesShutdown,
   shutdownWithoutKubernetes,
 } from '../state/kubernetes-shutdown.ts';
-import type { Maintenance } from '../state/maintenance.ts';
+import { type Maintenance, offNodeAdvice } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
@@ -94,6 +94,7 @@ export async function readPreRebootFacts(
   const isKeptEmpty = node.state === ACTIONS[spec.action].finalState;
   const facts = {
     action: spec.action,
+    program: context.host.terms.program,
     isWanted: true,
     unreadable: undefined,
     // If the action keeps a drained node empty, check that node even while suspended or outside the windows.
@@ -121,9 +122,7 @@ export async function readPreRebootFacts(
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
     // that the node has no guests.
     if (isKeptEmpty && !hasGuests(node.name, inventory)) return facts;
-    const advice = isOffline(node.name, inventory)
-      ? '. Bring it back, or name it in spec.nodesThatMayBeOff.'
-      : '';
+    const advice = isOffline(node.name, inventory) ? `. ${offNodeAdvice(context.host.terms.program)}` : '';
     const message = `${node.name} could not be read: ${error.message}${advice}`;
     return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
   }

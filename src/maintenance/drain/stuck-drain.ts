@@ -58,7 +58,7 @@ export function whyStuck(
     ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
   );
   if (hasJustMigrated || guests.some(({ why }) => why === undefined)) return undefined;
-  const why = stuckGuests(node, guests);
+  const why = stuckGuests(node, guests, context.host.terms.program);
   return why?.stalled ? why : undefined;
 }
 

@@ -18,10 +18,11 @@ import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { decideDrain } from '../drain/decide-drain.ts';
 import { movesOf, returningGuests, withPlannedGuests } from '../drain/displaced-guests.ts';
-import { drainSettings, type PolicySpec, returnSettings } from '../drain/inherited-settings.ts';
+import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
+import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
@@ -30,6 +31,8 @@ export interface PreviewQuestion {
   readonly spec: NodeMaintenanceSpec;
   /** The inherited settings, with the maintenance's own. */
   readonly policy: PolicySpec;
+  /** How messages name those settings. */
+  readonly terms?: MaintenanceTerms['settings'];
   readonly inventory: Inventory;
   /** The guests that are already away from the node that they are tied to. */
   readonly displaced: readonly Displacement[];
@@ -133,7 +136,7 @@ async function previewNode(
     node,
     spec,
     survey: survey.value,
-    settings: drainSettings(policy, node, spec.action, before.cluster.nodes),
+    settings: withTermsOf(question.terms, drainSettings(policy, node, spec.action, before.cluster.nodes)),
   };
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
   const cluster = await withLeaversExamined(asked, before.cluster, examine);

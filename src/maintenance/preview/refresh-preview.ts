@@ -102,6 +102,7 @@ async function readTurns(
     {
       spec: context.record.object.spec,
       policy: policySpecOf(context),
+      terms: context.host.terms.settings,
       inventory,
       displaced: knownDisplacements(context),
       surveys: new Map(surveys),

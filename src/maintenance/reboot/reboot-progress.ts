@@ -24,6 +24,7 @@ export async function readRebooting(
     return (await proxmox.isShuttingDown(name, since, signal)) ? 'ShuttingDown' : 'Up';
   };
   return {
+    program: context.host.terms.program,
     power: (await ifNodeResponds(readPower())) ?? 'Down',
     sinceRequestMs: timeSinceRequestMs(context, reboot, now),
     requests: reboot.requests,

@@ -13,6 +13,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { lastOpening } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
+import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
 import { entryOf, inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -67,7 +68,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     waiting: inTurnOrder(waiting, inventory.cluster),
     nodes: [...entries, ...deselected].slice(0, MAX_NODES),
     why:
-      whyNoNode(spec.nodes, names) ??
+      whyNoNode(spec.nodes, names, context.host.terms.program) ??
       whyTooMany(selected) ??
       (waiting.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unknown)),
   };
@@ -207,13 +208,17 @@ export function whyTooMany(selected: readonly string[]): WaitReason | undefined 
 }
 
 /** Reports entries of `spec.nodes` that name no node of the cluster. */
-export function whyNoNode(globs: readonly string[], names: readonly string[]): WaitReason | undefined {
+export function whyNoNode(
+  globs: readonly string[],
+  names: readonly string[],
+  program?: MaintenanceTerms['program'],
+): WaitReason | undefined {
   const missing = unmatched(globs, names);
   const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
   if (!isWrong) return undefined;
   return {
     reason: 'NodeNotFound',
     stalled: true,
-    message: `The cluster has no node ${abbreviateList(missing)}: correct spec.nodes.`,
+    message: `The cluster has no node ${abbreviateList(missing)}: correct ${hasManifest(program) ? 'spec.nodes' : 'the name'}.`,
   };
 }

@@ -6,7 +6,7 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { FitnessQuestion, NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
-import type { MaintenanceTerms } from './maintenance.ts';
+import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
 
 /** An obstacle that lies in the node itself. It has the shape of a `WaitReason`. */
 interface Unfitness {
@@ -38,16 +38,22 @@ export function assessFitness(
   const doubtful = unused.filter((storage) => mustStayOn(storage) && storage.unreadVmids.length > 0);
   const describe = ({ name, guests }: (typeof needed)[number]) =>
     `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
+  const acceptOff = (name: string) => {
+    const command = `\`${program} reboot --storage-may-be-off ${name}\``;
+    return hasManifest(program)
+      ? `name ${name} in spec.storagesThatMayBeOff (${command})`
+      : `accept that with ${command}`;
+  };
   const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
   const obstacles: readonly (Unfitness | undefined)[] = [
     ...needed.map((storage) => ({
       reason: 'ServesStorage' as const,
-      message: `${describe(storage)} Stop these guests or move their disks, or name ${storage.name} in spec.storagesThatMayBeOff (\`${program} reboot --storage-may-be-off ${storage.name}\`).`,
+      message: `${describe(storage)} Stop these guests or move their disks, or ${acceptOff(storage.name)}.`,
       stalled: true,
     })),
     ...doubtful.map(({ name, unreadVmids }) => ({
       reason: 'ServesStorage' as const,
-      message: `${node} serves the storage ${name}, which may be used by guests that could not be read: ${abbreviateList(unreadVmids)}. Check pvestatd on their nodes, or name ${name} in spec.storagesThatMayBeOff.`,
+      message: `${node} serves the storage ${name}, which may be used by guests that could not be read: ${abbreviateList(unreadVmids)}. Check pvestatd on their nodes, or ${acceptOff(name)}.`,
     })),
     whyStranded(
       node,

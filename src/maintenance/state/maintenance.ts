@@ -1,4 +1,5 @@
 import type { NodeMaintenance } from '../../api/generated/node-maintenance.ts';
+import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 
 /** What the steps read of a maintenance. It is stored as a NodeMaintenance, or in a command's state file. */
 export interface Maintenance extends Pick<NodeMaintenance, 'spec' | 'status'> {
@@ -12,11 +13,30 @@ export interface Maintenance extends Pick<NodeMaintenance, 'spec' | 'status'> {
   };
 }
 
+/** Returns the retry command for use in a sentence. */
+export function retryPhrase({ retryCommand, retryOptions }: MaintenanceTerms): string {
+  return `\`${retryCommand}\`${retryOptions === undefined ? '' : ` with ${retryOptions}`}`;
+}
+
+/** Whether the user can edit the maintenance's spec. `cslb` has no manifest, and makes the spec from its flags. */
+export function hasManifest(program: MaintenanceTerms['program'] = 'kubectl cslb'): boolean {
+  return program === 'kubectl cslb';
+}
+
+/** Advises on a node that is off. */
+export function offNodeAdvice(program: MaintenanceTerms['program']): string {
+  return hasManifest(program) ? 'Bring it back, or name it in spec.nodesThatMayBeOff.' : 'Bring it back.';
+}
+
 /** The commands that messages recommend. They depend on where the maintenance is stored. */
 export interface MaintenanceTerms {
   readonly program: 'kubectl cslb' | 'cslb';
   /** The command with which a user has the maintenance try its failed and defective nodes again. */
   readonly retryCommand: string;
+  /** A phrase that names the options which the user has to add to `retryCommand`, if there are any. */
+  readonly retryOptions?: string | undefined;
+  /** How messages name the settings that the maintenance inherits. */
+  readonly settings?: Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> | undefined;
   /** Returns the command that passes the gate with this ID. Absent if the program itself takes the user's steps. */
   passCommand?(id: string): string;
 }

@@ -1,9 +1,10 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
-import { adviceFor } from '../../api/remedies.ts';
+import { adviceFor, flagAdviceFor } from '../../api/remedies.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**
@@ -50,6 +51,8 @@ export interface LeavingGuest {
 
 /** The facts about a node whose reboot has not been requested. */
 export interface PreRebootFacts {
+  /** The program that messages recommend. */
+  readonly program?: MaintenanceTerms['program'];
   readonly action: MaintenanceAction;
   /** Whether the spec selects the node and the node needs the action. */
   readonly isWanted: boolean;
@@ -77,6 +80,8 @@ interface RebootTimes {
 
 /** The facts about a node whose reboot has been requested. */
 export interface RebootingFacts extends RebootTimes {
+  /** The program that messages recommend. */
+  readonly program?: MaintenanceTerms['program'];
   readonly power: PowerState;
   /** The number of reboot requests sent. */
   readonly requests: number;
@@ -112,6 +117,7 @@ export interface SettlingFacts extends RebootTimes {
  */
 const REQUEST_LOST_AFTER_MS = 300_000;
 const MAX_REQUESTS = 3;
+const SKIP_OFF_NODE = 'If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.';
 
 /** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
 export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
@@ -123,7 +129,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
   if (node.state === 'Draining') return continueDrain(node, facts, now);
   if (node.state === 'Waiting') {
-    const why = unreadable ?? obstacle ?? stuckGuests(node.name, guests);
+    const why = unreadable ?? obstacle ?? stuckGuests(node.name, guests, facts.program);
     return why ? { kind: 'Wait', why } : { kind: 'Drain' };
   }
   if (guests.length > 0) return { kind: 'Drain' };
@@ -179,7 +185,7 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
 function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { unreadable, guests } = facts;
   if (unreadable === undefined && guests.length === 0) return { kind: 'Drained' };
-  const found = unreadable ?? stuckGuests(node.name, guests);
+  const found = unreadable ?? stuckGuests(node.name, guests, facts.program);
   const late = facts.isBackupRunning
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
@@ -201,7 +207,11 @@ export function checkDrainTimeout(
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */
-export function stuckGuests(node: string, guests: readonly LeavingGuest[]): WaitReason | undefined {
+export function stuckGuests(
+  node: string,
+  guests: readonly LeavingGuest[],
+  program?: MaintenanceTerms['program'],
+): WaitReason | undefined {
   const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
   stuck.sort(descending(({ why }) => Number(why.stalled ?? false)));
@@ -214,7 +224,7 @@ export function stuckGuests(node: string, guests: readonly LeavingGuest[]): Wait
   const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
   const sentences = [
     `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`,
-    ...remedies.map(adviceFor),
+    ...remedies.map((remedy) => (hasManifest(program) ? adviceFor(remedy) : flagAdviceFor(remedy))),
   ];
   return { ...first.why, message: sentences.join(' ') };
 }
@@ -224,7 +234,7 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
   const late = checkRebootTimeout(node, facts, now);
   if (late && facts.power === 'Down')
     return failure(
-      `${late}: it does not respond. Check its console. If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.`,
+      `${late}: it does not respond. Check its console.${hasManifest(facts.program) ? ` ${SKIP_OFF_NODE}` : ''}`,
     );
   if (late) return failure(`${late}: it has not gone down. Check its console.`);
   if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };

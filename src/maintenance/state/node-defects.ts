@@ -2,7 +2,7 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/no
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import type { Maintenance, MaintenanceTerms } from './maintenance.ts';
+import { hasManifest, type Maintenance, type MaintenanceTerms, retryPhrase } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
@@ -37,7 +37,7 @@ export function describeKernels({ name, kernelBefore, kernelAfter }: MaintainedN
  */
 export function whyDefective(
   { spec, status }: Pick<Maintenance, 'spec' | 'status'>,
-  { retryCommand }: MaintenanceTerms,
+  terms: MaintenanceTerms,
   next?: string,
 ): WaitReason | undefined {
   const [first, ...others] = (status?.nodes ?? [])
@@ -50,8 +50,8 @@ export function whyDefective(
     describeKernels(node),
     others.length > 0 &&
       `Other nodes have defects too: ${abbreviateList(others.map((each) => each.node.name))}.`,
-    `Repair ${node.name}, and then run \`${retryCommand}\`.`,
-    'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
+    `Repair ${node.name}, and then run ${retryPhrase(terms)}.`,
+    hasManifest(terms.program) && 'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
   ]).join(' ');
   return { reason: 'NodeDegraded', message, stalled: true };
 }

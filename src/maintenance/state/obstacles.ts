@@ -20,7 +20,7 @@ import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 import type { HeldNode } from './held-nodes.ts';
-import type { MaintenanceTerms } from './maintenance.ts';
+import { hasManifest, type MaintenanceTerms, offNodeAdvice } from './maintenance.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -78,7 +78,10 @@ export function assessObstacles(facts: RebootPreconditions) {
     { kind: 'Planned', nodes: [node], ignoredCephWarnings },
     { ...impact, kubernetes },
   );
-  const [quorum, services] = partition(outageObstacles(outage), ({ reason }) => reason === 'QuorumAtRisk');
+  const [quorum, services] = partition(
+    outageObstacles(outage, facts.program),
+    ({ reason }) => reason === 'QuorumAtRisk',
+  );
   const fitness = assessFitness(node, facts.fitness, spec, facts.program);
   const obstacles = [
     obstacle('Forbidden', missingPrivileges(facts)),
@@ -114,13 +117,17 @@ const OUTAGE_REASONS: Readonly<Record<OutageSubject, Reason>> = {
 const MAX_FINDINGS = 3;
 
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
-function outageObstacles({ objections }: OutageAssessment): readonly WaitReason[] {
+function outageObstacles(
+  { objections }: OutageAssessment,
+  program: NodeSurvey['program'],
+): readonly WaitReason[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
     // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
     const checks = unique(findings.map(({ check }) => check));
     const message = present([
       ...unique(findings.map(describeFinding)).slice(0, MAX_FINDINGS),
-      !checks.includes(undefined) &&
+      hasManifest(program) &&
+        !checks.includes(undefined) &&
         `To reboot anyway, name ${checks.join(', ')} in spec.ignoredCephWarnings.`,
     ]).join(' ');
     return {
@@ -146,8 +153,7 @@ function absentNodes(preconditions: RebootPreconditions) {
     .filter(({ mayBeOff }) => !mayBeOff)
     .map(({ name, detail }) => `${name} (${detail})`);
   return (
-    absent.length > 0 &&
-    `Not available: ${abbreviateList(absent)}. Bring it back, or name it in spec.nodesThatMayBeOff.`
+    absent.length > 0 && `Not available: ${abbreviateList(absent)}. ${offNodeAdvice(preconditions.program)}`
   );
 }
 

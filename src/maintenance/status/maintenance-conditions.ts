@@ -9,7 +9,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
-import type { Maintenance, MaintenanceTerms } from '../state/maintenance.ts';
+import { hasManifest, type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -75,15 +75,15 @@ export function summarizeStatus(
 }
 
 function whyFailed(
-  { retryCommand }: MaintenanceTerms,
+  terms: MaintenanceTerms,
   status: NodeMaintenanceStatus,
   why: WaitReason | undefined,
 ): WaitReason | undefined {
   const failed = nodeIn(status, 'Failed');
   if (!failed) return undefined;
   const retry = failedGate(status)
-    ? `It stays as it is, and no other node starts. To wait at that gate again: \`${retryCommand}\`.`
-    : `No other node starts until it has recovered. To retry now: \`${retryCommand}\`.`;
+    ? `It stays as it is, and no other node starts. To wait at that gate again: ${retryPhrase(terms)}.`
+    : `No other node starts until it has recovered. To retry now: ${retryPhrase(terms)}.`;
   const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
   const sentences = [
     asSentence(failed.message ?? failed.name),
@@ -92,6 +92,7 @@ function whyFailed(
     why?.message,
     retry,
     hasBooted &&
+      hasManifest(terms.program) &&
       'To go on without a lost storage, network or Ceph daemon, name the node in spec.nodesThatMayBeDegraded.',
   ];
   return { reason: 'NodeFailed', message: present(sentences).join(' ') };

@@ -27,7 +27,7 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
     async beginPreviews() {
       await deleteAbandonedDrafts(session, listed);
       io.stderr.write('Asking the operator for a preview…\n');
-      return { mayInheritRestarts: await mayInheritRestarts(session) };
+      return await readInheritance(session);
     },
     previewOf: (spec) => previewOf(session, spec),
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
@@ -49,10 +49,16 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
   };
 }
 
-/** Several PveClusters may stand for one cluster, so every policy counts. So does one that cannot be read. */
-async function mayInheritRestarts({ client, namespace }: PluginSession): Promise<boolean> {
+/**
+ * Several PveClusters may stand for one cluster, so every policy counts. A policy that cannot be read may allow
+ * restarts, which need consent, but is no reason to keep quiet about copies.
+ */
+async function readInheritance({ client, namespace }: PluginSession) {
   const policies = await listIfPermitted<StoredPolicy>(client, BALANCE_POLICIES, namespace);
-  return policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true;
+  return {
+    mayInheritRestarts: policies?.some(({ spec }) => spec.migration.containers === 'Restart') ?? true,
+    mayInheritCopies: policies?.some(({ spec }) => spec.migration.localDisks) ?? false,
+  };
 }
 
 /** Whether running the command again should watch this maintenance, instead of doing the same work twice. */

@@ -59,6 +59,21 @@ export function gateStepsOf(values: Values, { canPrompt }: Pick<CommandIo, 'canP
   return steps;
 }
 
+/** Returns the arguments that give a command the same steps. */
+export function argumentsOfSteps(steps: GateSteps): readonly string[] {
+  return [...steps].flatMap(([gate, step]) =>
+    step.kind === 'Question' ? ['--confirm-each'] : [flagOf(gate), step.command],
+  );
+}
+
+/** Names the flags that a maintenance needs to pass its gates. Their commands may hold secrets, and are not stored. */
+export function describeStepFlags(gates: readonly GateName[] = []): string | undefined {
+  const flags = gates.map((gate) =>
+    gate === 'BeforeReboot' ? `${flagOf(gate)} (or --confirm-each)` : flagOf(gate),
+  );
+  return flags.length === 0 ? undefined : `your ${flags.join(' and ')}`;
+}
+
 export function flagOf(gate: GateName): string {
   return `--${COMMAND_FLAGS[gate]}`;
 }
