@@ -41,6 +41,11 @@ export function flagAdviceFor(remedy: Remedy): string {
   return FLAG_REMEDIES[remedy] ?? REMEDIES[remedy];
 }
 
+/** Whether a preview could read every node. If not, it lacks guests, and says nothing about what they need. */
+export function isWhollyRead(blockers: readonly { readonly remedy: string }[]): boolean {
+  return !blockers.some(({ remedy }) => remedy === 'ReadAgain');
+}
+
 /** Whether a blocker stays until a person acts. */
 export function needsPerson({ remedy }: { readonly remedy: string }): boolean {
   return remedy !== 'Wait';

@@ -1,5 +1,5 @@
 import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
-import { adviceFor, needsPerson } from '../api/remedies.ts';
+import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 
 /** A maintenance's preview in words, for the terminal and the web UI. */
@@ -56,7 +56,7 @@ export function viewPreview({
   notes,
   targets = [],
 }: Omit<PreviewStatus, 'observedGeneration' | 'time'>): PreviewView {
-  const isRead = !blockers.some(({ remedy }) => remedy === 'ReadAgain');
+  const isRead = isWhollyRead(blockers);
   const turns = nodes.map(({ name, omitted }) => ({
     node: name,
     isEmpty: isRead && !omitted && !guests.some(({ node }) => node === name),

@@ -4,7 +4,7 @@ import type {
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { needsPerson } from '../../api/remedies.ts';
+import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { countOf } from '../../lib/text/listing.ts';
@@ -205,9 +205,9 @@ function optionsFor(
 function proposalOf(trial: Trial, { accepted, mayInheritRestarts }: Wish): MaintenanceProposal {
   const { preview, chosen, named } = trial;
   const used = ALL_SETTINGS.filter((each) => chosen.includes(each) || usedBy(trial).includes(each));
-  // It is not known yet what a busy guest will need, so it gets what the flags accept.
+  // It is not known yet what a busy or unread guest will need, so it gets what the flags accept.
   const settings = settingsOf({
-    chosen: hasBlockedGuests(preview) ? [...chosen, ...accepted] : chosen,
+    chosen: hasBlockedGuests(preview) || !isWhollyRead(preview.blockers) ? [...chosen, ...accepted] : chosen,
     named,
   });
   if (!mayInheritRestarts || [...used, ...accepted].includes('RestartContainers'))
@@ -259,6 +259,7 @@ export function describeUnusedFlags(
   { preview, used }: MaintenanceProposal,
   accepted: readonly SettingRemedy[],
 ): readonly string[] {
+  if (!isWhollyRead(preview.blockers)) return [];
   // While guests are blocked, the maintenance keeps every setting that a flag can turn on by itself.
   const dropped = accepted.filter(
     (each) => !used.includes(each) && (each === 'ShutDownToFit' || !hasBlockedGuests(preview)),

@@ -181,6 +181,19 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect((await cslb('drain pve3 --end')).text).to.include('Ended the maintenance drain-lab-pve3.');
   });
 
+  it('keep an accepted shutdown in the export, and do not call it unused, if the node could not be read', async () => {
+    const { cslb, control } = await open(WITH_BOUND_GUEST);
+    control.addFault({
+      matches: { path: /^\/nodes\/pve1\/tasks$/ },
+      times: 1_000,
+      effect: { kind: 'answer', status: 500, reason: 'unable to read the task list', body: undefined },
+    });
+    const { code, text, stdout } = await cslb('reboot pve1 --export --shut-down-guests');
+    expect(text).to.include('pve1 could not be read').and.not.include('is not used');
+    expect(stdout).to.include('guestsThatCannotMove: Shutdown');
+    expect(code).to.equal(3);
+  });
+
   it('refuse to reboot the node that they run on, and print one command for that node and one for the others', async () => {
     const { cslb, cluster } = await open(SKEWED);
     const mountPoint = join(labs.folder, 'pve');
