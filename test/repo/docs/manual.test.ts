@@ -38,6 +38,11 @@ describe('the manual', () => {
     expect(users.filter(({ text }) => text !== 'cslb@pve' && text !== 'admin@pve')).to.deep.equal([]);
   });
 
+  it('has no comment in a shell block, because an interactive zsh would pass it to the command', () => {
+    const blocks = matchesOf(/^```sh\n.*?^```$/gms);
+    expect(blocks.filter(({ text }) => /\s# /.test(text))).to.deep.equal([]);
+  });
+
   it('has the commands that install the plugin and the operator only in the installation guide', () => {
     const commands =
       /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
