@@ -133,10 +133,10 @@ describe('the pods of the operator chart', () => {
     );
     expect(await image({ image: { registry: '', repository: 'a/b', tag: 'v2' } })).to.equal('a/b:v2');
     expect(await image({ image: { repository: 'a/b', tag: 'v2', digest } })).to.equal(
-      `ghcr.io/a/b@${digest}`,
+      `${PACKAGE.publishing.registry}/a/b@${digest}`,
     );
-    expect(await image({ global: { imageRegistry: 'mirror.example' } })).to.match(
-      /^mirror\.example\/pve-cslb\//,
+    expect(await image({ global: { imageRegistry: 'mirror.example' } })).to.equal(
+      `mirror.example/${addressesOf(PACKAGE).imageRepository}:${PACKAGE.version}`,
     );
   });
 

@@ -40,10 +40,11 @@ for (const chart of [OPERATOR, 'pve-cslb-policies']) {
 
 it('`helm upgrade --reuse-values` renders the same, although the old values lack what is new', async () => {
   const defaults = RELEASES.find(({ name }) => name === '0ecce1a')?.values[OPERATOR]?.defaults;
-  const none = new Map([['none', {}]]);
+  // The default image is named after the repository's owner, who may have changed.
+  const values = new Map([['image', { image: { registry: 'registry.example', repository: OPERATOR } }]]);
   expect(defaults).not.to.have.nested.property('metrics.detailed');
-  const reused = await renderTogether(OPERATOR, none, defaults);
-  expect(reused.stdout).to.equal((await renderTogether(OPERATOR, none)).stdout);
+  const reused = await renderTogether(OPERATOR, values, defaults);
+  expect(reused.stdout).to.equal((await renderTogether(OPERATOR, values)).stdout);
 });
 
 const TOKEN = { tokenId: 'a@pve!b', tokenSecret: 'c' };

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import project from '../../../package.json' with { type: 'json' };
 import { bundleProgram } from '../../../scripts/build/bundle.ts';
 import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { expectedMoves, policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
@@ -35,7 +36,7 @@ describe('the single executable file, without Node on the PATH', () => {
   it('prints its version, and no Node warnings', async () => {
     const { stdout, stderr, code } = await run('cslb', ['--version']);
     expect({ stderr, code }).to.deep.equal({ stderr: '', code: 0 });
-    expect(stdout).to.match(/^cslb \d+\.\d+\.\d+\n$/);
+    expect(stdout).to.equal(`cslb ${project.version}\n`);
   });
 
   it('selects the command by its invocation name', async () => {

@@ -27,7 +27,12 @@ export async function renderTogether(
     mkdirSync(join(folder, 'charts'));
     cpSync(chartFolder(chart), join(folder, 'charts', chart), { recursive: true });
     if (defaults) save(`charts/${chart}/values.yaml`, defaults);
-    const dependencies = titles.map((_, index) => ({ name: chart, version: '*', alias: aliasOf(index) }));
+    // Unlike `*`, this range includes a pre-release.
+    const dependencies = titles.map((_, index) => ({
+      name: chart,
+      version: '>=0.0.0-0',
+      alias: aliasOf(index),
+    }));
     save('Chart.yaml', { apiVersion: 'v2', name: 'released', version: '0.0.0', dependencies });
     save(
       'values.yaml',

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import project from '../../../package.json' with { type: 'json' };
 import type { CommandEntry, CommandIo, ExitCode } from '../../../src/commands/command.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
@@ -77,7 +78,7 @@ describe('the command line', () => {
   });
 
   it('prints its version', async () => {
-    expect((await run('--version')).stdout).to.match(/^cslb \d+\.\d+\.\d+\n$/);
+    expect((await run('--version')).stdout).to.equal(`cslb ${project.version}\n`);
     expect(await run('version')).to.deep.equal(await run('--version'));
   });
 
