@@ -46,15 +46,13 @@ jobs:
           "release/cslb-linux-$(node --print process.arch)" --version
           sudo dpkg --install release/cslb_*.deb
           cslb --version
-      - name: Add the licenses of what is inside, Node's too
-        run: cat LICENSE dist/THIRD-PARTY-LICENSES.txt node_modules/node-linux-*/LICENSE > release/LICENSES.txt
-      - name: Add the archive that krew installs
+      # The files of both architectures end up in one directory, so each name has its architecture.
+      - name: Add the licenses of what is inside, Node's too, and the archive that krew installs
         run: |
+          arch=$(node --print process.arch)
+          cat LICENSE dist/THIRD-PARTY-LICENSES.txt node_modules/node-linux-*/LICENSE > "release/LICENSES-$arch.txt"
           cd release
-          executable=cslb-linux-$(node --print process.arch)
-          tar --create --gzip --owner=0 --group=0 --file "$executable.tar.gz" "$executable" LICENSES.txt
-      - name: Add the SBOM of the bundled packages
-        run: cp dist/cslb.cdx.json release/
+          tar --create --gzip --owner=0 --group=0 --file "cslb-linux-$arch.tar.gz" "cslb-linux-$arch" "LICENSES-$arch.txt"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-path: |
@@ -81,12 +79,17 @@ jobs:
           node-version: 24
       - name: Stamp in this repository and tag
         run: node scripts/release/publish/prepare.ts
-      - name: Pack the npm package, and run it
+      - run: npm run build
+      # The package has only the built program, and npm would warn of an install script that is not there.
+      - name: Pack the npm package without the fields for development, and run it
         run: |
+          npm pkg delete scripts workspaces devDependencies allowScripts
           mkdir release
           npm pack --pack-destination release
           npm install --global --prefix "$RUNNER_TEMP" ./release/*.tgz
           "$RUNNER_TEMP/bin/cslb" --version
+      - name: Add the SBOM of the bundled packages
+        run: cp dist/cslb.cdx.json release/
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-path: release/*.tgz

@@ -59,6 +59,11 @@ export function addressesOf({ repository, publishing: { registry } }: Project): 
   };
 }
 
+/** Whether the version is a release candidate or the like, which users get only if they name it. */
+export function isPrerelease({ version }: Project): boolean {
+  return version.includes('-');
+}
+
 /** Returns the shell variables that the commands of the installation guide use. */
 export function installVariables(project: Project): string {
   const { image, charts } = addressesOf(project);

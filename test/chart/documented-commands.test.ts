@@ -10,7 +10,7 @@ import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { createIdentity } from '../../simulator/access/certificates.ts';
 import { chartTool } from '../support/chart/helm.ts';
 import { type ControlPlane, startControlPlane } from '../support/control-plane/control-plane.ts';
-import { blocksBelow } from '../support/documentation/shell-blocks.ts';
+import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 
 const ROOT = new URL('../../', import.meta.url);

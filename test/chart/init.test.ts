@@ -20,7 +20,7 @@ import {
 } from '../support/commands/init-cluster.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
-import { blocksBelow } from '../support/documentation/shell-blocks.ts';
+import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';

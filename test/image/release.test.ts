@@ -10,7 +10,7 @@ import { KREW } from '../../scripts/tools/krew.mjs';
 import { ensureTools } from '../../scripts/tools/tools.mjs';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
 import { chartFolder, chartTool } from '../support/chart/helm.ts';
-import { blocksBelow } from '../support/documentation/shell-blocks.ts';
+import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import { missingForImage } from '../support/image/requirements.ts';
 import { runCommand } from '../support/processes/run-command.ts';
 import { type LoopbackHosts, startLoopbackHosts } from '../support/release/loopback-hosts.ts';
@@ -20,6 +20,12 @@ const PROJECT = readProject(new URL('../../', import.meta.url));
 const VERSION = PROJECT.version;
 const REPOSITORY = 'Acme-Labs/Balancer';
 const SYSTEM = 'pve-cslb-system';
+/** The headings of the guide that install all commands. */
+const WAYS_TO_INSTALL = [
+  'npm package, for macOS and Linux',
+  'Single executable, for Linux',
+  'Debian package, for Proxmox nodes',
+];
 
 const guide = (heading: string) => blocksBelow('docs/guides/install.md', heading);
 
@@ -164,11 +170,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     );
   });
 
-  for (const heading of [
-    'npm package, for macOS and Linux',
-    'Single executable, for Linux',
-    'Debian package, for Proxmox nodes',
-  ]) {
+  for (const heading of WAYS_TO_INSTALL) {
     it(`installs cslb and the plugin with its completion as the guide says under "${heading}"`, async () => {
       const shell = newShell();
       await shell(guide(heading)[0]?.replace('x64', process.arch));
@@ -183,6 +185,21 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
       await shell(`export KREW_OS=${system}\n${guide('krew, for the plugin alone')[0]}`);
       expect(await shell('kubectl cslb --version')).to.equal(`cslb ${VERSION}\n`);
       expect(await shell('kubectl __complete cslb reb')).to.match(/^reboot\b/);
+    });
+  }
+
+  it('has an npm package that installs without a warning', async () => {
+    const printed = await newShell()(`exec 2>&1\n${guide('npm package, for macOS and Linux')[0]}`);
+    expect(printed).to.include('added 1 package').and.not.include('npm warn');
+  });
+
+  for (const heading of [...WAYS_TO_INSTALL, 'krew, for the plugin alone']) {
+    it(`installs nothing from earlier downloads under "${heading}" if the new version does not exist`, async () => {
+      const shell = newShell(await ensureTools(KREW, process.env));
+      const block = guide(heading)[0]?.replace('x64', process.arch);
+      const installed = await shell(`cp '${downloads()}'/* .; DOWNLOADS=$DOWNLOADS.missing; set +e
+        ${block}find usr/local/bin usr/bin .krew/bin -mindepth 1`);
+      expect(installed).to.equal('');
     });
   }
 

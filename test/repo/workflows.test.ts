@@ -52,7 +52,7 @@ describe('the workflows', () => {
         const commands = steps(each)
           .map(({ run = '' }) => run)
           .join('\n');
-        for (const [, name = ''] of commands.matchAll(/npm (?:run )?((?!ci|install|pack)[\w:]+)/g))
+        for (const [, name = ''] of commands.matchAll(/npm (?:run )?((?!ci|install|pack|pkg)[\w:]+)/g))
           expect(scripts).to.have.property(name);
         for (const [, file = ''] of commands.matchAll(/node (scripts\/\S+)/g)) {
           expect(existsSync(new URL(file, PROJECT)), file).to.equal(true);

@@ -8,7 +8,7 @@
  * `prerelease` and `created`. It needs no installed package.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { addressesOf, type Project, readProject } from '../../generate/addresses.ts';
+import { addressesOf, isPrerelease, type Project, readProject } from '../../generate/addresses.ts';
 import { writeFiles } from '../../generate/generated-file.ts';
 import { projectStamps, stampedFiles } from '../../generate/stamped-files.ts';
 import { releaseNotes } from './release-notes.ts';
@@ -44,8 +44,7 @@ function prepare(): void {
   for (const stamps of [projectStamps, releaseStamps]) writeFiles(ROOT, stampedFiles(ROOT, stamps(project)));
 
   const { version } = project;
-  // Whoever follows a moving tag must not get a release candidate.
-  const prerelease = version.includes('-');
+  const prerelease = isPrerelease(project);
   const movingTags = prerelease ? [] : [version.replace(/\.\d+$/, ''), 'latest'];
   const tags = [version, ...movingTags].map((each) => `${image}:${each}`).join(',');
   const outputs = { image, tags, charts, prerelease, created: new Date().toISOString() };

@@ -1,4 +1,4 @@
-import { addressesOf, type Project } from '../../generate/addresses.ts';
+import { addressesOf, isPrerelease, type Project } from '../../generate/addresses.ts';
 import { LINKED_REPOSITORY, type Stamp, type Stamps } from '../../generate/stamped-files.ts';
 
 /**
@@ -13,8 +13,12 @@ export function releaseStamps(project: Project): Stamps {
     /\.\/helm\/pve-cslb-policies/g,
     `oci://${charts}/pve-cslb-policies --version ${version}`,
   ];
+  const chart: readonly Stamp[] = [
+    tag,
+    [/(?<=artifacthub\.io\/prerelease: ')\w+/g, `${isPrerelease(project)}`],
+  ];
   return {
-    'helm/pve-cslb-operator/Chart.yaml': [tag],
+    'helm/pve-cslb-operator/Chart.yaml': chart,
     'helm/pve-cslb-operator/README.md': [
       [/(?<=^\| `image\.registry` \| string \| `")[^"]*/gm, project.publishing.registry],
       [/(?<=^\| `image\.repository` \| string \| `")[^"]*/gm, imageRepository],
@@ -24,7 +28,7 @@ export function releaseStamps(project: Project): Stamps {
     ],
     'helm/pve-cslb-operator/templates/NOTES.txt': [tag, policiesChart],
     'helm/pve-cslb-operator/values.yaml': [tag],
-    'helm/pve-cslb-policies/Chart.yaml': [tag],
+    'helm/pve-cslb-policies/Chart.yaml': chart,
     'helm/pve-cslb-policies/README.md': [policiesChart],
     'packaging/debian/cslb.service': [tag],
   };

@@ -20,7 +20,18 @@ function readPage(page: string): string {
 
 /** @param label All that follows the opening fence, such as `sh` or `yaml scenario`. */
 export function blocksOf(page: string, label: string): readonly string[] {
-  const blocks = [...readPage(page).matchAll(/^ *```(.*?)\n(.*?)^ *```$/gms)];
+  return blocksIn(readPage(page), label);
+}
+
+/** Returns the shell blocks between a heading of a page and the next heading. */
+export function blocksBelow(page: string, heading: string): readonly string[] {
+  const sections = readPage(page).split(/^##+ /m);
+  const section = sections.find((each) => each.startsWith(`${heading}\n`));
+  return blocksIn(section ?? expect.fail(`${page} has no heading "${heading}".`), 'sh');
+}
+
+function blocksIn(markdown: string, label: string): readonly string[] {
+  const blocks = [...markdown.matchAll(/^ *```(.*?)\n(.*?)^ *```$/gms)];
   return blocks.filter((block) => block[1] === label).map(({ 2: text = '' }) => text);
 }
 

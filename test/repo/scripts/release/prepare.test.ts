@@ -50,6 +50,7 @@ describe('preparing a checkout for its release', () => {
       tags: 'ghcr.io/acme/balancer:1.2.3,ghcr.io/acme/balancer:1.2,ghcr.io/acme/balancer:latest',
       prerelease: 'false',
     });
+    expect(read('helm/pve-cslb-operator/Chart.yaml')).to.include("prerelease: 'false'");
   });
 
   it('moves no tag to a release candidate, and marks it as a pre-release', async () => {
