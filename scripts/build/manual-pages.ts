@@ -1,7 +1,7 @@
-import type { Command, CommandEntry } from '../../src/commands/command.ts';
+import type { Command, CommandEntry, Help } from '../../src/commands/command.ts';
 import { CSLB, type Program } from '../../src/commands/command-line.ts';
 import { COMMANDS } from '../../src/commands/commands.ts';
-import { exampleLines, type Help } from '../../src/commands/help.ts';
+import { exampleLines } from '../../src/commands/help.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
 import { usageOf } from '../../src/commands/option-table.ts';
 import { wrapText } from '../../src/commands/terminal/table.ts';

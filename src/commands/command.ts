@@ -2,7 +2,6 @@ import type { Clock } from '../lib/clock.ts';
 import type { Environment } from '../lib/environment.ts';
 import type { FileLimit } from '../lib/limited-file.ts';
 import type { ShellResult } from '../lib/run-shell.ts';
-import type { Help } from './help.ts';
 import type { Option, OptionTable } from './option-table.ts';
 
 /**
@@ -58,6 +57,21 @@ export interface TextSink {
 
 /** A command's positional argument. */
 export type Operand = Pick<Option, 'value' | 'choices'>;
+
+/** What a command says about itself. `--help` and the manual pages each lay it out in their own way. */
+export interface Help {
+  /** The ways to call the command, such as `cslb drain NODE [OPTIONS]`. */
+  readonly usage: readonly string[];
+  /** Paragraphs, each without line breaks, and lists of options. */
+  readonly body: readonly (string | OptionGroup)[];
+  /** Shell commands, each without line breaks. */
+  readonly examples: readonly string[];
+}
+
+export interface OptionGroup {
+  readonly title: string;
+  readonly options: OptionTable;
+}
 
 export interface Command {
   /** Printed by `cslb NAME --help`. */

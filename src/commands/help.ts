@@ -1,21 +1,6 @@
-import type { ProcessIo } from './command.ts';
-import { type OptionTable, usageOf } from './option-table.ts';
+import type { Help, OptionGroup, ProcessIo } from './command.ts';
+import { usageOf } from './option-table.ts';
 import { widest, wrapText, wrapWithPrefix } from './terminal/table.ts';
-
-/** What a command says about itself. `--help` and the manual pages each lay it out in their own way. */
-export interface Help {
-  /** The ways to call the command, such as `cslb drain NODE [OPTIONS]`. */
-  readonly usage: readonly string[];
-  /** Paragraphs, each without line breaks, and lists of options. */
-  readonly body: readonly (string | OptionGroup)[];
-  /** Shell commands, each without line breaks. */
-  readonly examples: readonly string[];
-}
-
-export interface OptionGroup {
-  readonly title: string;
-  readonly options: OptionTable;
-}
 
 /** The width of help that goes to a pipe or a file. */
 const DEFAULT_WIDTH = 80;
@@ -46,7 +31,7 @@ export function helpSections({ usage, body, examples }: Help, width: number): re
 
 export function usageLines(usage: readonly string[], width: number): readonly string[] {
   return usage.flatMap((line, index) =>
-    fill(line.match(/\[[^\]]*\]|\S+/g) ?? [], index === 0 ? 'Usage: ' : '       ', width),
+    fill(line.match(/\[[^[\]]*\]|\S+/g) ?? [], index === 0 ? 'Usage: ' : '       ', width),
   );
 }
 

@@ -5,7 +5,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
 import { strategyOf } from '../balance/balance-spec.ts';
-import type { CommandIo } from '../command.ts';
+import type { CommandIo, Help } from '../command.ts';
 import { CONNECTION_OPTIONS, namesCluster } from '../connection/connection-options.ts';
 import { readingTerms } from '../files/advice-terms.ts';
 import { PROXLB_OPTION, readPolicyFile, rejectMisspelledExclusions } from '../files/policy-file.ts';
@@ -16,7 +16,6 @@ import {
   type SetUpOptions,
   withSetUpCluster,
 } from '../files/set-up.ts';
-import type { Help } from '../help.ts';
 import type { OptionTable, OptionValues } from '../option-table.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
