@@ -22,7 +22,7 @@ import {
   type KubernetesShutdown,
   shutdownWithoutKubernetes,
 } from '../state/kubernetes-shutdown.ts';
-import { type Maintenance, offNodeAdvice } from '../state/maintenance.ts';
+import { hasManifest, type Maintenance, offNodeAdvice } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
@@ -167,6 +167,7 @@ export async function surveyNode(
   const impact = await proxmox.readShutdownImpact(node, signal, {
     skipsVotes,
     hasNoQDevice: qdevice === 'None',
+    hasManifest: hasManifest(context.host.terms.program),
   });
   const entries = [...(record.object.status?.migrations ?? []), ...peers.migrations().entries];
   const scope = fitnessScope(action, state);

@@ -36,6 +36,8 @@ export interface ImpactOptions {
   readonly skipsVotes?: boolean;
   /** Whether the user has stated that the cluster has no QDevice. */
   readonly hasNoQDevice?: boolean;
+  /** Whether the user has a manifest in which to state that, so that advice may name its field. */
+  readonly hasManifest?: boolean;
 }
 
 /** Matches the tasks that do not block a reboot: open consoles and incoming migration tunnels. */
@@ -48,7 +50,7 @@ export async function readShutdownImpact(
   reader: BoundReader,
   node: string,
   qdeviceLookup: QDeviceLookup,
-  { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
+  { skipsVotes = false, ...statement }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
   const status = await readClusterStatus(reader);
   const members = status.corosync.nodes;
@@ -56,7 +58,7 @@ export async function readShutdownImpact(
   const [quorum, ceph, tasks, options] = await Promise.all([
     skipsVotes
       ? SKIPPED
-      : toReading(readQuorum(reader, members, status, withStatement(qdeviceLookup, hasNoQDevice))),
+      : toReading(readQuorum(reader, members, status, withStatement(qdeviceLookup, statement))),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),
@@ -83,11 +85,15 @@ export function haOnRebootOf({ ha }: DatacenterOptions): HaOnReboot {
 }
 
 /** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */
-function withStatement(lookup: QDeviceLookup, hasNoQDevice: boolean): QDeviceLookup {
+function withStatement(
+  lookup: QDeviceLookup,
+  { hasNoQDevice = false, hasManifest = true }: ImpactOptions,
+): QDeviceLookup {
   return async (...request) => {
     const found = await lookup(...request);
     if (found.kind === 'Read') return found;
     if (hasNoQDevice) return NO_QDEVICE;
+    if (!hasManifest) return found;
     const detail = `set spec.qdevice to None if \`pvecm status\` lists no QDevice; otherwise, ${found.detail}`;
     return { ...found, detail };
   };

@@ -194,6 +194,18 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     expect(code).to.equal(3);
   });
 
+  it('name no field of a manifest if it cannot be read whether the cluster has a QDevice', async () => {
+    const { cslb, control } = await open(ordinaryCluster(guestsOn(vm, [1])));
+    control.setQDevice('stopped');
+    control.addFault({
+      matches: { path: /\/report$/ },
+      times: 1_000,
+      effect: { kind: 'answer', status: 500, reason: 'got timeout', body: undefined },
+    });
+    const { text } = await cslb('reboot pve1 --dry-run');
+    expect(text).to.include('got timeout').and.not.include('spec.');
+  });
+
   it('refuse to reboot the node that they run on, and print one command for that node and one for the others', async () => {
     const { cslb, cluster } = await open(SKEWED);
     const mountPoint = join(labs.folder, 'pve');
