@@ -1,5 +1,7 @@
+import { isGateAhead } from '../../api/gates.ts';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { isBeforeReboot, isInMaintenance } from '../../api/node-states.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -14,7 +16,7 @@ import { holdPoolOf } from '../../proxmox/inventory/hold-pools.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../command.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
-import { argumentsOfSteps, describeStepFlags } from '../maintain/gates/gate-options.ts';
+import { argumentsOfSteps, describeStepFlags, flagOf } from '../maintain/gates/gate-options.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/maintenance-home.ts';
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
@@ -92,6 +94,7 @@ export async function endLocally(run: LocalRun, nodes: readonly string[], io: Co
   say(
     ...present([
       `Ended the maintenance ${metadata.name}. It holds nothing any more, and guests stay where they are.`,
+      ...describeUnfinished(stored),
       guestsDown,
     ]),
   );
@@ -193,4 +196,26 @@ function objectNameOf(cluster: string): string {
       .replaceAll(/[^a-z\d]+/g, '-')
       .replaceAll(/^-|-$/g, '') || 'cluster'
   );
+}
+
+/**
+ * Says what a reboot leaves undone if it ends now. A node that is rebooting is not among the nodes that have not
+ * rebooted, because the end waits for it.
+ */
+function describeUnfinished(maintenance: StoredMaintenance): readonly string[] {
+  const { spec, status: { nodes = [], gate } = {} } = maintenance;
+  if (!rebootsNodes(spec.action)) return [];
+  const hasFailedBefore = (name: string) =>
+    gate?.name === 'BeforeReboot' && gate.node === name && gate.state !== 'Passed';
+  const waiting = nodes.filter(
+    (node) => node.state === 'Waiting' || isBeforeReboot(node) || hasFailedBefore(node.name),
+  );
+  const ungated = nodes.find(
+    (node) => isInMaintenance(node) && isGateAhead(maintenance, 'AfterReboot', node.name),
+  );
+  return present([
+    waiting.length > 0 && `It has not rebooted ${abbreviateList(waiting.map(({ name }) => name))}.`,
+    ungated &&
+      `Your ${flagOf('AfterReboot')} command has not succeeded for ${ungated.name}: run it yourself if that node needs it, for example to unset noout.`,
+  ]);
 }

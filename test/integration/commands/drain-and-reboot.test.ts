@@ -121,6 +121,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     await cslb('reboot pve1 --yes --shut-down-guests', { stopsWhen: () => down().length > 0 });
     const ended = await cslb('reboot --end');
     expect(ended.code, ended.text).to.equal(0);
+    expect(ended.text).not.to.include('has not rebooted');
     expect(down()).to.deep.equal([]);
     expect(reboots()).to.deep.equal(['pve1']);
     expect((await cslb('reboot pve2 --dry-run')).text).not.to.include('pve-cslb-');

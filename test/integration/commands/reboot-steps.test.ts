@@ -56,6 +56,18 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
     expect(rebooted()).to.deep.equal(['pve1']);
   });
 
+  it('names the nodes that have not rebooted, and the node whose --after-reboot is missing, if the user gives up', async () => {
+    const cslb = standaloneCommand(simulator, labs.folder, clock.advance);
+    const update = script('update', '[ "$CSLB_NODE" != pve3 ]');
+    expect((await cslb(`reboot --yes --before-reboot ${update} --after-reboot true`)).code).to.equal(3);
+    const { code, text } = await cslb('reboot --end');
+    expect(rebooted()).to.deep.equal(['pve2']);
+    expect(text)
+      .to.include('It has not rebooted pve1, pve3.')
+      .and.include('Your --after-reboot command has not succeeded for pve3:');
+    expect(code).to.equal(0);
+  });
+
   it('lets a step read its input and finish despite two Ctrl-C, and then exits without a reboot', async () => {
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
     const { binary, args } = checkoutProgram([]);
