@@ -106,12 +106,13 @@ function describePolicy(name: string, policy: PolicyFacts): Headline {
     headline: `${name} ${text}.`,
     why: withSuspensionNote(readyMessage(policy), policy),
   });
-  if (status.migrations?.length) return state('Working', `is being balanced. ${describeInFlight(policy)}`);
+  const working = isSuspended(policy) ? 'is suspended, and starts no further migration' : 'is being balanced';
+  if (status.migrations?.length) return state('Working', `${working}. ${describeInFlight(policy)}`);
   if (status.lastEvaluationTime === undefined) return state('Unknown', 'has not been evaluated yet');
   if (status.activity === 'AwaitingApproval' && !isSuspended(policy)) {
     return state('Asking', `has a plan for you: ${countOf(status.plan?.migrationCount ?? 0, 'migration')}`);
   }
-  if (status.activity === 'Settling') return state('Working', 'is being balanced');
+  if (status.activity === 'Settling') return state('Working', working);
   const balanced = findCondition(status.conditions, 'Balanced')?.status ?? 'Unknown';
   const balance = BALANCES[balanced];
   if (isSuspended(policy)) return state('Paused', `${balance}, and suspended`);

@@ -24,7 +24,7 @@ const TERMS = {
   File: {
     chooseOptimize: `set \`strategy: Optimize\` ${IN_FILE}`,
     honourProxlbTags: `set \`proxlb_tags: true\` ${IN_FILE}`,
-    containersNever: 'the configuration file forbids (containers: never)',
+    containersNever: 'the configuration file does not allow (containers: restart)',
     restartContainers: `\`containers: restart\` ${IN_FILE}`,
     ignoreTie: `\`ignore_ties: [KIND]\` ${IN_FILE}`,
     kindSeparator: ', ',

@@ -74,7 +74,7 @@ export async function runMaintenance(
   const isBlocked = preview.blockers.some(needsPerson);
   const subject = reboots
     ? `These nodes of ${spec.clusterRef.name} reboot, one at a time:`
-    : `This node of ${spec.clusterRef.name} is drained:`;
+    : `This node of ${spec.clusterRef.name} is to be drained:`;
   write(sink, [
     noteLines([subject]),
     previewLines(viewPreview(preview), style),
@@ -215,7 +215,7 @@ function finish(
   const wording = home.wordingFor(name);
   const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${wording.endCommand}`]]);
   const ending = reboots
-    ? 'To end it after the node that is rebooting:'
+    ? 'To end it, which waits if a node is rebooting:'
     : 'To end the drain, so that guests may return:';
   switch (end.kind) {
     case 'Complete':

@@ -69,6 +69,18 @@ describe('what the web UI reports about a cluster', () => {
       { conditions: UNEVEN, plan, migrations: [runningEntry(101)] },
     ],
     [
+      'Working',
+      'lab is suspended, and starts no further migration. 1 guest is on its way.',
+      { conditions: UNEVEN, migrations: [runningEntry(101)] },
+      { suspend: true },
+    ],
+    [
+      'Working',
+      'lab is suspended, and starts no further migration.',
+      { conditions: UNEVEN, activity: 'Settling' },
+      { suspend: true },
+    ],
+    [
       'Asking',
       'lab has a plan for you: 2 migrations.',
       { conditions: UNEVEN, plan, activity: 'AwaitingApproval' },
