@@ -20,20 +20,18 @@ import {
 } from '../support/commands/init-cluster.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
-import { blocksBelow } from '../support/documentation/documented-blocks.ts';
+import { blocksBelow, blocksOf, expectShown } from '../support/documentation/documented-blocks.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
 
 const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
-const PAGE = readFileSync(new URL('../../docs/getting-started.md', import.meta.url), 'utf8');
-const [PREPARE = '', INSTALL = ''] = blocksBelow('docs/guides/install.md', 'The operator from a clone').map(
-  (block) => block.replaceAll(/\\\n */g, ''),
-);
-const [CHECK = '', INIT = '', ...LATER_STEPS] = Array.from(
-  PAGE.matchAll(/^```sh\n(.*?)^```$/gms),
-  ([, block = '']) => block.replaceAll(/\\\n */g, ''),
-);
+const PAGE = 'docs/getting-started.md';
+const unfolded = (block: string) => block.replaceAll(/\\\n */g, '');
+const FROM_CLONE = blocksBelow('docs/guides/install.md', 'The operator from a clone');
+const [PREPARE = '', INSTALL = ''] = FROM_CLONE.map(unfolded);
+const [CHECK = '', INIT = '', READ = '', ALLOW = '', ...LATER_STEPS] = blocksOf(PAGE, 'sh').map(unfolded);
+const [SHOWN_CHANGES, SHOWN_PLAN] = blocksOf(PAGE, 'text');
 const SYSTEM = 'pve-cslb-system';
 const REPLIES = { '[y/N] ': 'y', 'root@pam: ': ADMIN_PASSWORD, 'TOTP code: ': TOTP_CODE };
 const PLANNED_MIGRATION = /guest-10\d +pve1 → pve\d/;
@@ -136,9 +134,7 @@ describe('kubectl cslb init', () => {
       ).ended;
       expect(code, screen).to.equal(0);
       expect(screen).to.match(PLANNED_MIGRATION).and.include(cluster.fingerprint);
-      expect(screen.replaceAll(/!init-\w+/g, '!init-3fa9c1d2')).to.include(
-        /```text\n(.*?)```/s.exec(PAGE)?.[1],
-      );
+      expect(screen.replaceAll(/!init-\w+/g, '!init-3fa9c1d2')).to.include(SHOWN_CHANGES);
       for (const secret of [ADMIN_PASSWORD, TOTP_CODE, cluster.tokens()[0]?.secret])
         expect(screen).to.not.include(secret);
       const objects = lab.objects(SYSTEM);
@@ -146,15 +142,30 @@ describe('kubectl cslb init', () => {
       expect((await objects.policy('lab')).spec).to.include({ mode: 'DryRun', strategy: 'Optimize' });
 
       const migrations = () => cluster.writes().filter(({ path }) => path.endsWith('/migrate'));
-      const [read = '', propose = '', approve = '', ...automate] = LATER_STEPS.map((step) =>
-        step.replace('30m', '2m'),
-      );
-      await paste(read + propose);
+      const [propose = '', approve = '', ...automate] = LATER_STEPS.map((step) => step.replace('30m', '2m'));
+      await paste(READ + propose);
       expect(migrations()).to.have.length(0);
       expect(await paste(approve)).to.include('Succeeded');
       expect(migrations()).to.have.length(1);
       await paste(automate.join(''));
       expect((await objects.policy('lab')).spec).to.include({ mode: 'Automatic', suspend: true });
+    });
+
+    it("shows the tutorial's plan for the home lab's cluster once its patch allows restarts and copies", async () => {
+      const { nodes, storages, guests } = parse(
+        blocksOf('docs/guides/home-lab.md', 'yaml scenario')[0] ?? '',
+      );
+      const namespace = await createNamespace();
+      const { stdout, stderr } = await init(
+        await start({ scenario: { nodes, storages, guests } }),
+        namespace,
+      );
+      expect(stdout, stderr).to.include('None of 7 running guests can move');
+      await paste(ALLOW.replace(SYSTEM, namespace));
+      await lab
+        .objects(namespace)
+        .policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
+      expectShown(await paste(READ), SHOWN_PLAN);
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {

@@ -147,6 +147,7 @@ describe('the recipes of the patch night guide', function () {
     await runInShell(COMMANDS.apply);
     await world.pass(600_000);
     expect(rebooted()).to.deep.equal([]);
+    expect(await runInShell(COMMANDS.checkReady)).to.match(/\bREADY\b.*\npatch-night .*\bTrue\b/);
     const output = await runInShell(
       COMMANDS.waitForGate,
       COMMANDS.readId,
