@@ -39,7 +39,10 @@ async function arrivalOf(type: 'qemu' | 'lxc', reading: Partial<Present>, cause:
   );
 }
 
-describe('on the target of its migration, a guest', () => {
+/** The wording of each result that is not a remedy. */
+const RESULTS: Readonly<Record<string, string>> = { Up: 'counts as unharmed', Unclear: 'is not judged yet' };
+
+describe('after its migration, a guest', () => {
   const cases: readonly (readonly [string, 'qemu' | 'lxc', Partial<Present>, DownCause, string])[] = [
     ['runs', 'qemu', {}, UNEXPLAINED, 'Up'],
     ['has suspended itself', 'qemu', { status: 'suspended' }, UNEXPLAINED, 'Up'],
@@ -79,14 +82,14 @@ describe('on the target of its migration, a guest', () => {
     ],
   ];
   for (const [what, type, reading, cause, expected] of cases) {
-    it(`that ${what} counts as ${expected.includes(' ') ? `Down, with the remedy '${expected}'` : expected}`, async () => {
+    it(`${RESULTS[expected] ?? `counts as down, with the remedy '${expected}',`} if it ${what}`, async () => {
       const arrival = await arrivalOf(type, reading, cause);
       if (arrival.kind === 'Down') expect(arrival.message).to.contain(`run \`${expected}\``);
       else expect(arrival.kind).to.equal(expected);
     });
   }
 
-  it('that failed to start is reported with the error of its start task', async () => {
+  it('is reported with the error of its start task if it failed to start', async () => {
     const arrival = await arrivalOf('lxc', { status: 'stopped' }, FAILED);
     expect(arrival).to.have.property('message').that.contains("bridge 'vmbr9' does not exist");
   });

@@ -6,6 +6,7 @@ import {
 } from '../../../../src/migrations/outcome/lost-response.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 import type { MigrateTask } from '../../../../src/proxmox/tasks/tasks.ts';
+import { describeVerdict } from './verdict-wording.ts';
 
 const USER = 'balancer@pve!operator';
 const INTENT = Date.UTC(2026, 0, 1);
@@ -122,7 +123,7 @@ describe('a migrate request that got no response', () => {
     ],
   ];
   for (const [name, traits, expected] of cases) {
-    it(`is ${expected} if ${name}`, () => {
+    it(`${describeVerdict(expected)} if ${name}`, () => {
       expect(outcomeOf(traits)).to.equal(expected);
     });
   }
@@ -144,7 +145,7 @@ function judgeTask(
   return evaluateGuest({ vmid: 100, source, target, request: { by: 'Task', exitStatus, errorText } });
 }
 
-describe('a migration whose task has ended', () => {
+describe('once its task has ended, a migration', () => {
   // docs/development/proxmox-api.md §6.6
   const cases: readonly (readonly [string, string, string])[] = [
     ['OK', 'Succeeded', 'Succeeded'],
@@ -161,7 +162,7 @@ describe('a migration whose task has ended', () => {
     ['something that no version of PVE has said so far', 'Failed', 'Succeeded'],
   ];
   for (const [exitStatus, onSource, onTarget] of cases) {
-    it(`with '${exitStatus}' is ${onTarget} if the guest is on the target, and ${onSource} if the guest is on the source`, () => {
+    it(`${describeVerdict(onTarget)} with the guest on the target, and ${describeVerdict(onSource)} with the guest on the source, if the exit status is "${exitStatus}"`, () => {
       expect(judgeTask(exitStatus, { source: present() })).to.include({ outcome: onSource });
       expect(judgeTask(exitStatus, { target: present() })).to.include({ outcome: onTarget });
     });
@@ -179,7 +180,7 @@ describe('a migration whose task has ended', () => {
     ['OK', 'on neither node', ABSENT, ABSENT, 'Succeeded'],
   ];
   for (const [exitStatus, where, source, target, expected] of places) {
-    it(`${exitStatus ? `with '${exitStatus}'` : 'without a log'} is ${expected} if the guest is ${where}`, () => {
+    it(`${describeVerdict(expected)} if the task ${exitStatus ? `reports '${exitStatus}'` : 'has no log'} and the guest is ${where}`, () => {
       const verdict = judgeTask(exitStatus, { source, target });
       expect(verdict.kind === 'Ended' ? verdict.outcome : verdict.kind).to.equal(expected);
     });
@@ -205,7 +206,7 @@ describe('a migration whose task has ended', () => {
 });
 
 describe('a migrate request to HA', () => {
-  it('is Refused if ha-manager exits with an error code', () => {
+  it('counts as refused if ha-manager exits with an error code', () => {
     const refused = "command 'ha-manager migrate vm:100 pve2' failed: exit code 255";
     expect(haRejection({ exitStatus: refused, errorText: undefined })).to.include({
       kind: 'Ended',
@@ -223,7 +224,7 @@ describe('a migrate request to HA', () => {
     "command 'ha-manager migrate vm:100 pve2' failed: received interrupt",
     undefined,
   ]) {
-    it(`is not Refused if its task ends ${exitStatus ? `with '${exitStatus}'` : 'without a log'}`, () => {
+    it(`may still be carried out, and does not count as refused, if its task ends ${exitStatus ? `with '${exitStatus}'` : 'without a log'}`, () => {
       expect(haRejection({ exitStatus, errorText: undefined })).to.equal(undefined);
     });
   }

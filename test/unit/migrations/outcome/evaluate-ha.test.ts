@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { evaluateGuest } from '../../../../src/migrations/outcome/evaluate-guest.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
+import { describeVerdict } from './verdict-wording.ts';
 
 const QUEUED = Date.parse('2026-03-01T12:00:00Z');
 const ABSENT: GuestReading = { kind: 'Absent', proxmoxTime: QUEUED };
@@ -168,7 +169,7 @@ describe('a migration by HA', () => {
     ['is on neither node after three minutes', 180, {}, 'Unknown'],
   ];
   for (const [where, seconds, observation, expected] of cases) {
-    it(`is ${expected} if the guest ${where}`, () => {
+    it(`${describeVerdict(expected)} if the guest ${where}`, () => {
       expect(settle(seconds, observation)).to.equal(expected);
     });
   }

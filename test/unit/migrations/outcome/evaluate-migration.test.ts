@@ -4,6 +4,7 @@ import type { GuestFindings } from '../../../../src/migrations/outcome/evaluate-
 import { evaluateMigration } from '../../../../src/migrations/outcome/evaluate-migration.ts';
 import type { GuestReading } from '../../../../src/proxmox/guests/guest.ts';
 import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
+import { describeVerdict } from './verdict-wording.ts';
 
 const QUEUED = Date.parse('2026-03-01T12:00:00Z');
 const SECOND_MS = 1_000;
@@ -184,16 +185,16 @@ function judged(seconds: number, states: readonly State[], apartSince: number | 
   return evaluateMigration(NODES, groupOf(seconds, states), sinceApartMs);
 }
 
-describe('a migration of guests that HA moves together', () => {
+describe('when HA moves several guests together, their migration', () => {
   for (const [what, seconds, states, apartSince, expected, message] of CASES) {
-    it(`is ${expected} if ${what}`, () => {
+    it(`${describeVerdict(expected)} if ${what}`, () => {
       const settlement = judged(seconds, states, apartSince);
       expect(settlement.kind === 'Ended' ? settlement.outcome : settlement.kind).to.equal(expected);
       if (settlement.kind === 'Ended') expect(settlement.message).to.contain(message);
     });
   }
 
-  it('is Failed, and names the guest, if a guest is down on the target although HA reports it as started', () => {
+  it('counts as failed, and names the guest, if one is down on the target although HA reports it as started', () => {
     const [first, second] = groupOf(65, [arrived, arrived]);
     if (!first || !second) throw new Error('no guests');
     const paused: GuestFindings = { ...second, arrival: { kind: 'Down', message: 'Down on pve2.' } };

@@ -49,14 +49,14 @@ async function evaluated(
   return { plan, plans, looked, moves: plan.migrations.map(({ vmid, target }) => `${vmid} ${target}`) };
 }
 
-describe('planning with guest examinations', () => {
-  it('examines only the guests that the plan would move', async () => {
+describe('planning', () => {
+  it('examines the configuration of only those guests that the plan would move', async () => {
     const { moves, looked } = await evaluated({});
     expect(moves).to.deep.equal(['101 pve2']);
     expect(looked).to.deep.equal([101]);
   });
 
-  it('picks another guest if an examination blocks the first choice, and records the block', async () => {
+  it('picks another guest if examining the first choice shows that it cannot move, and records why', async () => {
     const { plan, moves, looked } = await evaluated({
       101: examined({ devices: ['usb0'] }),
       102: { kind: 'Unread', detail: 'timed out' },
@@ -76,7 +76,7 @@ describe('planning with guest examinations', () => {
     expect(looked).to.deep.equal([101]);
   });
 
-  it('runs the planner again only if an examination affects the plan', async () => {
+  it('runs the planner again only if examining a guest reveals something that affects the plan', async () => {
     const elsewhere = examined({ refusals: [{ node: 'pve3', reasons: ['its storage is missing'] }] });
     expect(await evaluated({ 101: elsewhere })).to.include({ plans: 1 });
     const copied = examined({ volumes: [volume({ local: true })] });
@@ -110,7 +110,7 @@ describe('planning with guest examinations', () => {
     );
   });
 
-  it('examines at most 100 guests, reports the rest as NotExamined, and continues with them next time', async () => {
+  it('examines at most 100 guests, reports the rest with the reason NotExamined, and continues with them next time', async () => {
     const crowd = cluster({
       nodes: [node('pve1', { load: 13 }), node('pve2'), node('pve3')],
       guests: Array.from({ length: 250 }, (_, index) => guest(100 + index, 'pve1', { memoryBytes: gib(1) })),

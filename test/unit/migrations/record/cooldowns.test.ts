@@ -49,7 +49,7 @@ describe('cooldowns', () => {
     expect(restMinutes(rests(['Refused']))).to.equal(60);
   });
 
-  it("forget a guest's failures once it has migrated, or a day after its cooldown", () => {
+  it("forget a guest's failures once the guest has migrated, or a day after its cooldown has ended", () => {
     const failed = rests(['Failed', 'Failed'], 0);
 
     expect(restMinutes(withCooldown(failed, GUEST, 'Succeeded', HOUR, NOW))).to.equal(60);

@@ -9,7 +9,7 @@ function left(vmid: number, source: string, millisecondsAgo = 0) {
   return { vmid, source, millisecondsAgo };
 }
 
-describe('the records of guests that have left a node', () => {
+describe('the entries that say which guest has left which node', () => {
   it('are kept for a day', () => {
     const status = withDepartures<BalancePolicyStatus>(
       {},
@@ -33,7 +33,7 @@ describe('the records of guests that have left a node', () => {
     ]);
   });
 
-  it('drop the oldest entry beyond the limit of 64', () => {
+  it('are limited to 64, and the oldest is dropped first', () => {
     const status = Array.from({ length: 65 }, (_, index) => index).reduce<BalancePolicyStatus>(
       (before, index) => withDepartures(before, [left(100 + index, 'pve1')], NOW),
       {},

@@ -36,7 +36,7 @@ describe('a node to which migrations fail', () => {
     expect(restMinutes(statusAfter(...Array<OutcomeName>(12).fill('Failed')))).to.equal(360);
   });
 
-  it('is cleared by a successful migration, but not by Superseded or NotStarted', () => {
+  it('stops being listed as failing after a successful migration, but not after the outcomes Superseded or NotStarted', () => {
     expect(statusAfter('Failed', 'Failed', 'Succeeded').failingTargets).to.deep.equal([]);
     expect(statusAfter('Failed', 'Superseded', 'NotStarted').failingTargets).to.have.lengthOf(1);
     expect(statusAfter('Succeeded')).to.deep.equal({});

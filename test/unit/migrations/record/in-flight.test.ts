@@ -92,8 +92,8 @@ describe('the concurrency check', () => {
   }
 });
 
-describe('migratingGuests', () => {
-  it('counts a companion once even if it also has a task', () => {
+describe('the count of migrating guests', () => {
+  it('includes a companion only once, even if the companion has a task of its own', () => {
     const group = entry(100, { companions: [companion(101), companion(102)] });
     const root = { user: 'root@pam' };
     const tasks = [running(100, root), running(101, root), running(103, root)];
@@ -102,7 +102,7 @@ describe('migratingGuests', () => {
     expect(migratingGuests([group], [running(101, { node: 'pve3' })])).to.have.lengthOf(4);
   });
 
-  it('counts a migration once whether it has a status entry, a task or both', () => {
+  it('includes a migration once, whether it has a status entry, a task or both', () => {
     const entries = [entry(100, { upid: 'UPID:100' }), entry(101), entry(102, { state: 'Pending' })];
     const tasks = [running(100), running(101), running(200, { node: 'pve3', target: undefined })];
     expect(migratingGuests(entries, tasks).map(({ source, target }) => [source, target])).to.deep.equal([
@@ -114,16 +114,16 @@ describe('migratingGuests', () => {
   });
 });
 
-describe('untracked migrations', () => {
+describe('the search for migrations that the status has lost', () => {
   const none = new Set<string>();
 
-  it("exclude the tasks of companions, although the operator's user started those tasks", () => {
+  it("skips the tasks of companions, although the operator's user started those tasks", () => {
     const group = entry(100, { companions: [companion(101)] });
     expect(untrackedMigrations([group], [running(100), running(101)], USER, none)).to.deep.equal([]);
     expect(untrackedMigrations([group], [running(102)], USER, none)).to.have.lengthOf(1);
   });
 
-  it("are the tasks of the operator's user that no status entry names", () => {
+  it("finds the tasks of the operator's user that no status entry names", () => {
     expect(untrackedMigrations([], [running(100)], USER, none)).to.have.lengthOf(1);
     expect(untrackedMigrations([entry(100, { upid: 'UPID:100' })], [running(100)], USER, none)).to.deep.equal(
       [],
@@ -131,7 +131,7 @@ describe('untracked migrations', () => {
     expect(untrackedMigrations([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
   });
 
-  it('exclude finished tasks, and tasks that may belong to an entry without a UPID', () => {
+  it('skips finished tasks, and tasks that may belong to an entry without a UPID', () => {
     expect(untrackedMigrations([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal(
       [],
     );
@@ -139,8 +139,8 @@ describe('untracked migrations', () => {
   });
 });
 
-describe('withIncomingMemory', () => {
-  it("counts each companion's memory until the companion has arrived", () => {
+describe('the memory reserved for incoming guests', () => {
+  it('includes each companion until the companion has arrived', () => {
     const model = cluster({
       nodes: [node('pve1'), node('pve2')],
       guests: [
@@ -162,13 +162,13 @@ describe('withIncomingMemory', () => {
     guests: [guest(100, 'pve1', { memoryBytes: gib(4) })],
   });
 
-  it('counts the memory of an entry whose task the cluster does not show', () => {
+  it('includes a migration in the status whose task the cluster does not show', () => {
     expect(withIncomingMemory(base, [entry(100)]).incoming).to.deep.equal([
       { node: 'pve2', vmid: 100, bytes: gib(4) },
     ]);
   });
 
-  it('uses the recorded memory of a guest that is unreadable at the moment', () => {
+  it('is taken from the status for a guest that is unreadable at the moment', () => {
     const detail = 'its node has no statistics of it';
     const unread = { ...base, guests: [], unreadable: [{ vmid: 100, node: 'pve1', detail }] };
     expect(withIncomingMemory(unread, [entry(100, { memory: '4Gi' })]).incoming).to.deep.equal([
@@ -182,7 +182,7 @@ describe('withIncomingMemory', () => {
     }
   });
 
-  it('does not count a guest that is already listed as incoming, or that has arrived', () => {
+  it('does not include a guest twice, or a guest that has arrived', () => {
     const shown = { ...base, incoming: [{ node: 'pve2', vmid: 100, bytes: gib(4) }] };
     expect(withIncomingMemory(shown, [entry(100)])).to.equal(shown);
     const arrived = { ...base, guests: [guest(100, 'pve2')] };

@@ -45,7 +45,7 @@ function companion(vmid: number, name: string) {
   return { vmid, type: 'qemu', name, memoryBytes: 1.5 * 2 ** 30 } as const;
 }
 
-describe('the record of migrations', () => {
+describe("a policy's status", () => {
   it('stores a migration as Pending, then as Running with its task, and finally in the history', () => {
     const pending = intent('a');
     expect(pending).to.deep.equal({
@@ -99,7 +99,7 @@ describe('the record of migrations', () => {
       expect(statusProblems('BalancePolicy', status)).to.deep.equal([]);
   });
 
-  it('applies each step idempotently, and leaves a status without the entry alone', () => {
+  it("does not change if a migration's start or end is stored twice, or if that migration is not listed", () => {
     const running = withTask(intent('a'), 'a', TASK);
     expect(withTask(running, 'a', TASK)).to.deep.equal(running);
     const ended = withEnd(running, 'a', DONE, 50);
@@ -110,7 +110,7 @@ describe('the record of migrations', () => {
     expect(withEnd(wiped, 'a', DONE, 50)).to.equal(wiped);
   });
 
-  it('changes no other entry and no other field when a migration ends', () => {
+  it('keeps all other entries and fields unchanged when a migration ends', () => {
     const two = intent('b', intent('a', { observedGeneration: 3, totals: { succeeded: 7, failed: 2 } }));
     const ended = withEnd(two, 'a', { ...DONE, outcome: 'Failed' }, 50);
     expect(ended.migrations).to.deep.equal([two.migrations?.[1]]);
@@ -118,7 +118,7 @@ describe('the record of migrations', () => {
     expect(ended.totals).to.deep.equal({ succeeded: 7, failed: 3 });
   });
 
-  it('keeps the companions and the total memory from the intent through to the history', () => {
+  it("keeps a migration's companions and total memory from the state Pending through to the history", () => {
     const pending = intent('a', {}, 'web', [companion(101, 'db'), companion(102, 'x'.repeat(30))]);
     const named = {
       memory: '4Gi',
@@ -147,7 +147,7 @@ describe('the record of migrations', () => {
     expect(status.totals?.succeeded).to.equal(8);
   });
 
-  it('adopts a task without its companions if the status has no room for them', () => {
+  it('omits the companions of a newly discovered migration if there is no room for them', () => {
     const companions = Array.from({ length: 16 }, (_, index) => companion(200 + index, 'db'));
     let status: BalancePolicyStatus = {};
     for (let index = 0; index < 5; index += 1) {
@@ -161,7 +161,7 @@ describe('the record of migrations', () => {
     expect(counts).to.deep.equal([16, 16, 16, 16, 0]);
   });
 
-  it('does not adopt the same task twice', () => {
+  it('lists a migration only once, even if its running task is discovered twice', () => {
     const entry = withTask(intent('a'), 'a', TASK).migrations?.[0];
     if (!entry) throw new Error('there is no entry');
     const adopted = withAdopted({}, entry);

@@ -20,7 +20,7 @@ function rule(
   };
 }
 
-describe('the relations between guests', () => {
+describe('the relations between guests that share a rule', () => {
   const model = cluster({
     nodes: [node('pve1')],
     guests: [101, 102, 103, 104, 105, 106].map((vmid) =>

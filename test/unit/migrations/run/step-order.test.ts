@@ -36,24 +36,30 @@ const APART: GuestRelations = {
 
 const step = move('101 pve1 pve2');
 
-describe('the readiness of a planned migration', () => {
+const RESULTS: Readonly<Record<Readiness['kind'], string>> = {
+  Now: 'may start',
+  Waits: 'waits',
+  Never: 'is given up',
+};
+
+describe('a planned migration', () => {
   const cases: readonly (readonly [string, Partial<RunState>, Readiness['kind'], RegExp?])[] = [
     ['nothing else is planned or running', {}, 'Now'],
-    ['an earlier step concerns other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
+    ['an earlier one concerns other nodes', { before: [move('201 pve3 pve4')] }, 'Now'],
     [
-      'an earlier step leaves its target, because only the room there decides',
+      'an earlier one will move a guest off the target, because room is checked separately',
       { before: [move('201 pve2 pve3')] },
       'Now',
     ],
     [
-      'an earlier step has the same target',
+      'an earlier one has the same target',
       { before: [move('201 pve3 pve2')] },
       'Waits',
       /guest 201 comes to pve2/,
     ],
     ['a running migration has the same target', { inFlight: [move('201 pve3 pve2')] }, 'Now'],
     [
-      'an earlier step first has to bring the guest to the source',
+      'an earlier one first has to bring the guest to the source',
       { before: [move('101 pve3 pve1')] },
       'Waits',
       /goes to pve1 first/,
@@ -77,7 +83,7 @@ describe('the readiness of a planned migration', () => {
       'Now',
     ],
     [
-      'an earlier step moves a guest of the same rule',
+      'an earlier one moves a guest that shares a placement rule with its guest',
       { before: [move('201 pve3 pve4')], relations: TOGETHER },
       'Waits',
       /201 of the same rule/,
@@ -101,7 +107,7 @@ describe('the readiness of a planned migration', () => {
     ],
   ];
   for (const [when, course, kind, why] of cases) {
-    it(`is ${kind} if ${when}`, () => {
+    it(`${RESULTS[kind]} if ${when}`, () => {
       const turn = readinessOf(step, stateOf(course));
       expect(turn.kind).to.equal(kind);
       if (why) expect(turn).to.have.property('reason').that.matches(why);
@@ -109,11 +115,11 @@ describe('the readiness of a planned migration', () => {
   }
 });
 
-describe('a planned migration that is blocked', () => {
+describe('a blocked migration', () => {
   const cases: readonly (readonly [string, Partial<RunState>, boolean])[] = [
     ['nothing else is planned or running', {}, false],
-    ['the only earlier step is unrelated', { before: [move('201 pve3 pve4')] }, false],
-    ['an earlier step will leave its target', { before: [move('201 pve2 pve3')] }, true],
+    ['the only earlier one is unrelated', { before: [move('201 pve3 pve4')] }, false],
+    ['an earlier one will move a guest off its target', { before: [move('201 pve2 pve3')] }, true],
     ['a guest is leaving its target', { inFlight: [move('201 pve2 pve3')] }, true],
     ['a guest left its target 59 s ago', { ended: [ended('201 pve2 pve3', true, 59)] }, true],
     [
@@ -127,7 +133,7 @@ describe('a planned migration that is blocked', () => {
       true,
     ],
     [
-      'an earlier step moves a guest of the same rule',
+      'an earlier one moves a guest that shares a placement rule with its guest',
       { before: [move('201 pve3 pve4')], relations: BOUND },
       true,
     ],
@@ -135,7 +141,7 @@ describe('a planned migration that is blocked', () => {
     ['another client is migrating its guest', { inFlight: [move('101 pve1 pve4')] }, false],
   ];
   for (const [when, course, may] of cases) {
-    it(`${may ? 'may still become possible' : 'stays blocked'} if ${when}`, () => {
+    it(`${may ? 'stays in the plan' : 'is given up'} if ${when}`, () => {
       expect(mayStillBecomePossible(step, stateOf(course), NOW)).to.equal(may);
     });
   }

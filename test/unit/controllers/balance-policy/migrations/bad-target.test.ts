@@ -44,7 +44,7 @@ async function untilOneIsDown(world: PolicyWorld): Promise<void> {
 }
 
 describe('a node on which guests do not start', () => {
-  it('causes only one stopped guest before the policy stalls with GuestHarmed', async () => {
+  it('leaves only one guest stopped before the policy stalls with the reason GuestHarmed', async () => {
     const world = begin(['pve3']);
     await world.run(3 * HOUR_MS);
     expect(downGuests(world)).to.have.lengthOf(1);
@@ -54,7 +54,7 @@ describe('a node on which guests do not start', () => {
     expectConsistentRecord(world);
   });
 
-  it('is named in the Event, the history and Stalled, with the command that starts the guest', async () => {
+  it('is named in the Event, the history and the condition Stalled, with the command that starts the stopped guest', async () => {
     const world = begin(['pve3'], { mode: 'Automatic' });
     await untilOneIsDown(world);
     const [guest] = downGuests(world);
@@ -79,7 +79,7 @@ describe('a node on which guests do not start', () => {
     expect(downGuests(world)).to.deep.equal([]);
   });
 
-  it('keeps the policy stalled after retry-nodes, because a retry does not accept the harm', async () => {
+  it('keeps the policy from migrating even after retry-nodes, because a retry does not accept the harm', async () => {
     const world = begin(['pve3']);
     await world.run(HOUR_MS);
     const before = world.proxmox.requests.length;
@@ -88,7 +88,7 @@ describe('a node on which guests do not start', () => {
     expect(world.proxmox.requests).to.have.lengthOf(before);
   });
 
-  it('also stalls a policy of another PveCluster for the same Proxmox cluster, even after a restart', async () => {
+  it('also stalls a policy that reaches the same Proxmox cluster through another PveCluster, even after an operator restart', async () => {
     const world = begin(['pve3']);
     await untilOneIsDown(world);
     await world.run(5 * MINUTE_MS);
@@ -106,7 +106,7 @@ describe('a node on which guests do not start', () => {
   });
 });
 
-describe('a guest that an earlier release has stored as `downGuest`', () => {
+describe('a guest that an earlier release stored in the status field `downGuest`', () => {
   async function upgraded(status: 'stopped' | 'running'): Promise<PolicyWorld> {
     const world = begin([], { mode: 'DryRun' });
     await world.run(MINUTE_MS);
@@ -141,7 +141,7 @@ describe('a guest that is down after its migration', () => {
     expect(failingNodes(world)).to.deep.equal([]);
   });
 
-  it('gets no outcome while its start is pending, and is Failed once the start has failed', async () => {
+  it('gets no migration outcome while its start is pending, and the outcome Failed once the start has failed', async () => {
     const world = begin(['pve3', 'pve4', 'pve5', 'pve6'], {
       migration: { containers: 'Restart', concurrency: { total: 1, perNode: 1 } },
     });
@@ -156,7 +156,7 @@ describe('a guest that is down after its migration', () => {
 });
 
 describe('a VM that stays paused after its migration', () => {
-  it('counts as Failed and stalls the policy, although the migration task succeeded', async () => {
+  it('stalls the policy, and its migration counts as Failed although the task succeeded', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { interval: '1m' } });
     await world.run(HOUR_MS, () => world.proxmox.requests.length > 0);
@@ -172,7 +172,7 @@ describe('a VM that stays paused after its migration', () => {
   });
 });
 
-describe('a drain whose only target cannot start guests', () => {
+describe('when its only target cannot start guests, a drain', () => {
   const SPEC = {
     strategy: 'Optimize',
     exclusions: { nodes: ['pve2', 'pve4', 'pve5', 'pve6'] },

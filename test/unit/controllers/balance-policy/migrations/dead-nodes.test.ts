@@ -20,12 +20,12 @@ function dieOnArrival({ proxmox }: PolicyWorld): void {
   };
 }
 
-describe('a target that stops responding just after a guest has arrived', () => {
+describe('when the target stops responding just after the guest has arrived,', () => {
   for (const [how, begin] of [
     ['the operator', createSerialPolicyWorld],
     ['HA', createHaWorld],
   ] as const) {
-    it(`leaves a migration by ${how} as Unknown, and balancing continues on the other nodes`, async () => {
+    it(`a migration by ${how} ends with the outcome Unknown, and balancing continues on the other nodes`, async () => {
       const world = begin();
       dieOnArrival(world);
       expect(await world.run(20 * MINUTE_MS, () => history(world).length === 2)).to.equal(true);
@@ -34,7 +34,7 @@ describe('a target that stops responding just after a guest has arrived', () => 
       expectConsistentRecord(world);
     });
 
-    it(`lets a migration by ${how} succeed if the target responds again within minutes`, async () => {
+    it(`a migration by ${how} succeeds if the target responds again within minutes`, async () => {
       const world = begin();
       dieOnArrival(world);
       await world.run(4 * MINUTE_MS);
@@ -47,12 +47,12 @@ describe('a target that stops responding just after a guest has arrived', () => 
   }
 });
 
-describe('a source that goes offline during a migration', () => {
+describe('when the source goes offline midway,', () => {
   for (const [how, begin] of [
     ['the operator', createSerialPolicyWorld],
     ['HA', createHaWorld],
   ] as const) {
-    it(`leaves a migration by ${how} as Unknown, and balancing continues on the other nodes`, async () => {
+    it(`a migration by ${how} ends with the outcome Unknown, and balancing continues on the other nodes`, async () => {
       const world = begin();
       world.proxmox.course(100, { milliseconds: 24 * 60 * MINUTE_MS });
       await world.run(30_000);
@@ -71,7 +71,7 @@ describe('a source that goes offline during a migration', () => {
 
 describe('the migration of an HA guest', () => {
   for (const status of ['paused', 'stopped']) {
-    it(`ends as Failed, and counts against the target, if the guest stays ${status} there`, async () => {
+    it(`fails, and the target is listed as failing, if the guest stays ${status} there`, async () => {
       const world = createHaWorld();
       await world.run(MINUTE_MS, () => world.proxmox.requests.length > 0);
       const vm = world.proxmox.guests.get(100);

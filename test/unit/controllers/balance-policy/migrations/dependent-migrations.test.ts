@@ -75,7 +75,7 @@ describe('planned migrations that depend on each other', () => {
     expectConsistentRecord(world);
   });
 
-  it('are reported in Ready with the reason for which they wait', async () => {
+  it('are reported as waiting in the condition Ready, with the cause', async () => {
     const world = await begin(SWAP, PAIR);
     await world.run(
       MINUTE,
@@ -100,7 +100,7 @@ describe('planned migrations that depend on each other', () => {
     expectConsistentRecord(world);
   });
 
-  describe('in an exchange between two full nodes', () => {
+  describe('in a swap of guests between two full nodes', () => {
     const EXCHANGE = ['401 pve3 pve4', '402 pve4 pve3'];
     const FULL = {
       400: { node: 'pve3', memoryBytes: gib(85.5) },
@@ -115,7 +115,7 @@ describe('planned migrations that depend on each other', () => {
       expect(overlaps(world)).to.equal(false);
     });
 
-    it('are dropped if the first fails, so that the full node does not exceed relieveAbove', async () => {
+    it('stop if the first fails, so that the full node does not exceed relieveAbove', async () => {
       const world = await begin(EXCHANGE, FULL, { strategy: 'Optimize' });
       world.proxmox.course(401, { exitStatus: 'migration aborted' });
       await world.run(10 * MINUTE, () => dropped(world).length > 0);
@@ -124,7 +124,7 @@ describe('planned migrations that depend on each other', () => {
     });
   });
 
-  it('are dropped at once if no earlier migration could make room for them', async () => {
+  it('are dropped at once if they lack room and no earlier migration could make any', async () => {
     const world = await begin(['402 pve3 pve1', '100 pve1 pve4'], PAIR);
     await world.run(MINUTE, () => tasksOf(world).length > 0);
     expect(dropped(world)).to.have.lengthOf(1);
@@ -226,7 +226,7 @@ describe('a stopped guest in a planned drain', () => {
   });
 });
 
-describe('an approved exchange that first brings a guest to the busier node', () => {
+describe('an approved swap of guests, whose first migration goes to the busier node,', () => {
   const EXCHANGE = ['402 pve6 pve1', '401 pve1 pve6'];
   const GUESTS = { 401: { node: 'pve1' }, 402: { node: 'pve6' }, 403: { node: 'pve2' } };
   const windowOf = (duration: string) => ({ windows: [{ schedule: '0 0 * * *', duration }] });
@@ -242,7 +242,7 @@ describe('an approved exchange that first brings a guest to the busier node', ()
     expect(world.policy().status).to.not.have.property('lastHandledApproval');
   });
 
-  it('is dropped if an earlier migration leaves too little of the window', async () => {
+  it('is dropped if, after an earlier migration, the window closes too soon to finish the swap', async () => {
     const migration = { concurrency: { total: 1, perNode: 1 } };
     const world = await begin(['403 pve2 pve5', ...EXCHANGE], GUESTS, { ...windowOf('140s'), migration });
     await world.run(10 * MINUTE);

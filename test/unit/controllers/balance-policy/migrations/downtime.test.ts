@@ -38,7 +38,7 @@ describe('the downtime of a migration', () => {
     });
   }
 
-  it("keeps a guest in the policy's hardToMigrate after the maintenance that caused a long pause is deleted", async () => {
+  it("keeps the guest in the policy's status.hardToMigrate if it was long, even after the maintenance that moved the guest is deleted", async () => {
     const world = withImpact(createPolicyWorld(3, 1), () => pause(9_400));
     world.apply('lab', { spec: { mode: 'DryRun', interval: '1m' } });
     world.maintain({ action: 'Drain', nodes: ['pve1'] }, 'drain');
@@ -51,7 +51,7 @@ describe('the downtime of a migration', () => {
 });
 
 describe('a migration that does not converge', () => {
-  it('shows the allowed pause instead of its progress, warns once, and continues', async () => {
+  it('is reported with the pause that Proxmox now allows instead of a progress, causes one warning, and keeps running', async () => {
     let impact: GuestImpact = { allowedDowntimeMs: 100 };
     const world = withImpact(createSerialPolicyWorld(), () => impact);
     world.proxmox.course(100, { milliseconds: 10 * MINUTE_MS });

@@ -12,7 +12,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 describe('a migration that the operator follows', () => {
-  it("gets its outcome from the guest's location if its task was pruned", async () => {
+  it("gets its outcome from the guest's location if Proxmox no longer lists its task", async () => {
     const world = createSerialPolicyWorld();
     await world.run(5_000);
     world.proxmox.pruned.add(world.proxmox.tasks[0]?.upid ?? '');
@@ -52,7 +52,7 @@ describe('a migration that the operator follows', () => {
     ['WARNINGS: 2', true, 'Succeeded'],
     ['interrupted by signal', false, 'Failed'],
   ] as const) {
-    it(`is ${outcome} if its task ended with '${exitStatus}' and the guest is on the ${moves ? 'target' : 'source'}`, async () => {
+    it(`gets the outcome ${outcome} if its task ended with '${exitStatus}' and the guest is on the ${moves ? 'target' : 'source'}`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves });
       await world.run(40_000);
@@ -63,7 +63,7 @@ describe('a migration that the operator follows', () => {
 
 describe('a migration whose target has died', () => {
   for (const exitStatus of ['migration problems', 'unexpected status']) {
-    it(`is Failed without a response from the target if its task ended with '${exitStatus}'`, async () => {
+    it(`counts as failed, without a response from the target, if its task ended with '${exitStatus}'`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves: false });
       await world.run(5_000);

@@ -100,7 +100,7 @@ describe('guests that HA moves together', () => {
     });
   }
 
-  it('stay in flight while some have arrived and HA is still moving the others', async () => {
+  it('count as still migrating while some have arrived and HA is moving the others', async () => {
     const world = createGroupWorld();
     world.proxmox.haCourse(101, 'Drops');
     expect(await world.run(5 * MINUTE_MS, () => nodesOf(world)[2] !== 'pve1')).to.equal(true);
@@ -112,7 +112,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('each count towards the concurrency limits while any of them is in flight', async () => {
+  it('each count towards the concurrency limits while any of them is migrating', async () => {
     const world = createGroupWorld({
       migration: { concurrency: { total: 3, perNode: 3 } },
       exclusions: { vmids: [103, 104, 105, 200, 300, 301, 302, 303] },
@@ -133,7 +133,7 @@ describe('guests that HA moves together', () => {
     expectConsistentRecord(world);
   });
 
-  it('start only when nothing else is in flight if their number exceeds the concurrency limits', async () => {
+  it('start only when no other migration runs, if there are more of them than the concurrency limits allow', async () => {
     const world = createGroupWorld({ migration: { concurrency: { total: 2, perNode: 1 } } });
     world.proxmox.startForeign(303, 'pve5', { milliseconds: 3 * MINUTE_MS });
     await world.run(2 * MINUTE_MS);
@@ -199,7 +199,7 @@ describe('guests that HA moves together', () => {
     expect(dropped(world)[0]).to.match(/guest 102, which moves along: it is being migrated/);
   });
 
-  it('stay if one guest is locked, and the plan says why', async () => {
+  it('all stay on their node if one of them is locked, and the plan says why', async () => {
     const world = createGroupWorld({}, (proxmox) =>
       Object.assign(proxmox.guests.get(101) ?? {}, { lock: 'backup' }),
     );
@@ -265,7 +265,7 @@ describe('guests that HA moves together', () => {
     expect(world.violations).to.deep.equal([]);
   });
 
-  it('are adopted as one migration if the status is wiped while their request runs', async () => {
+  it('are tracked again as one migration if the status is wiped while their request runs', async () => {
     const world = createGroupWorld();
     await world.run(0, () => world.proxmox.tasks.length > 0);
     world.wipeStatus();

@@ -22,7 +22,7 @@ function requestsFor(world: PolicyWorld, vmid: number): number {
 }
 
 describe('the migration of a guest that HA manages', () => {
-  it('is Queued at first, and Succeeded once the guest has been on the target for 25 s', async () => {
+  it('is in the state Queued at first, and succeeds once the guest has been on the target for 25 s', async () => {
     const world = createHaWorld();
     await world.run(10 * SECOND_MS);
     expect(states(world)).to.deep.equal(['100 Queued']);
@@ -48,7 +48,7 @@ describe('the migration of a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is Refused if the guest has not moved after 60 s', async () => {
+  it('counts as refused if the guest has not moved after 60 s', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(59 * SECOND_MS);
@@ -57,7 +57,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is Refused after 60 s even if the target does not respond', async () => {
+  it('counts as refused after 60 s even if the target does not respond', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Drops');
     await world.run(5 * SECOND_MS);
@@ -66,7 +66,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Refused']);
   });
 
-  it('is Refused at once if ha-manager rejects the request', async () => {
+  it('counts as refused at once if ha-manager rejects the request', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'RefusesAtOnce');
     await world.run(5 * SECOND_MS);
@@ -84,7 +84,7 @@ describe('the migration of a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is Failed if HA moves the guest back', async () => {
+  it('fails if HA moves the guest back', async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'MovesBack');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -93,7 +93,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(world.proxmox.guests.get(100)?.node).to.equal('pve1');
   });
 
-  it("is Failed, and is not repeated, if the guest enters HA's error state", async () => {
+  it("fails, and is not repeated, if the guest enters HA's error state", async () => {
     const world = createHaWorld();
     world.proxmox.haCourse(100, 'Errs');
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -103,7 +103,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(requestsFor(world, 100)).to.equal(1);
   });
 
-  it('is Failed if the task that HA started fails', async () => {
+  it('fails if the task that HA started fails', async () => {
     const world = createHaWorld();
     world.proxmox.course(100, { exitStatus: 'migration aborted' });
     await world.run(3 * MINUTE_MS, () => outcomes(world).length > 0);
@@ -111,7 +111,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(history(world)[0]?.message).to.contain("'migration aborted'");
   });
 
-  it("is not requested while the guest's HA state is not started", async () => {
+  it("is requested only while the guest's HA state is 'started'", async () => {
     const world = createHaWorld();
     for (const guest of world.proxmox.guests.values()) guest.haState = 'freeze';
     await world.run(5 * MINUTE_MS);
@@ -123,7 +123,7 @@ describe('the migration of a guest that HA manages', () => {
     ['stopped', { haState: 'stopped', status: 'stopped' }],
     ['taken from HA', { haManaged: false }],
   ] as const) {
-    it(`is Failed if the guest is ${what} while the request waits`, async () => {
+    it(`fails if the guest is ${what} while the request waits`, async () => {
       const world = createHaWorld();
       world.proxmox.haCourse(100, 'Drops');
       await world.run(5 * SECOND_MS);
@@ -145,7 +145,7 @@ describe('the migration of a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is followed to its end even if the task of its request was pruned', async () => {
+  it('is followed to its end even if Proxmox no longer lists the task of its request', async () => {
     const world = createHaWorld();
     await world.run(500);
     world.proxmox.pruned.add(world.proxmox.tasks[0]?.upid ?? '');
@@ -153,7 +153,7 @@ describe('the migration of a guest that HA manages', () => {
     expect(outcomes(world)).to.deep.equal(['100 Succeeded']);
   });
 
-  it('is not Superseded by the task that HA runs as root for the same request', async () => {
+  it("does not mistake the task that HA runs as root for another user's migration", async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -169,7 +169,7 @@ describe('the migration of a guest that HA manages', () => {
     expectConsistentRecord(world);
   });
 
-  it('is Superseded if the request was lost and another user has HA move the guest', async () => {
+  it('gets the outcome Superseded if the request was lost and another user asks HA to move the guest', async () => {
     const world = createHaWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(SECOND_MS);

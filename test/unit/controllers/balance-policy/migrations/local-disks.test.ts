@@ -21,7 +21,7 @@ function requests(world: PolicyWorld) {
 }
 
 describe('a guest with local disks', () => {
-  it('stays by default, and another guest is migrated instead', async () => {
+  it('stays on its node by default, and another guest is migrated instead', async () => {
     const world = begin({});
     await world.run(5_000);
     expect(
@@ -46,7 +46,7 @@ describe('a guest with local disks', () => {
     expectConsistentRecord(world);
   });
 
-  it('stays if it got a local disk after the plan was made', async () => {
+  it('stays on its node if it got its local disk only after the plan was made', async () => {
     const world = begin({ concurrency: { total: 1, perNode: 1 } });
     world.proxmox.withLocalDisks.clear();
     await world.run(500);

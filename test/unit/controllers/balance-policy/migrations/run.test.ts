@@ -28,7 +28,7 @@ function countCalls(world: PolicyWorld, call: string): number {
 }
 
 describe('a policy', () => {
-  it('balances the cluster to the end and records every migration', async () => {
+  it('migrates guests until the cluster is balanced, and records every migration', async () => {
     const world = begin();
     expect(await world.run(HOUR_MS, () => isBalanced(world))).to.equal(true);
     expectConsistentRecord(world);
@@ -122,12 +122,15 @@ describe('a policy', () => {
   });
 
   for (const [change, act] of [
-    ['suspended', (world: PolicyWorld) => world.apply('lab', { spec: { suspend: true } })],
-    ['changed', (world: PolicyWorld) => world.apply('lab', { spec: { exclusions: { vmids: [200] } } })],
-    ['deleted', (world: PolicyWorld) => world.remove('lab')],
-    ['wiped', (world: PolicyWorld) => world.wipeStatus('lab')],
+    ['it is suspended', (world: PolicyWorld) => world.apply('lab', { spec: { suspend: true } })],
+    [
+      'its spec is changed',
+      (world: PolicyWorld) => world.apply('lab', { spec: { exclusions: { vmids: [200] } } }),
+    ],
+    ['it is deleted', (world: PolicyWorld) => world.remove('lab')],
+    ['its status is wiped', (world: PolicyWorld) => world.wipeStatus('lab')],
   ] as const) {
-    it(`starts no further migration of its plan if it is ${change} while a request is being sent`, async () => {
+    it(`starts no further planned migration if ${change} while a request is being sent`, async () => {
       const world = begin({ mode: 'Automatic', migration: { concurrency: { total: 2, perNode: 1 } } });
       const { onStart } = world.proxmox;
       let posts = 0;

@@ -13,8 +13,8 @@ import { createSerialPolicyWorld } from '../../../../support/policies/serial-pol
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-describe('a migrate request without a response', () => {
-  it('is never repeated, and its task is adopted', async () => {
+describe('a migrate request that got no response', () => {
+  it('is never repeated, and the operator finds and follows its task', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(10_000);
@@ -36,7 +36,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('has its task adopted even if the task failed before its log named a target', async () => {
+  it('is matched to its task even if the task failed before its log named a target', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     const errorText = "Can't connect to destination address using public key";
@@ -52,7 +52,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it("has its task adopted even if the operator's token was replaced meanwhile", async () => {
+  it("is matched to its task even if the operator's token was replaced meanwhile", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
@@ -83,7 +83,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it("that never arrived blocks other migrations for 120 s of Proxmox's time, and is then NotStarted", async () => {
+  it("blocks other migrations for 120 s by Proxmox's clock if it never arrived, and then gets the outcome NotStarted", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(119_000);
@@ -95,7 +95,7 @@ describe('a migrate request without a response', () => {
     expectConsistentRecord(world);
   });
 
-  it('is NotStarted after a restart only once two reads, 15 s apart, have found no task', async () => {
+  it('gets the outcome NotStarted after an operator restart only once two reads, 15 s apart, have found no task', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(118_000);
@@ -106,7 +106,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.deep.equal(['100 NotStarted']);
   });
 
-  it('stays in flight while the guest is locked or its node does not respond', async () => {
+  it('gets no outcome while the guest is locked or its node does not respond', async () => {
     const world = createSerialPolicyWorld({
       migration: { timeout: '5m', concurrency: { total: 1, perNode: 1 } },
     });
@@ -151,7 +151,7 @@ describe('a migrate request without a response', () => {
     });
   }
 
-  it('is Superseded if another user migrates the guest', async () => {
+  it('gets the outcome Superseded if another user migrates the guest', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(1_000);
@@ -161,7 +161,7 @@ describe('a migrate request without a response', () => {
     expect(history(world)[0]?.message).to.contain('root@pam');
   });
 
-  it("is Superseded by a task of the operator's own user that has another target", async () => {
+  it("gets the outcome Superseded if the operator's own user migrates the guest to another target", async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostBefore' });
     await world.run(1_000);
@@ -170,7 +170,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.deep.equal(['100 Superseded']);
   });
 
-  it('does not adopt an older task of the same guest and target', async () => {
+  it('is not matched to an older task of the same guest and target', async () => {
     const world = createSerialPolicyWorld({ mode: 'DryRun' });
     const old = world.proxmox.startForeign(100, 'pve3', {
       user: world.proxmox.user,
@@ -188,7 +188,7 @@ describe('a migrate request without a response', () => {
     expect(outcomes(world)).to.include('100 NotStarted');
   });
 
-  it('is Succeeded if the guest is on the target and the task was pruned', async () => {
+  it('counts as succeeded if the guest is on the target and Proxmox no longer lists the task', async () => {
     const world = createSerialPolicyWorld();
     world.proxmox.nextStart(100, { kind: 'LostAfter' });
     await world.run(0, () => world.proxmox.tasks.length > 0);
