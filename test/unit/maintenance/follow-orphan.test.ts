@@ -69,9 +69,9 @@ async function expectCleanedUp(world: PolicyWorld): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('a maintenance that is deleted with its PveCluster just before the operator restarts', () => {
+describe('when a maintenance and its PveCluster are deleted just before an operator restart, the operator', () => {
   for (const isNamespaced of [true, false]) {
-    it(`reports the commands that start its stopped guest and release its lock, ${isNamespaced ? 'without' : 'with'} a finalizer`, async () => {
+    it(`reports the commands that start the stopped guest and release the lock, if the maintenance had ${isNamespaced ? 'no' : 'a'} finalizer`, async () => {
       const world = await rebooting((each) => Object.assign(each, { isNamespaced }));
       deleteAllAndRestart(world);
       await world.run(MINUTE);
@@ -84,14 +84,14 @@ describe('a maintenance that is deleted with its PveCluster just before the oper
     });
   }
 
-  it('reports the command that uncordons its Node in another Kubernetes cluster', async () => {
+  it("reports the command that uncordons the maintenance's Node in another Kubernetes cluster", async () => {
     const { world } = await cordoned();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
     expect(problemOf(world)).to.include(UNCORDON).and.not.include('retry-nodes');
   });
 
-  it('keeps its report across further restarts, until a user dismisses the report', async () => {
+  it('keeps reporting the leftovers across further restarts, until a user dismisses the report', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -107,7 +107,7 @@ describe('a maintenance that is deleted with its PveCluster just before the oper
     expect(world.reconciles).to.equal(reconciles);
   });
 
-  it('restores its report if the checkpoint ConfigMap is emptied', async () => {
+  it('reports the leftovers again if the checkpoint ConfigMap is emptied', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -117,7 +117,7 @@ describe('a maintenance that is deleted with its PveCluster just before the oper
     expect(problemOf(world)).to.include(START);
   });
 
-  it('is cleaned up once a user restores the PveCluster', async () => {
+  it('cleans up once a user restores the PveCluster', async () => {
     const world = await rebooting();
     deleteAllAndRestart(world);
     await world.run(5 * HOUR);
@@ -136,7 +136,7 @@ describe('a maintenance that is deleted with its PveCluster just before the oper
     expect(problemOf(world)).to.include('now points to another cluster').and.include(START);
   });
 
-  it('hands its cordoned Node over to a new maintenance of the same name', async () => {
+  it('hands the cordoned Node over to a new maintenance of the same name', async () => {
     const { world } = await cordoned();
     deleteAllAndRestart(world);
     await world.run(MINUTE);
@@ -149,8 +149,8 @@ describe('a maintenance that is deleted with its PveCluster just before the oper
   });
 });
 
-describe('a deleted maintenance whose PveCluster remains', () => {
-  it('has its stopped guest started after the operator restarts, even if the token cannot take the lock', async () => {
+describe('when a maintenance is deleted but its PveCluster remains, the operator', () => {
+  it('starts the stopped guest after a restart, even if the token cannot take the lock', async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { mayLock: false }));
     expect(world.proxmox.power.lock).to.equal(undefined);
     world.removeMaintenance();
@@ -162,7 +162,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
   });
 
   for (const lastWrite of [1, 2]) {
-    it(`is cleaned up from the lock's record if checkpoint writes fail after write ${lastWrite}`, async () => {
+    it(`cleans up with what is stored in the lock if all checkpoint writes after number ${lastWrite} fail`, async () => {
       const world = await rebooting(({ ownApi }) => {
         ownApi.failNth('patch', lastWrite + 1, apiError(503));
         ownApi.fail('patch', apiError(503), { times: 1_000 });
@@ -202,7 +202,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(requests).to.be.within(2, 15);
   });
 
-  it('releases its lock and its cordon, but starts no guest, once its report is dismissed', async () => {
+  it('releases the lock and the cordon, but starts no guest, once a user dismisses the report of leftovers', async () => {
     const { world, other } = await cordoned();
     other.client.protectedPods.clear();
     world.proxmox.power.mayStop.set(BOUND, 'ByHand');
@@ -220,7 +220,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(world.proxmox.power.starts).to.deep.equal([]);
   });
 
-  it('reports its stopped guest while the node is overdue, and starts the guest when the node is back', async () => {
+  it('reports the stopped guest while its node is overdue, and starts the guest when the node is back', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 2 * HOUR;
     world.removeMaintenance();
@@ -232,7 +232,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports its guest on an offline node as stopped, even if stale statistics show the guest running', async () => {
+  it('reports the guest of an offline node as stopped, even if stale statistics show the guest running', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 2 * HOUR;
     Object.assign(world.proxmox.guests.get(BOUND) ?? {}, { status: 'running' });
@@ -241,7 +241,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(problemOf(world)).to.include(START);
   });
 
-  it('does not start its guest after a boot of 30 hours, and reports the guest until a user starts it', async () => {
+  it('does not start the guest if its node took 30 hours to boot, and reports the guest until a user starts it', async () => {
     const world = await rebooting();
     world.proxmox.power.bootMs = 30 * HOUR;
     world.removeMaintenance();
@@ -252,7 +252,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports a guest that fails to start, after its finalizer is gone', async () => {
+  it("reports a guest that fails to start, even after the maintenance's finalizer is gone", async () => {
     const world = await rebooting((each) => Object.assign(each, { isNamespaced: false }));
     world.proxmox.power.failingStarts.add(BOUND);
     world.removeMaintenance();
@@ -260,7 +260,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     expect(problemOf(world)).to.include(START);
   });
 
-  it('has its guest started after a late boot and an operator restart, although the finalizer and the lock are gone', async () => {
+  it('starts the guest after a late boot and its own restart, although the finalizer and the lock are gone', async () => {
     const world = await rebooting((each) => Object.assign(each, { isNamespaced: false }));
     world.proxmox.power.bootMs = 30 * MINUTE;
     world.removeMaintenance();
@@ -270,14 +270,14 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('has its Kubernetes Node uncordoned at once, because the operator may be uninstalled next', async () => {
+  it('uncordons the Kubernetes Node at once, in case the operator is uninstalled next', async () => {
     const { world, other } = await cordoned();
     world.removeMaintenance();
     await world.run(1_000);
     expect(cordonedNodes(other.client)).to.deep.equal([]);
   });
 
-  it('reports a Proxmox cluster that stays unreachable, and is cleaned up once the cluster is ready', async () => {
+  it('reports a Proxmox cluster that stays unreachable, and cleans up once the cluster is ready', async () => {
     const world = await rebooting();
     world.removeMaintenance();
     world.setCluster({ ...world.readyCluster(), kind: 'NotReady', reason: 'Unreachable', message: 'No.' });
@@ -297,7 +297,7 @@ describe('a deleted maintenance whose PveCluster remains', () => {
     await expectCleanedUp(world);
   });
 
-  it('reports a Kubernetes Node that the operator may not uncordon, until the permission is granted', async () => {
+  it('reports a Kubernetes Node that it may not uncordon, until the permission is granted', async () => {
     const { world, other } = await cordoned();
     other.client.failKind('patch', 'Node', apiError(403));
     world.removeMaintenance();

@@ -62,7 +62,7 @@ describe('a node at the gate before its reboot', () => {
     ['CephUnhealthy', { ceph: cephWith([{ weight: 'Unsafe', message: 'An OSD is down' }]) }],
     ['NodeBusy', { tasks: ['vzdump'] }],
   ] as const) {
-    it(`does not reboot after a pass while the checks find ${obstacle}, and needs no second pass`, async () => {
+    it(`does not reboot after the gate is passed while it is blocked with the reason ${obstacle}, and needs no second pass later`, async () => {
       const { world, gate } = await atFirstGate();
       world.proxmox.power.stake = stake;
       answerGate(world, 'Pass');
@@ -112,7 +112,7 @@ describe('a node at the gate before its reboot', () => {
     expect(rebooted(world)).to.deep.equal([]);
   });
 
-  it('keeps waiting while the maintenance is suspended, returns to Waiting if passed then, and needs a new pass after the resume', async () => {
+  it('stays there during a suspension, returns to the state Waiting if the gate is passed meanwhile, and needs a new pass after the resume', async () => {
     const { world, gate } = await atFirstGate({ nodes: ['pve3'] });
     world.maintain({ ...world.maintenance().spec, suspend: true });
     await world.run(10 * MINUTE);
@@ -150,7 +150,7 @@ describe('a node at the gate after its reboot', () => {
     return { world, gate: await nextGate(world) };
   }
 
-  it('keeps the lock until the pass, and only then gets its guests back and counts as done', async () => {
+  it('keeps the lock until the gate is passed, and only then gets its guests back and counts as done', async () => {
     const { world, gate } = await atSecondGate({ afterwards: 'Return' });
     await world.run(HOUR);
     expect(conditionOf(world, 'AtGate')).to.include({ status: 'True', reason: 'AfterReboot' });
@@ -182,7 +182,7 @@ describe('a node at the gate after its reboot', () => {
     expect(gateOf(world)).to.deep.equal(gate);
   });
 
-  it('comes to the same gate after a failure and a retry, without another reboot', async () => {
+  it('returns to that gate, without another reboot, if a user fails the gate and then retries the node', async () => {
     const { world, gate } = await atSecondGate();
     answerGate(world, 'Fail');
     await world.run(HOUR);
@@ -216,7 +216,7 @@ describe("a user's answer at a gate", () => {
     expect(rebooted(world)).to.have.lengthOf(2);
   });
 
-  it('fails the node if both the pass and the fail annotation name the gate', async () => {
+  it('marks the node Failed if the annotations pass-gate and fail-gate both name the gate', async () => {
     const { world, gate } = await atFirstGate();
     world.maintain(world.maintenance().spec, 'kernel', { [PASS_GATE]: gate.id, [FAIL_GATE]: gate.id });
     await world.run(HOUR);
@@ -250,7 +250,7 @@ describe("a user's answer at a gate", () => {
   });
 });
 
-describe('a maintenance with gates that `kubectl cslb` has created', () => {
+describe('a maintenance that `kubectl cslb` created with gates', () => {
   const { metadata, spec } = gatedFields(['pve1']);
 
   it('selects its nodes as long as spec.gates is stored', () => {
@@ -258,7 +258,7 @@ describe('a maintenance with gates that `kubectl cslb` has created', () => {
     expect(withAnnotatedNodes(stored).spec).to.deep.include({ nodes: ['pve1'] });
   });
 
-  it('selects no node once an older CRD has dropped its gates', () => {
+  it('selects no node if an older CRD has dropped spec.gates', () => {
     expect(withAnnotatedNodes({ metadata, spec }).spec).to.deep.equal({ nodes: ['_none_'] });
   });
 });

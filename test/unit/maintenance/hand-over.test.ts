@@ -51,7 +51,7 @@ async function reinstall(world: PolicyWorld, delayMs: number): Promise<void> {
 
 describe('an operator whose own namespace is deleted', () => {
   for (const delayMs of [MINUTE, 72 * HOUR]) {
-    it(`leaves the reboot to an operator that is installed ${delayMs / MINUTE} min later`, async () => {
+    it(`lets a running reboot be finished by an operator that is installed ${delayMs / MINUTE} min later`, async () => {
       const world = await rebooting();
       await reinstall(world, delayMs);
       await world.adoptOrphan();
@@ -63,7 +63,7 @@ describe('an operator whose own namespace is deleted', () => {
     });
   }
 
-  it('leaves the reboot to the same maintenance once that is applied again from Git', async () => {
+  it('lets a running reboot be finished by the same maintenance once that is applied again from Git', async () => {
     const world = await rebooting();
     await reinstall(world, MINUTE);
     world.maintain(PVE1);
@@ -93,7 +93,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(finalizersOf(world)).to.deep.equal([]);
   });
 
-  it('keeps the finalizer, and logs the start command, if no lock records the stopped guest', async () => {
+  it("keeps the maintenance's finalizer, and logs the start command, if there is no lock in which to store the stopped guest", async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { mayLock: false }));
     putNamespace(world);
     await world.shutDown();
@@ -101,7 +101,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(JSON.stringify(world.logger.lines.at(-1))).to.include('startall --force 1 --vms 900');
   });
 
-  it('keeps the finalizer if the lock cannot be written', async () => {
+  it("keeps the maintenance's finalizer if the lock cannot be written", async () => {
     const world = await rebooting();
     world.proxmox.power.lockAnswer = { kind: 'Failed', message: 'no quorum' };
     putNamespace(world);

@@ -23,7 +23,7 @@ const told = (world: PolicyWorld) =>
   world.maintenance().status?.conditions?.find(({ type }) => type === 'Ready')?.message;
 
 describe('a node that stays off', () => {
-  it('is reported with a hint at nodesThatMayBeOff, is skipped once listed there, and is maintained when it is back', async () => {
+  it('is reported with a hint to use nodesThatMayBeOff, is skipped once listed there, and gets its turn when it is back', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     power.broken.add('pve3');
@@ -57,7 +57,7 @@ describe('a node that stays off', () => {
   });
 });
 
-describe('a node in nodesThatMayBeOff that is overdue from a reboot that has shut a guest down', () => {
+describe('when a node in nodesThatMayBeOff stays off after a reboot that shut a guest down,', () => {
   const LISTED = { ...PVE1, nodesThatMayBeOff: ['pve1'] };
 
   async function late(): Promise<PolicyWorld> {
@@ -70,11 +70,11 @@ describe('a node in nodesThatMayBeOff that is overdue from a reboot that has shu
     return world;
   }
 
-  it('stalls the maintenance until the node is back and the guest is started', async () => {
+  it('the maintenance stalls until the node is back and the guest is started', async () => {
     await expectCleanEnd(await late());
   });
 
-  it('is skipped once a user retries', async () => {
+  it('a retry skips the node and ends the stall', async () => {
     const world = await late();
     world.maintain(LISTED, 'kernel', { 'pve-cslb.io/retry-nodes': 'now' });
     await world.run(60_000);

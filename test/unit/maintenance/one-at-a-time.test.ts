@@ -36,7 +36,7 @@ async function expectBothComplete(world: PolicyWorld): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('two maintenances of one Proxmox cluster in different namespaces', () => {
+describe('two maintenances in different namespaces for one Proxmox cluster', () => {
   it('drain their nodes one after the other', async () => {
     const world = twoTenants(4);
     await runUntil(world, 'Drained');
@@ -80,7 +80,7 @@ describe('two maintenances of one Proxmox cluster in different namespaces', () =
   });
 });
 
-describe('the time slots that replace the lock for reboots', () => {
+describe('when the token may not take the lock, the time slots for reboots', () => {
   it('are at least half a minute apart, regardless of the current time and the order of the nodes', () => {
     const members = ['pve10', 'a', 'pve2'];
     const times = Array.from({ length: 30 }, (_, index) => index * 7_001);
@@ -94,7 +94,7 @@ describe('the time slots that replace the lock for reboots', () => {
     expect(Math.min(...gaps)).to.equal(30_000);
   });
 
-  it('let no reboot start after a preflight check that outlasts the slot, and the maintenance finally stalls', async () => {
+  it('let no reboot start if the preflight check outlasts the slot, and the maintenance finally stalls', async () => {
     const world = outdatedWorld(0);
     world.proxmox.power.mayLock = false;
     world.proxmox.takes.set('readShutdownImpact', 31_000);
@@ -105,7 +105,7 @@ describe('the time slots that replace the lock for reboots', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('Pool.Allocate');
   });
 
-  it('are reported in Ready with the missing privilege, even while the maintenance is suspended', async () => {
+  it('are reported in the condition Ready with the missing privilege, even while the maintenance is suspended', async () => {
     const world = outdatedWorld();
     world.proxmox.power.mayLock = false;
     world.maintain({ suspend: true });
@@ -114,9 +114,9 @@ describe('the time slots that replace the lock for reboots', () => {
   });
 });
 
-describe('a drain to which a guest keeps returning', () => {
+describe('when a guest keeps returning to the drained node, a maintenance', () => {
   for (const action of ['Reboot', 'Drain']) {
-    it(`stalls until a user retries the node, with the action ${action}`, async () => {
+    it(`with the action ${action} stalls until a user retries the node`, async () => {
       const world = outdatedWorld();
       const spec = { nodes: ['pve1'], action };
       world.maintain(spec);

@@ -18,7 +18,7 @@ import type { PolicyWorld } from '../../support/policies/policy-world.ts';
 
 const ALWAYS = 1_000;
 
-describe('a complete maintenance whose node cannot be read', () => {
+describe('when its node can no longer be read, a finished maintenance', () => {
   async function completed(spec: object): Promise<PolicyWorld> {
     const world = outdatedWorld();
     world.maintain({ nodes: ['pve1'], ...spec });
@@ -26,7 +26,7 @@ describe('a complete maintenance whose node cannot be read', () => {
     return world;
   }
 
-  it('is no longer Complete if a guest has appeared on the drained node', async () => {
+  it('stops being Complete if a guest has appeared on the drained node', async () => {
     const world = await completed({ action: 'Drain' });
     world.proxmox.fail('readShutdownImpact', 'NodeUnreachable', ALWAYS);
     world.proxmox.addGuest(950, 'pve1');
@@ -35,14 +35,14 @@ describe('a complete maintenance whose node cannot be read', () => {
   });
 
   for (const action of ['Drain', 'Reboot']) {
-    it(`stays Complete if the node is switched off after the action ${action}`, async () => {
+    it(`with the action ${action} stays Complete if the node was switched off`, async () => {
       const world = await completed({ action });
       world.proxmox.offline.add('pve1');
       expect(await world.run(HOUR, () => !isComplete(world))).to.equal(false);
     });
   }
 
-  it('stalls if the kernels of a running node stay unknown', async () => {
+  it('stalls if the node is up but its kernel versions stay unreadable', async () => {
     const world = await completed({});
     world.proxmox.fail('readKernels', 'ServerError', ALWAYS);
     await world.run(3 * HOUR);
@@ -50,7 +50,7 @@ describe('a complete maintenance whose node cannot be read', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('whether pve1 needs a reboot');
   });
 
-  it('is no longer Complete if bootedBefore is moved forward while the node is off', async () => {
+  it('stops being Complete if bootedBefore is set to a later time while the node is off', async () => {
     const world = await completed({});
     world.proxmox.offline.add('pve1');
     await world.run(HOUR);
@@ -65,7 +65,7 @@ describe('a complete maintenance whose node cannot be read', () => {
 });
 
 describe('a cluster whose system reports cannot be read', () => {
-  it('is rebooted only if the maintenance states that there is no QDevice', async () => {
+  it('is rebooted only if the maintenance sets qdevice: None', async () => {
     const world = outdatedWorld();
     const { readShutdownImpact } = world.proxmox;
     world.proxmox.readShutdownImpact = async (node, signal, options) => ({
@@ -80,8 +80,8 @@ describe('a cluster whose system reports cannot be read', () => {
   });
 });
 
-describe('a maintenance that waits while it has the lock', () => {
-  it('stalls with the original reason although a read fails every hour', async () => {
+describe('a blocked maintenance that has the lock', () => {
+  it("stalls with the blocker's reason, even if an unrelated read fails every hour", async () => {
     const world = outdatedWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -94,7 +94,7 @@ describe('a maintenance that waits while it has the lock', () => {
   });
 });
 
-describe('a maintenance that reboots the host of a Kubernetes Node', () => {
+describe('when it reboots the host of a Kubernetes Node, a maintenance', () => {
   async function rebooting(): Promise<PolicyWorld> {
     const world = boundWorld();
     world.evictsPodsFor = ['lab'];
@@ -112,14 +112,14 @@ describe('a maintenance that reboots the host of a Kubernetes Node', () => {
     });
   }
 
-  it('keeps the Node cordoned after a restore without status, although the Node still looks Ready', async () => {
+  it('keeps the Node cordoned after being restored without its status, although the Node still looks Ready', async () => {
     const world = await rebooting();
     restore(world, { spec: world.maintenance().spec });
     await world.run(MINUTE);
     expect(cordonedNodes(world.api)).to.deep.equal(['worker-1']);
   });
 
-  it("shows the guest's start command in Stalled after a restore without status", async () => {
+  it("shows the guest's start command in the condition Stalled after being restored without its status", async () => {
     const world = await rebooting();
     await runWithKubelets(world, MINUTE);
     restore(world, { spec: world.maintenance().spec });

@@ -34,7 +34,7 @@ describe('the preview of a rolling reboot', () => {
     expect(turnOrder(world)?.at(-1)).to.equal('pve1');
   });
 
-  it("plans a node that only lacks room again after each other node's turn, because that turn may have made room", async () => {
+  it('tries a node that lacks room again after every other node, because each reboot may have made room', async () => {
     const world = createPolicyWorld(4, 0);
     world.proxmox.addGuest(100, 'pve1', { memoryBytes: gib(50) });
     for (const node of [2, 3, 4])

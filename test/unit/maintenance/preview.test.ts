@@ -59,7 +59,7 @@ describe("a maintenance's preview", () => {
     ]);
   });
 
-  it('is made for a draft, which starts nothing even without spec.suspend', async () => {
+  it('is also made for a draft maintenance, which starts nothing even without spec.suspend', async () => {
     const world = createPolicyWorld(3, 2);
     world.maintain({ onlyIf: 'Always' }, 'kernel', { [DRAFT]: '' });
     await world.run(HOUR);
@@ -83,7 +83,7 @@ describe("a maintenance's preview", () => {
     expect(previewOf(world)?.guests.at(-1)).to.include({ vmid: 9_000, outcome: 'Restart' });
   });
 
-  it('has the remedy ReadAgain if a node cannot be read, and the maintenance continues', async () => {
+  it('suggests reading again (the remedy ReadAgain) if a node cannot be read, and the maintenance continues', async () => {
     const world = createPolicyWorld(3, 2);
     const { readShutdownImpact } = world.proxmox;
     world.proxmox.readShutdownImpact = (node, ...rest) =>
@@ -95,7 +95,7 @@ describe("a maintenance's preview", () => {
     expect(remediesOf(world)).to.deep.equal(['ReadAgain']);
   });
 
-  it("fails after a minute with the remedy ReadAgain if reading a guest's UUID hangs", async () => {
+  it("gives up after a minute, and suggests reading again (the remedy ReadAgain), if reading a guest's UUID hangs", async () => {
     const world = createPolicyWorld(3, 1);
     addBoundGuest(world, 900, 'pve3');
     world.proxmox.readSystemUuid = async (_, signal) => {
@@ -110,7 +110,7 @@ describe("a maintenance's preview", () => {
     ]);
   });
 
-  it("says to wait, not to shut down, if a guest's shared storage is inactive on the other nodes", async () => {
+  it("advises waiting rather than a shutdown if a guest's shared storage is inactive on the other nodes", async () => {
     const world = createPolicyWorld(3, 1);
     const san = { name: 'san', shared: true, nodes: ['pve3'], inactiveNodes: ['pve1', 'pve2'] };
     showCluster(world.proxmox, (cluster) => ({ ...cluster, storages: [...cluster.storages, san] }));

@@ -180,7 +180,7 @@ describe('a rolling reboot', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('does not reboot a node again that is removed from spec.nodes and then added back', async () => {
+  it('does not reboot a node a second time if the node is removed from spec.nodes and then added back', async () => {
     const world = createPolicyWorld();
     const spec = { nodes: ['pve3', 'pve4'], onlyIf: 'Always' };
     world.maintain(spec);

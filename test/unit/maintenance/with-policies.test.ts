@@ -14,7 +14,7 @@ const MINUTE = 60_000;
 const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
 
 describe('balance policies during a maintenance', () => {
-  it('start no migration while the maintenance works on a node, and report that in Ready', async () => {
+  it('start no migration while the maintenance works on a node, and say so in the condition Ready', async () => {
     const world = createPolicyWorld();
     world.apply('lab', BALANCING);
     world.maintain({ onlyIf: 'Always' });
@@ -112,7 +112,7 @@ describe('balance policies during a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('block the drain of an excluded guest, even in mode DryRun', async () => {
+  it('keep a guest that they exclude from being drained, even in mode DryRun', async () => {
     const world = createPolicyWorld();
     world.apply('lab', { spec: { mode: 'DryRun', exclusions: { vmids: [300] } } });
     world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
@@ -126,7 +126,7 @@ describe('balance policies during a maintenance', () => {
   });
 
   for (const mode of ['Automatic', 'DryRun']) {
-    it(`keep drained guests off their drainNodes, even as the newer of two policies in mode ${mode}`, async () => {
+    it(`keep the drain from sending guests to their drainNodes, even if only the newer of two policies in mode ${mode} lists them`, async () => {
       const world = createPolicyWorld(3, 4);
       world.apply('first', { spec: { mode: 'DryRun' } });
       await world.run(MINUTE);
@@ -163,7 +163,7 @@ describe('balance policies during a maintenance', () => {
     expect(await world.run(2 * HOUR, () => isBalanced(world))).to.equal(true);
   });
 
-  it('delay the maintenance while their PveCluster is not probed yet, so that their exclusions apply', async () => {
+  it('delay the maintenance until their PveCluster has been probed, so that their exclusions apply', async () => {
     const world = createPolicyWorld();
     world.putCluster('other');
     world.setCluster('Ready', 'other');

@@ -35,8 +35,8 @@ function addKubernetesNode(world: PolicyWorld, name: string, fields: object = {}
 
 const statusOf = ({ proxmox }: PolicyWorld, vmid: number) => proxmox.guests.get(vmid)?.status;
 
-describe('a reboot of a node with guests that cannot move', () => {
-  it('waits with GuestsLeft by default', async () => {
+describe('when guests cannot leave the node to be rebooted, a maintenance', () => {
+  it('waits by default, with the reason GuestsLeft', async () => {
     const world = begin({});
     await world.run(3 * HOUR);
     expect(rebooted(world)).to.deep.equal([]);
@@ -100,7 +100,7 @@ describe('a reboot of a node with guests that cannot move', () => {
     expectNoHarm(world);
   });
 
-  it('fails the node and names the guest if a guest does not start again, and reboots no other node until a retry', async () => {
+  it('marks the node Failed and names the guest if one does not start again, and no other node reboots until a retry', async () => {
     const world = begin({ guestsThatCannotMove: 'Shutdown', nodes: ['pve3', 'pve4'] });
     world.proxmox.power.failingStarts.add(900);
     expect(await world.run(3 * HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -127,7 +127,7 @@ describe('a reboot of a node with guests that cannot move', () => {
     expect(world.proxmox.power.starts).to.deep.equal([900]);
   });
 
-  it('fails the node if Proxmox refuses to start the guests again', async () => {
+  it('marks the node Failed if Proxmox refuses to start the guests again', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling')).to.equal(true);
     world.proxmox.power.faults.set('pve3', 'Refused');

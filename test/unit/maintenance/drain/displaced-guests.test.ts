@@ -27,9 +27,9 @@ async function afterDeletedDrain(spec: object): Promise<PolicyWorld> {
   return world;
 }
 
-describe('a guest that a drain has moved away from the node that it is tied to', () => {
+describe('when a drain moves a guest off the node that it is tied to, the guest', () => {
   for (const spec of [{ mode: 'DryRun' }, { mode: 'Approve', strategy: 'Cslb' }]) {
-    it(`is named in GuestsDisplaced of a policy in mode ${spec.mode} after the drain is deleted, until the guest is back`, async () => {
+    it(`stays in the condition GuestsDisplaced of a policy in mode ${spec.mode} until it is back, even after the drain is deleted`, async () => {
       const world = await afterDeletedDrain(spec);
       expect(policyCondition(world)?.message).to.include('(100) may get no backups while away from pve1');
       Object.assign(world.proxmox.guests.get(100) ?? {}, { node: 'pve1' });
@@ -50,7 +50,7 @@ describe('a guest that a drain has moved away from the node that it is tied to',
     expect(await world.run(HOUR, () => world.proxmox.guests.get(100)?.node === 'pve1')).to.equal(true);
   });
 
-  it('may be missing from a full status.displaced, and the condition then says that the list is full', () => {
+  it('may be left out of status.displaced if that list is full, which the condition then says', () => {
     const world = createPolicyWorld(3, 1);
     world.maintain(DRAIN);
     const messageFor = (count: number) => {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { BLOCK_REASONS } from '../../../../src/api/block-reasons.ts';
 import type { NodeMaintenanceSpec } from '../../../../src/api/generated/node-maintenance.ts';
 import { mobilityOf } from '../../../../src/balancing/constraints/mobility.ts';
 import {
@@ -172,19 +173,19 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
 /** The situations in which a block's details give it another nature than its kind usually has. */
 const EXCEPTIONS: readonly (readonly [string, BlockKind, BlockNature, Situation])[] = [
   [
-    'a storage that the token cannot see',
+    'it uses a storage that the token cannot see',
     'StorageUnavailable',
     'Passing',
     found({ volumes: [volume({ storage: 'hidden' })] }),
   ],
   [
-    'a storage that is inactive on the target',
+    'it uses a storage that is inactive on the target',
     'StorageUnavailable',
     'Passing',
     found({ volumes: [volume({ storage: 'nas' })] }),
   ],
   [
-    'a strict HA rule that allows no other node',
+    'a strict HA rule allows it on no other node',
     'HaNodeAffinity',
     'Lasting',
     haRuled([prefersPve1(101, true)]),
@@ -199,6 +200,18 @@ const FATES: Readonly<Record<BlockNature, Fate['kind']>> = {
   LeftToHa: 'ShutDown',
   Lasting: 'ShutDown',
 };
+
+const RESULTS: Readonly<Record<Fate['kind'], string>> = {
+  Stays: 'is not marked for shutdown',
+  ShutDown: 'is marked for shutdown',
+  LeftToHa: 'is moved by HA',
+};
+
+/** Returns the first sentence of a block's description as a clause, followed by the block's name. */
+function causeOf(kind: BlockKind): string {
+  const sentence = BLOCK_REASONS[kind].replace(/\.( .*)?$/, '');
+  return `${sentence.replace(/^(?!HA |Proxmox )./, (first) => first.toLowerCase())} (${kind})`;
+}
 
 function judge(kind: BlockKind, situation: Situation) {
   const subject = guest(101, 'pve1', { examination: examined(), ...situation.guest });
@@ -227,10 +240,10 @@ function judge(kind: BlockKind, situation: Situation) {
   return { block, nature, fate: fate.kind };
 }
 
-describe('in a reboot that may shut guests down, the fate of a guest', () => {
+describe('in a reboot that may shut guests down, a guest', () => {
   for (const [kind, [nature, cause]] of Object.entries(ROWS) as [BlockKind, Row][]) {
     if ('ofGuest' in cause || 'ofTarget' in cause) {
-      it(`is Stays if the guest is blocked by ${kind}, a ${nature} block that only the planner detects`, () => {
+      it(`${RESULTS.Stays} if the planner finds that ${causeOf(kind)}`, () => {
         const traits =
           'ofGuest' in cause ? traitsOfGuestBlock(cause.ofGuest) : traitsOfTargetBlock(cause.ofTarget);
         expect(traits.nature).to.equal(nature);
@@ -240,13 +253,13 @@ describe('in a reboot that may shut guests down, the fate of a guest', () => {
     }
     // A shutdown is already the alternative to copying the guest's disks.
     const fate = kind === 'StorageFull' ? 'ShutDown' : FATES[nature];
-    it(`is ${fate} if the guest is blocked by ${kind}, which is classified as ${nature}`, () => {
+    it(`${RESULTS[fate]} if ${causeOf(kind)}`, () => {
       expect(judge(kind, cause)).to.deep.equal({ block: kind, nature, fate });
     });
   }
 
   for (const [title, kind, nature, situation] of EXCEPTIONS) {
-    it(`is ${FATES[nature]} if the guest is blocked by ${title}`, () => {
+    it(`${RESULTS[FATES[nature]]} if ${title}`, () => {
       expect(judge(kind, situation)).to.deep.equal({ block: kind, nature, fate: FATES[nature] });
     });
   }

@@ -16,7 +16,7 @@ function begin(haOnReboot: HaOnReboot): PolicyWorld {
   return world;
 }
 
-describe('a reboot that may shut down HA guests that cannot move', () => {
+describe('with haGuestsThatCannotMove: Shutdown, a reboot', () => {
   it("starts if HA's shutdown policy is Freeze, because the guests then start again on the same node", async () => {
     const world = begin('Freeze');
     await world.run(HALF_AN_HOUR, () => rebooted(world).length > 0);

@@ -60,7 +60,7 @@ async function outcomeOf(cluster: Cluster, traits: DrainTraits) {
   };
 }
 
-describe('a reboot whose guests do not all fit on the other nodes', () => {
+describe('when not all guests fit on the other nodes, a reboot', () => {
   const mixed = withRoom([2, 9], [localVm(106, 7), container(206, 5), container(208, 0.2)]);
 
   it('shuts down one container and moves the other guests, after only two runs of the planner', async () => {
@@ -84,7 +84,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     expect((await decidedDrain(cluster, { spec: SHUTDOWN })).shutDown).to.deep.equal([206]);
   });
 
-  it('migrates a guest whose shutdown was announced if the guest now fits', async () => {
+  it('migrates a guest that now fits, although the preview announced its shutdown', async () => {
     const roomy = withRoom([20, 20], [container(206, 5)]);
     expect(await outcomeOf(roomy, { spec: SHUTDOWN, announced: [206] })).to.deep.include({
       down: [],
@@ -100,7 +100,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it('asks for guestsThatCannotMove if a container would have to go down', async () => {
+  it('is blocked, and names the container to shut down, if guestsThatCannotMove does not allow shutdowns', async () => {
     expect((await outcomeOf(mixed, { spec: MOVES })).stuck).to.deep.equal([
       '206 ShutDownGuests: the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests; shutting down 206 ct-206 would end that',
     ]);
@@ -167,7 +167,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     expect(stuck[0]).to.match(/^206 Wait: .* while pve4 has been up for less than 5 minutes$/);
   });
 
-  it('waits for an offline node only if it is not in nodesThatMayBeOff', async () => {
+  it('waits for an offline node to return, unless nodesThatMayBeOff lists that node', async () => {
     const cluster = { ...mixed, nodes: [...mixed.nodes, absentNode('pve4', 'Offline')] };
     expect((await outcomeOf(cluster, { spec: SHUTDOWN })).down).to.deep.equal([]);
     expect(
@@ -201,7 +201,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it("shuts down fewer guests if moving a target's own VM makes room", async () => {
+  it('makes room by moving a VM from one target to another, so that fewer guests are shut down', async () => {
     const resident = { ...liveVm(300, 4), node: 'pve2' };
     const cluster = withRoom([4.5, 4.5], [liveVm(100, 8), container(200, 30), resident]);
     expect(await outcomeOf(cluster, { spec: SHUTDOWN })).to.deep.equal({
@@ -229,7 +229,7 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
     });
   });
 
-  it("shuts down no guest if all guests fit only by using a target with busy CPUs, and names the drain as each migration's purpose", async () => {
+  it("uses a target with busy CPUs rather than shut a guest down, and gives the drain as each migration's purpose", async () => {
     const busy = { cpuUsedShare: 1 };
     const full = withRoom([8, 7.9], [container(200, 4, busy), container(201, 4, busy), container(202, 7.5)]);
     const cluster = withStats(full, ({ name }) => ({ cpuUsedShare: name === 'pve2' ? 0.95 : 0 }));
@@ -254,8 +254,8 @@ describe('a reboot whose guests do not all fit on the other nodes', () => {
   }).timeout(120_000);
 });
 
-describe('a drain whose guests do not all fit on the other nodes', () => {
-  it('reports the missing memory on one guest, and still moves the small guest and the stopped guest', async () => {
+describe('when not all guests fit on the other nodes, a drain', () => {
+  it('names one guest as blocked, with the missing memory, and still moves a small guest and a stopped guest', async () => {
     const guests = [
       localVm(106, 7),
       localVm(107, 4, 1, { status: 'stopped' }),
@@ -282,7 +282,7 @@ describe('a drain whose guests do not all fit on the other nodes', () => {
     expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include('lack 2Gi of memory');
   });
 
-  it('reports the shortfall as free memory if placement.overfill is Allow', async () => {
+  it('reports how much free memory is missing, regardless of relieveAbove, if placement.overfill is Allow', async () => {
     const { stuck } = await outcomeOf(withRoom([5], [liveVm(100, 18)]), {
       spec: DRAIN,
       placement: { overfill: 'Allow' },

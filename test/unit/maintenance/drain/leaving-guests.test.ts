@@ -8,7 +8,7 @@ import {
 } from '../../../support/maintenance/recovery-world.ts';
 import { guestsOn, maintainedNode, rebooted } from '../../../support/policies/maintenance-assertions.ts';
 
-describe('a guest that is migrating to a drained node', () => {
+describe('a guest that is on its way to an already drained node', () => {
   it('puts the node back into Draining, and is moved away again before the reboot', async () => {
     const world = outdatedWorld();
     world.maintain({ nodes: ['pve1'] });

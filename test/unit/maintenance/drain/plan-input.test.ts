@@ -13,7 +13,7 @@ describe('a maintenance', () => {
     expect(['pve1', 'pve2', 'pve3'].map((node) => guestsOn(world, node).length)).to.deep.equal([0, 3, 3]);
   });
 
-  it('does not return a VM whose first migration paused it for a long time, and says why the VM stays', async () => {
+  it('does not move a VM back if its first migration paused it for a long time, and says why the VM stays away', async () => {
     const world = createPolicyWorld(3, 1);
     const { readTask } = world.proxmox;
     world.proxmox.readTask = async (upid, signal) => ({

@@ -59,7 +59,7 @@ describe('the lock and the cordons of a maintenance', () => {
     });
   }
 
-  it('can be released with `kubectl cslb suspend`, which Stalled suggests if reconciles keep failing', async () => {
+  it('can be released with `kubectl cslb suspend`, which the condition Stalled suggests if reconciles keep failing', async () => {
     const world = await holdEverything();
     breakInventory(world);
     await world.run(HOUR);
@@ -68,7 +68,7 @@ describe('the lock and the cordons of a maintenance', () => {
     );
   });
 
-  it('delay the deletion of the object until they are released, and Stalled gives the commands to release them by hand', async () => {
+  it("delay the maintenance's deletion until they are released, and the condition Stalled says how to release them by hand", async () => {
     const world = await holdEverything();
     world.proxmox.power.keepsLock = true;
     world.removeMaintenance();
@@ -135,7 +135,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('are named in Stalled with their start command if Proxmox stays unreadable', async () => {
+  it('are named in the condition Stalled, with their start command, if Proxmox stays unreadable', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Settling');
@@ -144,7 +144,7 @@ describe('the guests that a reboot has shut down', () => {
     expect(conditionMessage(world, 'Stalled')).to.contain('startall --force 1 --vms 900`');
   });
 
-  it('are named in Stalled with their start command if Proxmox keeps returning the inventory from before the reboot', async () => {
+  it('are named in the condition Stalled, with their start command, if Proxmox keeps returning the inventory from before the reboot', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Drained');
@@ -163,7 +163,7 @@ describe('the guests that a reboot has shut down', () => {
 });
 
 describe('a maintenance that cannot proceed', () => {
-  it('stalls at once with NoRoom if the targets lack memory, and suggests placement.overfill', async () => {
+  it('stalls at once with the reason NoRoom if the targets lack memory, and suggests placement.overfill', async () => {
     const world = outdatedWorld();
     world.proxmox.addGuest(100, 'pve1', { memoryBytes: 60 * 2 ** 30 });
     world.proxmox.addGuest(101, 'pve2', { memoryBytes: 60 * 2 ** 30 });

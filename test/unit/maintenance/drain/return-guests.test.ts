@@ -120,7 +120,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     });
   }
 
-  it('are named in GuestsDisplaced for as long as they cannot return to the node that they are tied to', async () => {
+  it('are named in the condition GuestsDisplaced while they cannot return to the node that they are tied to', async () => {
     const world = createPolicyWorld(3, 1);
     const displaced = () => findCondition(world.maintenance().status?.conditions, 'GuestsDisplaced');
     world.proxmox.backedUpOn.set(100, 'pve1');

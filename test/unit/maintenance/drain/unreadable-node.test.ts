@@ -53,7 +53,7 @@ describe('a node that is unreadable or offline', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('stalls a resumed maintenance with NodeUnavailable if the node went down during the suspension', async () => {
+  it('stalls a resumed maintenance with the reason NodeUnavailable if the node went down during the suspension', async () => {
     const world = createPolicyWorld();
     const spec = { nodes: ['pve1'], onlyIf: 'Always' };
     world.maintain(spec);
@@ -94,7 +94,7 @@ describe('a node that is unreadable or offline', () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal([950]);
   });
 
-  it('still fails at its drain timeout if reads fail now and then', async () => {
+  it('is still marked Failed after timeouts.drain if reads fail now and then', async () => {
     const world = await drain({ onlyIf: 'Always' });
     for (let hour = 0; hour < 3; hour += 1) {
       await world.run(HOUR);
@@ -104,7 +104,7 @@ describe('a node that is unreadable or offline', () => {
   });
 });
 
-describe('a reboot that is decided but not yet requested', () => {
+describe('a drained node', () => {
   const events: Readonly<Record<string, (world: PolicyWorld) => void>> = {
     'a guest starts on the node': ({ proxmox }) => {
       const guest = proxmox.guests.get(900);
@@ -115,7 +115,7 @@ describe('a reboot that is decided but not yet requested', () => {
     },
   };
   for (const [title, happens] of Object.entries(events)) {
-    it(`causes no harm if ${title}`, async () => {
+    it(`never reboots while a guest runs on it or another node is down, even if ${title} at the last moment`, async () => {
       const world = createPolicyWorld();
       world.proxmox.addGuest(900, 'pve3', { status: 'stopped' });
       world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });

@@ -23,7 +23,7 @@ function bind(world: PolicyWorld, vmid: number, node: string): void {
   world.proxmox.power.mayStop.set(vmid, 'ByHand');
 }
 
-describe('a failed node of a maintenance', () => {
+describe('a node that a maintenance has marked Failed', () => {
   it('blocks further reboots, even if a user removed the node from spec.nodes during its reboot', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3', 'pve4'], onlyIf: 'Always' });
@@ -63,7 +63,7 @@ describe('a failed node of a maintenance', () => {
     });
   }
 
-  it('remains the reason of Stalled while the cluster has no quorum', async () => {
+  it('remains the reason of the condition Stalled while the cluster has no quorum', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain(SPEC);
@@ -117,8 +117,8 @@ describe('a failed node of a maintenance', () => {
   });
 });
 
-describe('a node whose drain or restart of guests is blocked', () => {
-  it('fails at the drain timeout, and is drained and rebooted once its guest can move', async () => {
+describe('a node under maintenance', () => {
+  it('is marked Failed after timeouts.drain if a guest cannot move, and is drained and rebooted once the guest can', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -131,7 +131,7 @@ describe('a node whose drain or restart of guests is blocked', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('gets its guests started once the token has VM.PowerMgmt again', async () => {
+  it('gets its guests started after the reboot once the token has the missing VM.PowerMgmt again', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     bind(world, 900, 'pve3');
@@ -148,7 +148,7 @@ describe('a node whose drain or restart of guests is blocked', () => {
     expect(power.starts).to.deep.equal([900]);
   });
 
-  it('does not fail at the drain timeout while a backup is running', async () => {
+  it('is not marked Failed after timeouts.drain while a running backup blocks the drain', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -162,7 +162,7 @@ describe('a node whose drain or restart of guests is blocked', () => {
     expect(world.events.filter(({ reason }) => reason === 'NodeFailed')).to.deep.equal([]);
   });
 
-  it('fails if a backup hangs, as happens when the backup storage is gone', async () => {
+  it('is marked Failed if a hanging backup blocks the drain', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });
     await world.run(HOUR, () => stateOf(world, 'pve1') === 'Draining');
@@ -174,8 +174,8 @@ describe('a node whose drain or restart of guests is blocked', () => {
   });
 });
 
-describe('a node that is removed from the cluster while it waits for its reboot', () => {
-  it('does not block the reboots of the other nodes', async () => {
+describe('when a node is removed from the cluster while it waits for its reboot,', () => {
+  it('the other nodes still reboot', async () => {
     const world = createPolicyWorld();
     for (const node of ['pve3', 'pve5']) world.proxmox.power.kernels.set(node, KERNELS);
     world.proxmox.removeGuest(300);
@@ -192,7 +192,7 @@ describe('a node that is removed from the cluster while it waits for its reboot'
 });
 
 describe('a maintenance with a slow task', () => {
-  it("fails the node and names the guest if a guest's start hangs", async () => {
+  it("marks the node Failed, and names the guest, if a guest's start hangs", async () => {
     const world = createPolicyWorld();
     bind(world, 900, 'pve3');
     world.maintain(SPEC);
@@ -205,7 +205,7 @@ describe('a maintenance with a slow task', () => {
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Guests are starting: 900.');
   });
 
-  it('fails the node and names the guest if a migration outlasts timeouts.drain, and still follows the migration to its end', async () => {
+  it('marks the node Failed and names the guest if a migration outlasts timeouts.drain, and still follows the migration to its end', async () => {
     const world = createPolicyWorld();
     world.proxmox.course(103, { milliseconds: 4 * HOUR });
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always' });

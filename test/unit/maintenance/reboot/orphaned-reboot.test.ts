@@ -44,8 +44,8 @@ async function expectEnd(world: PolicyWorld): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('a namespace that is deleted while a node reboots', () => {
-  it('is removed at once if the operator has only namespaced permissions, and the guests still start again', async () => {
+describe("when a maintenance's namespace is deleted during a reboot,", () => {
+  it('the maintenance is removed at once if the operator has only namespaced permissions, and the guests still start again', async () => {
     const world = await reboot(true);
     expect(world.maintenance().metadata.finalizers ?? []).to.deep.equal([]);
     deleteNamespace(world);
@@ -55,14 +55,14 @@ describe('a namespace that is deleted while a node reboots', () => {
     await expectEnd(world);
   });
 
-  it("has its guests started even if the operator's permissions are removed first", async () => {
+  it('the stopped guests are started even if the operator loses its permissions first', async () => {
     const world = await reboot(true);
     world.api.failKind('get', 'NodeMaintenance', apiError(403));
     deleteNamespace(world);
     await expectEnd(world);
   });
 
-  it('is removed only after the guests run again if the operator has cluster-wide permissions', async () => {
+  it('the maintenance is removed only after the guests run again if the operator has cluster-wide permissions', async () => {
     const world = await reboot(false);
     deleteNamespace(world);
     expect(isLeaving(world)).to.equal(true);
@@ -71,7 +71,7 @@ describe('a namespace that is deleted while a node reboots', () => {
     await expectEnd(world);
   });
 
-  it('has its guests started even if the node boots two hours late', async () => {
+  it('the stopped guests are started even if the node boots two hours late', async () => {
     const world = await reboot(true);
     world.proxmox.power.bootMs = 2 * HOUR;
     deleteNamespace(world);
@@ -81,7 +81,7 @@ describe('a namespace that is deleted while a node reboots', () => {
   });
 });
 
-describe('a maintenance without a finalizer that is deleted while a node reboots', () => {
+describe('when it is deleted during a reboot, a maintenance without a finalizer', () => {
   for (const what of ['deleted', 'created anew'] as const) {
     it(`has its guests started after an operator restart, ${what === 'deleted' ? 'if it stays deleted' : 'even if it is recreated'}`, async () => {
       const world = await reboot(true);

@@ -13,7 +13,7 @@ describe('a reboot that cannot be recorded in the lock', () => {
     [{ kind: 'Failed', message: 'cfs lock timeout' }, 'cfs lock timeout'],
     [{ kind: 'Forbidden' }, 'pve1 is checked again'],
   ] as const) {
-    it(`is not requested if writing the lock returns ${response.kind}`, async () => {
+    it(`is not requested if the write ${response.kind === 'Failed' ? 'fails' : 'is forbidden'}`, async () => {
       const world = boundWorld();
       const { power } = world.proxmox;
       const { takeRebootLock } = world.proxmox;

@@ -29,8 +29,8 @@ function hideCeph({ proxmox }: PolicyWorld): void {
   proxmox.power.stake = { ceph: { kind: 'Unreadable', detail: 'timeout' } };
 }
 
-describe('a maintenance that is about to reboot a node', () => {
-  it("records a guest that appeared after the reboot's intent was stored, and starts that guest afterwards", async () => {
+describe('a maintenance', () => {
+  it('notes a guest that appears just before the reboot request, and starts that guest after the reboot', async () => {
     const world = boundWorld();
     afterIntent(world, () => addManualGuest(world, 902));
     world.maintain(PVE1);
@@ -38,7 +38,7 @@ describe('a maintenance that is about to reboot a node', () => {
     expect(world.proxmox.power.starts).to.deep.equal([BOUND, 902]);
   });
 
-  it('does not record a guest that is already stopped, so that guest is not started afterwards', async () => {
+  it('does not start a guest after the reboot if the guest was already stopped just before it', async () => {
     const world = boundWorld();
     world.proxmox.addGuest(903, 'pve1', { status: 'stopped' });
     world.maintain(PVE1);
@@ -54,7 +54,7 @@ describe('a maintenance that is about to reboot a node', () => {
       ({ proxmox }: PolicyWorld) => Object.assign(proxmox.power, { lock: 'not tonight' }),
     ],
   ] as const) {
-    it(`does not request the reboot if ${what} after the intent was stored`, async () => {
+    it(`does not request the reboot if ${what} after the decision to reboot was stored`, async () => {
       const world = boundWorld();
       afterIntent(world, () => change(world));
       world.maintain(PVE1);
@@ -66,7 +66,7 @@ describe('a maintenance that is about to reboot a node', () => {
     });
   }
 
-  it('completes although a failed preflight check has left a reboot in the lock that was never requested', async () => {
+  it('completes even if a failed preflight check has left the lock announcing a reboot that was never requested', async () => {
     const world = boundWorld();
     const { proxmox } = world;
     proxmox.onCall = () => {
@@ -78,7 +78,7 @@ describe('a maintenance that is about to reboot a node', () => {
     await expectCleanEnd(world);
   });
 
-  it('does not request the reboot if the inventory is older than the intent', async () => {
+  it('does not request the reboot if the inventory is older than the decision to reboot', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Drained');
@@ -91,7 +91,7 @@ describe('a maintenance that is about to reboot a node', () => {
     expect(world.proxmox.power.requests).to.deep.equal([]);
   });
 
-  it('checks Ceph again before a suspended drain continues', async () => {
+  it('does not continue a drain after a suspension if Ceph has become unreadable meanwhile', async () => {
     const world = outdatedWorld(4);
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -121,7 +121,7 @@ describe('a maintenance that is about to reboot a node', () => {
     expect(world.maintenance().status?.reboot?.requests).to.equal(1);
   });
 
-  it('stalls with InvalidSpec, and calls nothing, if the action is unknown to this version', async () => {
+  it('stalls with the reason InvalidSpec, and sends Proxmox no request, if this version does not know its action', async () => {
     const world = outdatedWorld();
     world.maintain(PVE1);
     const { spec, ...object } = world.maintenance();

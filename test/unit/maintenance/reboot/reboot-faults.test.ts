@@ -38,7 +38,7 @@ describe('a request to reboot a node', () => {
     expectNoHarm(world);
   });
 
-  it('is given up, and the node fails, after three requests are lost', async () => {
+  it('is given up, and the node is marked Failed, after three requests are lost', async () => {
     const world = createPolicyWorld();
     world.proxmox.onCall = (call) => {
       if (call === 'rebootNode') world.proxmox.power.faults.set('pve3', 'LostBefore');
@@ -49,7 +49,7 @@ describe('a request to reboot a node', () => {
     expect(world.proxmox.power.requests).to.have.lengthOf(3);
   });
 
-  it('that Proxmox refuses leaves no guest shown as down', async () => {
+  it('leaves no guest shown as down if Proxmox refuses it', async () => {
     const world = worldWithWorker();
     world.proxmox.power.faults.set('pve3', 'Refused');
     expect(await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed')).to.equal(true);
@@ -57,7 +57,7 @@ describe('a request to reboot a node', () => {
     expect(viewMaintenance(world.maintenance()).down).to.deep.equal([]);
   });
 
-  it('that Proxmox refuses stalls the maintenance until a user retries the node', async () => {
+  it('stalls the maintenance if Proxmox refuses it, until a user retries the node', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.faults.set('pve3', 'Refused');
     world.maintain({ onlyIf: 'Always' });
@@ -75,7 +75,7 @@ describe('a request to reboot a node', () => {
 });
 
 describe('a node whose reboot fails', () => {
-  it('stalls the maintenance with a Warning Event if it stays off, and the maintenance continues once the node is back', async () => {
+  it('stalls the maintenance with a Warning Event while the node stays off, but no longer once the node is back', async () => {
     const world = createPolicyWorld();
     world.proxmox.power.broken.add('pve3');
     world.maintain({ onlyIf: 'Always' });
@@ -193,7 +193,7 @@ describe('a reboot in progress', () => {
   }
 });
 
-describe('a maintenance whose status.migrations is emptied by a user', () => {
+describe('when a user empties status.migrations, a maintenance', () => {
   it('still follows the running migrations, and records them in its history', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);

@@ -21,14 +21,14 @@ import {
 } from '../../../support/policies/maintenance-assertions.ts';
 import { checkpointData } from '../../../support/policies/own-namespace.ts';
 
-describe('a maintenance that is restored from a backup', () => {
+describe('a maintenance that is restored from a Kubernetes backup', () => {
   for (const [saved, restored] of [
     ['Draining', 'Draining'],
     ['Draining', 'Rebooting'],
     ['Drained', 'Settling'],
     ['Rebooting', 'Rebooting'],
   ] as const) {
-    it(`keeps its lock and reboots once if the backup was taken in ${saved} and the node is now ${restored}`, async () => {
+    it(`keeps its lock and reboots once if the backup shows the node as ${saved} and the node is now ${restored}`, async () => {
       const world = boundWorld();
       world.maintain(PVE1);
       await runUntil(world, saved);
@@ -56,7 +56,7 @@ describe('a maintenance that is restored from a backup', () => {
     });
   }
 
-  it('finishes a reboot that only the lock records, even if the object is deleted before its first reconcile', async () => {
+  it('finishes a reboot that is stored only in the lock, even if the maintenance is deleted before its first reconcile', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -92,7 +92,7 @@ describe('a maintenance that is restored from a backup', () => {
     await expectCleanEnd(world);
   });
 
-  it("finishes the reboot from the lock's record if the UID is the same but the status is lost", async () => {
+  it('finishes the reboot with what is stored in the lock if its UID is the same but its status is lost', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Rebooting');
@@ -101,7 +101,7 @@ describe('a maintenance that is restored from a backup', () => {
     await expectCleanEnd(world);
   });
 
-  it('stalls with the commands for the stopped guests if it has no status, although no node needs a reboot', async () => {
+  it('without its status stalls and gives the commands that start the stopped guests, although no node needs a reboot any more', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Rebooting');
@@ -117,7 +117,7 @@ describe('a maintenance that is restored from a backup', () => {
     await expectCleanEnd(world);
   });
 
-  it('waits for its own earlier lock to expire if it has no status, and then completes', async () => {
+  it('without its status waits until the lock that it took before the restore expires, and then completes', async () => {
     const world = boundWorld();
     world.maintain(PVE1);
     await runUntil(world, 'Draining');
@@ -127,7 +127,7 @@ describe('a maintenance that is restored from a backup', () => {
     await expectCleanEnd(world);
   });
 
-  it('does not repeat the reboots of onlyIf: BootedBefore, which start only after that time', async () => {
+  it('with onlyIf: BootedBefore reboots no node twice, because reboots start only after spec.bootedBefore', async () => {
     const world = outdatedWorld(0);
     world.maintain({ onlyIf: 'BootedBefore', bootedBefore: formatTime(world.proxmox.now() + HOUR) });
     await world.run(HOUR - MINUTE);
@@ -170,7 +170,7 @@ describe('a maintenance that is restored from a backup', () => {
     ['experiment', 'production', 'kernel'],
     ['experiment', 'kernel', 'production'],
   ] as const) {
-    it(`respects a policy's exclusion if the objects are created in the order ${order.join(', ')}`, async () => {
+    it(`respects the exclusion in the policy 'production' if the objects are created in the order ${order.map((name) => (name === 'kernel' ? 'maintenance' : `policy '${name}'`)).join(', ')}`, async () => {
       const world = outdatedWorld();
       const create = {
         production: () => world.apply('production', { spec: { exclusions: { vmids: [100] } } }),

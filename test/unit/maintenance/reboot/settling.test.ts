@@ -19,19 +19,19 @@ async function rebootWith(storageOn: (nodes: readonly string[]) => readonly stri
 }
 
 describe('a node that has booted after its reboot', () => {
-  it('fails if a shared storage that is active on the other nodes stays inactive there', async () => {
+  it('is marked Failed if a shared storage stays inactive there but is active on the other nodes', async () => {
     const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
     expect(stateOf(world, 'pve3')).to.equal('Failed');
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Storages are not active on pve3: nas.');
   });
 
-  it('has kernelBefore and kernelAfter in its status even if it then fails', async () => {
+  it('has kernelBefore and kernelAfter in its status even if it is then marked Failed', async () => {
     const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
     expect(maintainedNode(world, 'pve3')).to.include.keys('kernelBefore', 'kernelAfter');
     expect(stateOf(world, 'pve3')).to.equal('Failed');
   });
 
-  it('fails, and no other node reboots, if the new kernel has renamed a network interface', async () => {
+  it('is marked Failed, and no other node reboots, if the new kernel has renamed a network interface', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.addGuest(900, 'pve3');
@@ -51,7 +51,7 @@ describe('a node that has booted after its reboot', () => {
     expect(await world.run(12 * HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('is Done although a storage is inactive, if that storage is inactive on all nodes', async () => {
+  it('is marked Done despite an inactive storage, if that storage is inactive on all nodes', async () => {
     const world = await rebootWith(() => []);
     expect(stateOf(world, 'pve3')).to.equal('Done');
   });

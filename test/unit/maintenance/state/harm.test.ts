@@ -11,17 +11,17 @@ const HARMED: HarmedGuest = {
   ...{ state: 'Stopped', startTime: TIME, since: TIME, harmTime: TIME },
 };
 
-describe('a guest that is listed as harmed in the middle of a maintenance step', () => {
+describe('a guest that is listed as harmed at the last moment', () => {
   const lists = () => ({ harmedGuests: [HARMED] });
   const watch = createRunWatch({ lists, store: async () => undefined }, []);
   const context = { migrations: { watch }, record: { status: {} } } as unknown as MaintenanceContext;
 
-  it('fails the last check before a reboot with GuestHarmed', async () => {
+  it('keeps a node from rebooting, with the reason GuestHarmed', async () => {
     const inventory = await createPolicyWorld().proxmox.readInventory(new AbortController().signal);
     expect(await whyNotProven(context, 'pve1', inventory)).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('fails the last check before completion with GuestHarmed', async () => {
+  it('keeps the maintenance from completing, with the reason GuestHarmed', async () => {
     expect(await whyNotFinished(context)).to.include({ reason: 'GuestHarmed' });
   });
 });

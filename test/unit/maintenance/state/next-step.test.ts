@@ -68,8 +68,8 @@ function kindsOf(select: (each: Case) => boolean): readonly string[] {
   return [...new Set([...cases()].filter(select).map(({ step }) => step.kind))].toSorted();
 }
 
-describe('the next step of a node that is up', () => {
-  it('is Reboot only if the node is drained and nothing blocks it', () => {
+describe('before its reboot, a node under maintenance', () => {
+  it('is rebooted only if it is drained and nothing blocks it', () => {
     const reboots = [...cases()].filter(({ step }) => step.kind === 'Reboot');
     expect(reboots).to.not.be.empty;
     for (const { node: from, facts } of reboots) {
@@ -79,11 +79,11 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it('is Release if the node needs no more work', () => {
+  it('is released if it needs no more work', () => {
     expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['Release']);
   });
 
-  it('is Drain for a waiting node only if all guests can leave and nothing blocks the node', () => {
+  it('starts to drain only if all guests can leave and nothing blocks the node', () => {
     for (const { node: from, facts, step } of cases()) {
       if (from.state !== 'Waiting' || step.kind !== 'Drain') continue;
       expect(facts.obstacle).to.equal(undefined);
@@ -93,7 +93,7 @@ describe('the next step of a node that is up', () => {
     expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
   });
 
-  it('is Fail only if the drain has timed out with guests left, and never while the maintenance is paused', () => {
+  it('is marked Failed only if the drain has timed out with guests left, and never while the maintenance is paused', () => {
     for (const { node: from, facts, isLate, step } of cases()) {
       const fails = step.kind === 'Fail';
       const isEmpty = facts.guests.length === 0 && !facts.unreadable;
@@ -102,13 +102,13 @@ describe('the next step of a node that is up', () => {
     }
   });
 
-  it("is Wait or Fail, never Reboot, while the node's guests cannot be read", () => {
+  it('waits or is marked Failed, and is never rebooted, while its guests cannot be read', () => {
     const unread = ({ facts }: Case) => facts.unreadable !== undefined && facts.isWanted && !facts.pause;
     expect(kindsOf((each) => unread(each) && each.node.state === 'Draining')).to.deep.equal(['Fail', 'Wait']);
     expect(kindsOf((each) => unread(each) && each.node.state !== 'Draining')).to.deep.equal(['Wait']);
   });
 
-  it('is Wait for an empty node with the action Drain, and Drain again if a guest appears', () => {
+  it('is kept empty under the action Drain, and is drained again if a guest appears', () => {
     const drained = ({ node: from, facts }: Case) =>
       from.state === 'Drained' && facts.action === 'Drain' && facts.isWanted;
     expect(kindsOf((each) => drained(each) && each.facts.guests.length === 0)).to.deep.equal(['Wait']);
@@ -116,7 +116,7 @@ describe('the next step of a node that is up', () => {
   });
 });
 
-describe('the next step of a node whose reboot was requested', () => {
+describe('after the reboot request, a node', () => {
   const settle = (hours: number, facts: Partial<SettlingFacts> = {}, operatorHours = hours) => {
     const time = new Date(NOW - operatorHours * HOUR).toISOString();
     const settling: SettlingFacts = {
@@ -136,7 +136,7 @@ describe('the next step of a node whose reboot was requested', () => {
       NOW,
     ).kind;
 
-  it('is a new request only if the node is still up after five minutes, and Fail after the third request', () => {
+  it('gets a new request only if it is still up after five minutes, and is marked Failed after the third request', () => {
     expect(step('Up', 4)).to.equal('Follow');
     expect(step('Up', 5)).to.equal('NotReceived');
     expect(step('Down', 5)).to.equal('Follow');
@@ -145,13 +145,13 @@ describe('the next step of a node whose reboot was requested', () => {
     expect(step('Up', 5, { requests: 3 })).to.equal('Fail');
   });
 
-  it('is Fail after the timeout, unless the node has booted', () => {
+  it('is marked Failed after the timeout, unless it has booted', () => {
     for (const power of ['Up', 'Down', 'ShuttingDown'] as const)
       expect(step(power, 180, { isLate: true })).to.equal('Fail');
     expect(step('Booted', 180, { isLate: true })).to.equal('Booted');
   });
 
-  it('is Finish once the node has fully rejoined the cluster, and Fail if it has not by the timeout', () => {
+  it('is done once it has fully rejoined the cluster, and is marked Failed if it has not by the timeout', () => {
     const missing = ['No quorum.'];
     expect(settle(1)).to.equal('Finish');
     expect(settle(9)).to.equal('Finish');
@@ -159,19 +159,19 @@ describe('the next step of a node whose reboot was requested', () => {
     expect(settle(3, { missing })).to.equal('Fail');
   });
 
-  it('is Fail only after twice the timeout if the node has rejoined the cluster but is still settling', () => {
+  it('gets twice the timeout before it is marked Failed, if it has rejoined the cluster but is still settling', () => {
     const unfinished = ['It has been up for less than 5 minutes.'];
     expect(settle(3, { unfinished })).to.equal('Follow');
     expect(settle(5, { unfinished })).to.equal('Fail');
   });
 
-  it("is not Fail if only the operator's clock or only Proxmox's clock has passed the timeout", () => {
+  it("is not marked Failed if the timeout has passed by only one of the two clocks, the operator's or Proxmox's", () => {
     const missing = ['No quorum.'];
     expect(settle(3, { missing }, 1)).to.equal('Follow');
     expect(settle(1, { missing }, 3)).to.equal('Follow');
   });
 
-  it('is StartGuests for the guests that the reboot shut down, until twice the timeout has passed', () => {
+  it('has the guests that the reboot shut down started, until twice the timeout has passed', () => {
     const unfinished = ['Guests did not start again: 105.'];
     expect(settle(1, { toStart: [105] })).to.equal('StartGuests');
     expect(settle(3, { toStart: [105], unfinished })).to.equal('StartGuests');

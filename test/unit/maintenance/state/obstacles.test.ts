@@ -206,7 +206,7 @@ describe('a maintenance', () => {
     });
   }
 
-  it('does not reboot a drained node while another node, which went offline during the drain, stays off', async () => {
+  it('does not reboot a drained node while another node has been offline since the drain', async () => {
     const world = createPolicyWorld();
     world.maintain(ONE);
     await world.run(HOUR, () => maintainedNode(world, 'pve3')?.state === 'Draining');
@@ -219,7 +219,7 @@ describe('a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('waits with ClusterHeld while another maintenance keeps a node drained', async () => {
+  it('waits with the reason ClusterHeld while another maintenance keeps a node drained', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve3'], action: 'Drain' }, 'disk');
     expect(await world.run(HOUR, () => isComplete(world, 'disk'))).to.equal(true);
@@ -243,7 +243,7 @@ describe('a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('stalls with InvalidSpec if it selects more nodes than the status can list', async () => {
+  it('stalls with the reason InvalidSpec if it selects more nodes than the status can list', async () => {
     const base = createPolicyWorld();
     const names = Array.from({ length: 65 }, (_, index) => `pve${index + 1}`);
     const world = createPolicyWorld(0, 0, { ...base, proxmox: createFakeProxmoxCluster(base.clock, names) });
@@ -259,7 +259,7 @@ describe('a maintenance', () => {
     expect([isComplete(world), rebooted(world)]).to.deep.equal([true, ['pve1', 'pve9']]);
   });
 
-  it('stalls with NodeNotFound for an unknown node name, and still reboots the other nodes', async () => {
+  it('stalls with the reason NodeNotFound for an unknown node name, and still reboots the other nodes', async () => {
     const world = createPolicyWorld();
     world.maintain({ nodes: ['pve33', 'pve3'], onlyIf: 'Always' });
     await world.run(HOUR);

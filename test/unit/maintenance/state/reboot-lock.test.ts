@@ -45,7 +45,7 @@ describe('the reboot lock of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('is reported with a command that first empties its pool if a user has put guests there', () => {
+  it("is reported with a removal command that first empties the lock's pool, if a user has put guests into that pool", () => {
     const guests = [guest(101, 'pve1', { pool: 'pve-cslb-reboot' }), guest(102, 'pve1')];
     expect(unlockCommands(cluster({ guests }))).to.equal(
       '`pvesh set /pools/pve-cslb-reboot --delete 1 --vms 101`, then `pvesh delete /pools/pve-cslb-reboot`',
@@ -115,7 +115,7 @@ describe('the reboot lock of a cluster', () => {
     expect(world.proxmox.power.lock).to.equal(undefined);
   });
 
-  it('is retried at most about once a minute, and the error is reported, if Proxmox fails to create the pool', async () => {
+  it("is requested again at most about once a minute, and the error is reported, if Proxmox fails to create the lock's pool", async () => {
     const world = createPolicyWorld();
     const message = "create pool failed: cfs-lock 'file-user_cfg' error: got lock request timeout";
     world.proxmox.power.lockAnswer = { kind: 'Failed', message };
@@ -128,7 +128,7 @@ describe('the reboot lock of a cluster', () => {
     expect(await world.run(HOUR, () => isComplete(world))).to.equal(true);
   });
 
-  it('does not let a node go down beside another node that a user has just rebooted without the lock', async () => {
+  it('does not let a node reboot while another is down that a user has just rebooted without the lock', async () => {
     const world = createPolicyWorld();
     const { power } = world.proxmox;
     world.proxmox.onCall = (call) => {

@@ -20,7 +20,7 @@ const isStalled = (world: PolicyWorld) => maintenanceCondition(world, 'Stalled')
 const cordonsOf = ({ events }: PolicyWorld) =>
   events.filter(({ reason }) => reason === 'NodeCordoned').length;
 
-describe('a maintenance that is blocked for longer than one window', () => {
+describe('when it is blocked for longer than one window, a maintenance', () => {
   it('stalls once the blocked time in all windows adds up to the timeout', async () => {
     const world = outdatedWorld();
     world.proxmox.power.stake = { tasks: ['vzdump 100'] };
@@ -53,7 +53,7 @@ describe('a maintenance that is blocked for longer than one window', () => {
   });
 });
 
-describe('a maintenance with a blocker that only a person can remove', () => {
+describe('when only a person can remove the blocker, a maintenance', () => {
   it('stalls at once for a task that has run for a day, and gives a quoted command that stops the task', async () => {
     const world = outdatedWorld();
     const upid = 'UPID:pve1:0000ABCD:00112233:67000000:vzdump:100:backup@pve!nightly:';
@@ -74,7 +74,7 @@ describe('a maintenance with a blocker that only a person can remove', () => {
     await expectCleanEnd(world);
   });
 
-  it('stalls, and stops cordoning a Node, if evictions pass as dry runs but are always refused', async () => {
+  it('stalls, and stops cordoning a Kubernetes Node, if pod evictions succeed as dry runs but are always refused for real', async () => {
     const world = worldWithWorker();
     addPod(world.api, 'web2', 'worker-1');
     const { evict } = world.api;
