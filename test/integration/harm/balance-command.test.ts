@@ -5,7 +5,7 @@ import { labScenario } from '../../support/simulator/scenarios.ts';
 
 const ARGS = ['balance', '--tolerance', '0.3'];
 
-describe('cslb balance, if a migrated guest crashes,', () => {
+describe('when a migrated guest crashes, cslb balance', () => {
   const labs = liveLabs();
   const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
   const posts = ({ simulator }: LiveLab) => simulator.requests().filter(({ method }) => method === 'POST');
@@ -39,7 +39,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
   });
 
   for (const flag of ['--wait', '--no-wait']) {
-    it(`exits with 1 in the next run with ${flag} if the crash came after the first run had ended`, async () => {
+    it(`exits with 1 in its next run (${flag}) if the crash came after the first run had ended`, async () => {
       const lab = await crashingAfter('5m');
       expect((await run(lab)).code).to.equal(0);
       await lab.advance(900_000);
@@ -48,7 +48,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     });
   }
 
-  it("prints a command that accepts the harm, omits the token's secret, and starts no migration", async () => {
+  it("prints a command for accepting the harm, which omits the token's secret and starts no migration", async () => {
     const lab = await crashingAfter('10s');
     const secret = lab.env.CSLB_TOKEN_SECRET ?? '';
     const { stderr } = await run(lab, [...ARGS, '--token-secret', secret, `--token-secret=${secret}`]);
@@ -65,7 +65,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
     expect(targets.filter((target) => target === 'pve3')).to.have.lengthOf(1);
   });
 
-  it('does not accept a harm that was listed after the time given to --accept-harm', async () => {
+  it('still exits with 1 if the guest was listed as harmed after the time given to --accept-harm', async () => {
     const lab = await crashingAfter('10s');
     await run(lab);
     const { code, stderr } = await run(lab, [...ARGS, '--accept-harm', '2020-01-01T00:00:00Z']);
@@ -74,7 +74,7 @@ describe('cslb balance, if a migrated guest crashes,', () => {
   });
 });
 
-describe('cslb balance, if a migrated VM has left its target before the next run,', () => {
+describe('when a migrated VM has left its target between two runs, cslb balance', () => {
   const labs = liveLabs();
   const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
 

@@ -24,7 +24,7 @@ describe('a policy that fills an empty node', () => {
     ['freeze', 'Frozen', 'qm reset'],
     ['hang', 'Frozen', 'qm reset'],
   ] as const) {
-    it(`stalls after one VM is harmed by the fault '${effect}', and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
+    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -45,7 +45,7 @@ describe('a policy that fills an empty node', () => {
     });
   }
 
-  it('lists a VM as harmed that crashes nine minutes after its migration, but not a VM that crashes after eleven', async () => {
+  it('lists a VM as harmed if it crashes nine minutes after its migration, but not after eleven', async () => {
     const world = await open(guestsOn(vm, [12, 12]), { maxMigrations: 2, maxMigrationsPerDay: 2 });
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '11m', times: 1 });
     await world.untilMigrated();
@@ -72,7 +72,7 @@ describe('a policy that fills an empty node', () => {
   });
 
   for (const action of ['start', 'stop', 'destroy'] as const) {
-    it(`continues once a user has run '${action}' on the harmed VM`, async () => {
+    it(`continues once a user has run the action '${action}' on the harmed VM`, async () => {
       const world = await open();
       world.control.addHarm({ effect: action === 'stop' ? 'pause' : 'crash', after: '1m', times: 1 });
       await world.untilHarmed();
@@ -87,7 +87,7 @@ describe('a policy that fills an empty node', () => {
     ['VM', vm],
     ['container', container],
   ] as const) {
-    it(`does not list a ${kind} as harmed that stops after a user's shutdown has timed out`, async () => {
+    it(`does not list a ${kind} as harmed if it stops after a user's shutdown has timed out`, async () => {
       const slow = { shutdown: '150s', demand: { cpu: 0.15, memory: '3Gi' } };
       const world = await open(guestsOn(make, [12, 12], slow), { ...RESTART, maxMigrations: 1 });
       await world.minutes(30, () => world.watched().length > 0);
@@ -107,7 +107,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.harmed().map(({ state }) => state)).to.deep.equal(['IoError']);
   });
 
-  it('sends no second VM to the node if the first crashes again after a user has started it', async () => {
+  it('sends no second VM there if the first VM crashes again after a user has started it', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
     await world.untilHarmed();
@@ -117,7 +117,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.migrations()).to.have.lengthOf(1);
   });
 
-  it('sends no guest to the harmful node after the harm is accepted, until a user retries the nodes', async () => {
+  it('sends no more guests to a node that harmed one, even after the harm is accepted, until a user sets retry-nodes', async () => {
     const world = await open(guestsOn(vm, [14, 6]));
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
     await world.minutes(30, () => world.policyStalled() !== undefined);
@@ -135,7 +135,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('stays stalled if accept-harm has a time in the future', async () => {
+  it('stays stalled if the annotation accept-harm gives a time in the future', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'crash', after: '1m' });
     await world.untilHarmed();
@@ -144,7 +144,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('lists a VM as harmed that froze while the operator was down', async () => {
+  it('lists a VM as harmed if it froze while the operator was down', async () => {
     const world = await open();
     world.control.addHarm({ effect: 'freeze', node: 'pve3' });
     await world.minutes(30, () => world.migrations().length > 0);
@@ -166,7 +166,7 @@ describe('a policy that fills an empty node', () => {
     expect(gapSeconds(second, third)).to.be.below(10);
   });
 
-  it("stops reading guests' status once the last watch has ended", async () => {
+  it('stops reading the status of migrated guests once none is watched for harm any more', async () => {
     const world = await open(guestsOn(vm, [8, 8]));
     await world.untilMigrated();
     await world.minutes(30, () => world.migrations().length > 1 && world.watched().length === 0);
@@ -186,7 +186,7 @@ describe('a policy that fills an empty node', () => {
       ['that a user reboots', vm, {}, byUser('reboot')],
       ['that a user pauses', vm, {}, byUser('pause')],
       ['that a user hibernates', vm, {}, byUser('hibernate')],
-      ['that is a container which a user reboots', container, {}, byUser('reboot')],
+      ['that is a container and is rebooted by a user', container, {}, byUser('reboot')],
       ['that a user stops through HA', vm, HA, byUser('shutdown')],
       ['that HA manages and a user reboots', vm, HA, byUser('reboot')],
       ['that HA manages and nobody touches', container, HA, () => undefined],

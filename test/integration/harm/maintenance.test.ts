@@ -24,7 +24,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
   const open = harmWorlds();
 
   for (const effect of ['crash', 'freeze'] as const) {
-    it(`stalls after one reboot and one VM's ${effect}, and names the old and the new kernel`, async () => {
+    it(`stalls after the first node and the ${effect} of one VM, and names the old and the new kernel`, async () => {
       const world = await open(outdatedCluster(guestsOn(vm, [4, 4, 4])));
       world.control.addHarm({ effect, fromNextBoot: true, after: '1m' });
       await expectNeverComplete(world, 30);
@@ -41,7 +41,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
-  it("reboots no second node if the first node's containers exit after they were started again", async () => {
+  it("reboots no second node if the first node's containers exit after being started again", async () => {
     const guests = guestsOn(container, [2, 2, 2], { ...ON_ZFS, config: { onboot: 1 } });
     const world = await open(outdatedCluster(guests), { guestsThatCannotMove: 'Shutdown' });
     world.control.addHarm({ effect: 'crash', fromNextBoot: true, after: '90s' });
@@ -51,7 +51,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
     expect(world.stalled()?.message).to.contain('after the reboot of').and.contain('`pct start ');
   });
 
-  it('lists a container as harmed that exits seconds after the operator has started it', async () => {
+  it('lists a container as harmed if it exits seconds after the operator has started it', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [1], ON_ZFS)), {
       guestsThatCannotMove: 'Shutdown',
       nodes: ['pve1'],
@@ -125,7 +125,7 @@ describe('a drain', () => {
     expect(world.harmed()[0]).to.include({ node: 'pve1', state: 'Stopped' });
   });
 
-  it('records a migration as Failed that leaves the guest locked, and continues after the unlock', async () => {
+  it('records a migration as Failed if it leaves the guest locked, and continues once the guest is unlocked', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.failNextMigration(100, 'migration problems', 'failed to clear migrate lock', 'locked');
     await expectNeverComplete(world, 5);
@@ -145,7 +145,7 @@ describe('a drain', () => {
     expect(world.simulator.requests().filter(({ path }) => path.endsWith('/startall'))).to.deep.equal([]);
   });
 
-  it('lists an HA container as harmed that does not start again after its migration has failed', async () => {
+  it('lists an HA container as harmed if it does not start again after its failed migration', async () => {
     const world = await open(outdatedCluster(guestsOn(container, [1], HA)), { ...DRAIN, ...RESTART });
     world.control.failNextMigration(100, 'migration aborted');
     for (const node of ['pve1', 'pve2', 'pve3']) world.control.failStarts(node);
@@ -153,7 +153,7 @@ describe('a drain', () => {
     expect(world.harmed()[0]).to.include({ vmid: 100 });
   });
 
-  it('that is deleted leaves its migrated guests watched, and a later crash stalls a policy', async () => {
+  it('has its migrated guests watched even after the drain is deleted, so that a later crash stalls a policy', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.addHarm({ effect: 'crash', after: '5m' });
     await world.finish(10);
@@ -166,7 +166,7 @@ describe('a drain', () => {
     expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
   });
 
-  it('that is deleted during a migration still has that guest watched for harm', async () => {
+  it('has a migrating guest watched for harm even if the drain is deleted during that migration', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [1])), DRAIN);
     world.control.addHarm({ effect: 'crash', after: '1m' });
     await world.minutes(10, () => world.migrations().length > 0);
@@ -176,7 +176,7 @@ describe('a drain', () => {
   });
 });
 
-describe('a container that stops only after its migration has timed out waiting for the shutdown', () => {
+describe("when a migration times out waiting for a container's shutdown and the container stops later, the container", () => {
   const open = harmWorlds();
   const slow = [container(100, 'pve1', 2, { ...ON_ZFS, shutdown: '385s' })];
   const starts = (world: HarmWorld) =>

@@ -56,7 +56,7 @@ const BOUND: Readonly<Record<string, BoundCase>> = {
   },
 };
 
-describe('a reboot of a node with a guest that cannot move', function () {
+describe('a reboot', function () {
   this.timeout(600_000);
   let world: RebootWorld;
   afterEach(() => world.close());
@@ -73,7 +73,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
   }
 
   for (const [cause, { cluster, migration = {} }] of Object.entries(BOUND)) {
-    it(`stalls at once if the guest is kept by ${cause}, and shuts the guest down once that is allowed`, async () => {
+    it(`stalls at once if a guest cannot move because of ${cause}, and shuts the guest down once that is allowed`, async () => {
       const spec = { nodes: ['pve1'], onlyIf: 'Always', migration };
       world = await openRebootWorld(cluster, { spec });
       await world.pass(2 * MINUTE_MS, () => stalled() !== undefined);
@@ -86,7 +86,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     });
   }
 
-  it('migrates a VM and shuts no VM down, although restartable containers compete for the same room', async () => {
+  it('migrates a VM instead of shutting it down, although containers that may restart need the same room', async () => {
     const full = { demand: { cpu: 0.1, memory: '4Gi' } };
     const guests = [
       vm(100, 'pve1', 4, full),
@@ -102,7 +102,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     expect(tasksOf('qmshutdown')).to.deep.equal([]);
   });
 
-  it('does not shut down an HA guest that anti-affinity keeps off all other nodes, and suggests haGuestsThatCannotMove', async () => {
+  it('does not shut down an HA guest that an anti-affinity rule keeps from moving, and suggests haGuestsThatCannotMove', async () => {
     world = await openRebootWorld(threeApart('conditional'), { spec: { onlyIf: 'Always', ...SHUTDOWN } });
     await world.pass(2 * MINUTE_MS);
     expect(stalled()).to.include('`haGuestsThatCannotMove: Shutdown`');
@@ -110,7 +110,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
   });
 
   for (const policy of ['migrate', 'failover'] as const) {
-    it(`does not reboot with a bound HA guest under the shutdown policy ${policy}, despite haGuestsThatCannotMove: Shutdown`, async () => {
+    it(`does not start if an HA guest cannot move and HA's shutdown policy is ${policy}, despite haGuestsThatCannotMove: Shutdown`, async () => {
       world = await openRebootWorld(threeApart(policy), {
         spec: { onlyIf: 'Always', haGuestsThatCannotMove: 'Shutdown' },
       });
@@ -120,7 +120,7 @@ describe('a reboot of a node with a guest that cannot move', function () {
     });
   }
 
-  it('lets HA start a bound HA guest again under the shutdown policy freeze', async () => {
+  it("leaves it to HA to restart an HA guest that could not move, if HA's shutdown policy is freeze", async () => {
     const spec = { nodes: ['pve2'], onlyIf: 'Always', haGuestsThatCannotMove: 'Shutdown' };
     world = await openRebootWorld(threeApart('freeze'), { spec });
     await expectComplete();

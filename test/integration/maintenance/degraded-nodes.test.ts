@@ -34,7 +34,7 @@ describe('a rebooted node', function () {
   this.timeout(300_000);
   const open = hostWorlds();
 
-  it("stalls the maintenance while a bridge that other nodes' guests use stays down, until the bridge is repaired", async () => {
+  it('stalls the maintenance until a bridge that it has lost, and that guests on other nodes use, is repaired', async () => {
     const guests = [vm(300, 'pve3', 4, { config: { net1: 'virtio=BC:24:11:00:00:09,bridge=dmz' } })];
     const cluster = outdatedCluster(guests, { networks: [{ name: 'vmbr0' }, { name: 'dmz' }] });
     const world = await open(cluster, {
@@ -68,7 +68,7 @@ describe('a rebooted node', function () {
     expectStalledAfter(world, ['pve1'], 'SDN zones are not available on pve1: evpn.');
   });
 
-  it('stalls the maintenance while its OSDs stay down, although Ceph has recovered, until nodesThatMayBeDegraded lists it', async () => {
+  it('stalls the maintenance while its OSDs stay down, even if Ceph has recovered, until nodesThatMayBeDegraded lists the node', async () => {
     const world = await open(outdatedCluster([], CEPH, 5), { ...QUICK, nodes: ['pve1', 'pve2'] });
     world.simulator.control.addBootFault({ node: 'pve1', osdsDown: true });
     await world.pass(20 * MINUTE_MS);
@@ -77,7 +77,7 @@ describe('a rebooted node', function () {
     expect(await world.finish(20)).to.equal(true);
   });
 
-  it('is done although its OSDs are down, if those OSDs were already out before the reboot', async () => {
+  it('counts as done although its OSDs are down, if those OSDs were already out before the reboot', async () => {
     const world = await open(outdatedCluster([], CEPH, 5), {
       nodes: ['pve1'],
       onlyIf: 'Always',
@@ -98,7 +98,7 @@ describe('a rebooted node', function () {
     expectStalledAfter(world, ['pve1'], 'mgr.pve1');
   });
 
-  it('that has lost a bridge causes no shutdown of a guest that needs the bridge, even with nodesThatMayBeDegraded', async () => {
+  it('that has lost a bridge stalls the maintenance, even with nodesThatMayBeDegraded, and no guest that needs the bridge is shut down', async () => {
     const guests = [vm(200, 'pve2', 4, { config: { net1: 'virtio=BC:24:11:00:00:09,bridge=dmz' } })];
     const networks = [{ name: 'vmbr0' }, { name: 'dmz', nodes: ['pve1', 'pve2'] }];
     const world = await open(outdatedCluster(guests, { networks }), {
@@ -114,7 +114,7 @@ describe('a rebooted node', function () {
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
-  it('whose new kernel lacks a CPU flag causes no shutdown of a VM that needs the flag', async () => {
+  it('whose new kernel lacks a CPU flag does not cause the shutdown of a VM that needs the flag', async () => {
     const cluster = outdatedCluster([vm(200, 'pve2', 4, { cpuType: 'host' })]);
     const hosts = cluster.nodes.map((node) => (node.name === 'pve3' ? { ...node, cpuModel: 'Other' } : node));
     const world = await open(
@@ -129,7 +129,7 @@ describe('a rebooted node', function () {
     expect(world.rebooted()).to.deep.equal(['pve1']);
   });
 
-  it('stalls the maintenance if it resets itself after it was done, until the user retries', async () => {
+  it('stalls the maintenance until a user retries, if the node resets itself after it was marked Done', async () => {
     const world = await open(outdatedCluster([]));
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '8m' });
     await world.pass(20 * MINUTE_MS, () => world.entry('pve1')?.state === 'Done');
@@ -142,14 +142,14 @@ describe('a rebooted node', function () {
     expect(await world.finish(30)).to.equal(true);
   });
 
-  it('keeps the maintenance from completing if it is the last node and resets itself while Settling', async () => {
+  it('keeps the maintenance from completing if it is the last node and resets itself in the state Settling', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodes: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '3m' });
     await world.pass(16 * MINUTE_MS);
     expectStalledAfter(world, ['pve1'], 'pve1 has reset itself');
   });
 
-  it('does not count as degraded if an admin reboots it again after it is done', async () => {
+  it('does not stall the maintenance if an admin reboots the node again after it was marked Done', async () => {
     const world = await open(outdatedCluster([]));
     await world.pass(20 * MINUTE_MS, () => world.entry('pve2')?.state === 'Settling');
     world.simulator.control.reboot('pve1');
@@ -158,7 +158,7 @@ describe('a rebooted node', function () {
     expect(world.boots('pve1')).to.equal(2);
   });
 
-  it('does not count as degraded if it resets itself after the maintenance is complete', async () => {
+  it('leaves a finished maintenance Complete if the node resets itself later', async () => {
     const world = await open(outdatedCluster([]), { nodes: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', resetAfter: '8m' });
     await world.pass(25 * MINUTE_MS);
@@ -170,7 +170,7 @@ describe('a rebooted node', function () {
     ['VM', {}],
     ['VM under HA', HA],
   ] as const) {
-    it(`stalls the maintenance after a single migrating ${kind} has failed to start there`, async () => {
+    it(`stalls the maintenance as soon as one ${kind} fails to start on migrating to that node`, async () => {
       const world = await open(outdatedCluster([vm(200, 'pve2', 4, more), ...GUESTS.slice(1)]));
       world.simulator.control.addBootFault({ node: 'pve1', failStarts: true });
       await world.pass(25 * MINUTE_MS);
@@ -179,14 +179,14 @@ describe('a rebooted node', function () {
     });
   }
 
-  it('that cannot start guests receives no further guest if nodesThatMayBeDegraded lists it', async () => {
+  it('that has failed to start a guest receives no more guests, and the maintenance completes, if nodesThatMayBeDegraded lists the node', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodesThatMayBeDegraded: ['pve1'] });
     world.simulator.control.addBootFault({ node: 'pve1', failStarts: true });
     expect(await world.finish(60)).to.equal(true);
     expect(failedMigrations(world)).to.have.lengthOf(1);
   });
 
-  it("does not count as degraded if one migration to it fails for another reason than the guest's start", async () => {
+  it('does not stall the maintenance if one migration to the node is aborted without a failed guest start', async () => {
     const world = await open(outdatedCluster(GUESTS), { nodes: ['pve1', 'pve2'] });
     world.simulator.control.failNextMigration(200, 'migration aborted');
     await world.settle(40);
@@ -206,7 +206,7 @@ describe('a drain with a broken target', function () {
     expect(failedMigrations(world)).to.have.lengthOf(1);
   });
 
-  it('tries the same node again if no other node has room', async () => {
+  it('tries the failed target again if no other node has room', async () => {
     const guests = [vm(200, 'pve2', 32), vm(300, 'pve3', 60)];
     const world = await open(outdatedCluster(guests), { action: 'Drain', nodes: ['pve2'] });
     world.simulator.control.failNextMigration(200, 'migration aborted');

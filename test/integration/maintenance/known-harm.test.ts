@@ -27,7 +27,7 @@ function threeNodes(guests: readonly GuestDocument[], traits: readonly NodeTrait
   return rebootCluster({ nodes, guests, ...changes }, ['Pool.Allocate', 'VM.PowerMgmt']);
 }
 
-describe('a maintenance that could harm a guest', () => {
+describe('a maintenance', () => {
   let world: RebootWorld;
 
   afterEach(async () => {
@@ -73,7 +73,7 @@ describe('a maintenance that could harm a guest', () => {
     expect(posts('/migrate')).to.have.length(1);
   });
 
-  it('does not reboot while a stopped guest has a left-over lock, and names the command that unlocks the guest', async () => {
+  it('does not reboot a node while a stopped guest has a left-over lock, and names the command that unlocks the guest', async () => {
     const guests = [
       vm(100, { status: 'stopped', lock: 'backup' }),
       vm(101, { status: 'stopped', lock: 'suspended' }),
@@ -134,7 +134,7 @@ describe('a maintenance that could harm a guest', () => {
     ['CpuVendor', AMD],
     ['OlderRelease', V8],
   ] as const) {
-    it(`migrates a VM despite the tie ${kind} if there is no other target, records the tie, and brings the VM back`, async () => {
+    it(`migrates a VM despite a tie to its node (${kind}) if there is no other target, lists the VM as displaced, and brings it back`, async () => {
       const spec = { ...REBOOT, afterwards: 'Stay' };
       world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec });
       await world.pass(HOUR_MS, () => guestsOn('pve1').length === 0);
@@ -146,7 +146,7 @@ describe('a maintenance that could harm a guest', () => {
     });
   }
 
-  it('returns the VMs of both CPU vendors, with and without HA, in a reboot of all nodes', async () => {
+  it('moves all VMs back, with or without HA, when it reboots a cluster with two CPU vendors', async () => {
     const guests = [vm(100), vm(101, HA), vm(200, { node: 'pve2', ...HA }), vm(300, { node: 'pve3' })];
     world = await openRebootWorld(threeNodes(guests, [{}, AMD, AMD]), { spec: { afterwards: 'Stay' } });
     await complete();
@@ -158,7 +158,7 @@ describe('a maintenance that could harm a guest', () => {
     ['CpuVendor', AMD],
     ['OlderRelease', V8],
   ] as const) {
-    it(`lets a policy move a VM with the broken tie ${kind} back after the drain is deleted`, async () => {
+    it(`lets a policy move a VM back to the node that it is tied to (${kind}) after the drain is deleted`, async () => {
       world = await openRebootWorld(threeNodes([vm(100, OLD_MACHINE)], [{}, other, other]), { spec: DRAIN });
       const spec = { clusterRef: { name: 'soak' }, strategy: 'Optimize', mode: 'Automatic' };
       world.api.put(appliedPolicy('lab', undefined, { spec }, world.clock.now()));
@@ -169,7 +169,7 @@ describe('a maintenance that could harm a guest', () => {
     });
   }
 
-  it('reports a VM that was drained to another CPU vendor in GuestsDisplaced until the VM is shut down', async () => {
+  it('lists a VM in the condition GuestsDisplaced after draining it to another CPU vendor, until the VM is shut down', async () => {
     const scenario = threeNodes([vm(100)], [{}, AMD, AMD], { judge: { mayStop: [100] } });
     world = await openRebootWorld(scenario, { spec: DRAIN });
     await complete();

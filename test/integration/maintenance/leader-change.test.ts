@@ -6,7 +6,7 @@ import { checkpointData } from '../../support/policies/own-namespace.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-describe('a leader change during the cleanup of a deleted maintenance', () => {
+describe('when the leader freezes while cleaning up a deleted maintenance,', () => {
   let world: RebootWorld;
 
   afterEach(() => world.close());
@@ -15,7 +15,7 @@ describe('a leader change during the cleanup of a deleted maintenance', () => {
     ['the checkpoint alone', []],
     ['the checkpoint and the lock', ['Pool.Allocate']],
   ] as const) {
-    it(`starts the stopped guest only once, using ${what}, although the frozen former leader resumes`, async () => {
+    it(`the stopped guest is started only once, from ${what}, even after the former leader resumes`, async () => {
       const config = { hostpci0: '0000:01:00.0', onboot: 0 };
       const guest = { vmid: 900, type: 'qemu', node: 'pve2', cpus: 2, memory: '4Gi', config } as const;
       world = await openRebootWorld(

@@ -11,7 +11,7 @@ const HOUR_MS = 3_600_000;
 const MOVES = { migration: { containers: 'Restart', localDisks: true } };
 const REBOOT = { ...MOVES, action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
 
-describe('a maintenance on three nodes that are too full to empty', function () {
+describe('on three nodes that are too full to empty, a maintenance', function () {
   this.timeout(600_000);
   const labs = liveLabs();
   let world: RebootWorld;
@@ -47,7 +47,7 @@ describe('a maintenance on three nodes that are too full to empty', function () 
     );
   });
 
-  it('previews a drain with a single blocker that states the missing memory, and blames no guest that fits', async () => {
+  it('previews a drain as blocked by one guest, states the missing memory, and blames no guest that fits', async () => {
     expect(await planOf({ ...MOVES, action: 'Drain' })).to.match(
       /cannot leave 206 db fills [^:]* Blocked: - 206 db on pve3: the other nodes lack at least 1\.\dGi [^:]*; shutting down 206 db would end that\. → /,
     );

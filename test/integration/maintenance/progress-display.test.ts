@@ -8,7 +8,7 @@ import { NEW_KERNEL, outdatedCluster } from '../../support/maintenance/host-worl
 import { container, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { openRebootWorld } from '../../support/maintenance/reboot-world.ts';
 
-describe('the progress display of a two-node reboot that shuts a container down', () => {
+describe('while two nodes reboot and a container is shut down, the progress display', () => {
   /** Every status that the maintenance had, with whether the container ran then. */
   const moments: { readonly maintenance: StoredMaintenance; readonly isRouterUp: boolean }[] = [];
 
@@ -49,7 +49,7 @@ describe('the progress display of a two-node reboot that shuts a container down'
     expect(settled && viewMaintenance(settled.maintenance).down).to.deep.equal([]);
   });
 
-  it('prints one line per change to a pipe, without repeats and without calling a node drained', () => {
+  it('writes each change once if its output is piped, and never says that a node "is drained"', () => {
     const lines = piped().filter((line) => line !== '' && !line.startsWith(' '));
     expect(lines).to.deep.equal([...new Set(lines)]);
     const order = ['is node 1 of 2.', 'is node 2 of 2.'].map((end) =>
@@ -71,7 +71,7 @@ describe('the progress display of a two-node reboot that shuts a container down'
     expect(text).to.match(/Now on pve\d: 100 vm-100 \(from pve1\)\./);
   });
 
-  it("draws a single picture on a terminal, with the position, each node's step and the guests that are down", async () => {
+  it('shows a single view on a terminal, with "node N of 2", each node\'s step and the guests that are down', async () => {
     const terminal = openTerminal({ columns: 80, rows: 24 });
     const display = createProgressDisplay(recordedIo({ terminal }));
     const until = moments.findIndex(({ isRouterUp }) => !isRouterUp);
@@ -94,8 +94,8 @@ describe('the progress display of a two-node reboot that shuts a container down'
   });
 });
 
-describe('the progress display of a reboot whose container crashes on the new kernel', () => {
-  it('names the container as down again, and does not announce it as back after that', async () => {
+describe('when a restarted container crashes on the new kernel, the progress display', () => {
+  it('reports the container as down, then as back, and finally as down again', async () => {
     const guests = [container(200, 'pve2', 1, { ...ON_ZFS, name: 'router', config: { onboot: '1' } })];
     const spec = { nodes: ['pve2'], onlyIf: 'Always', guestsThatCannotMove: 'Shutdown' };
     const world = await openRebootWorld(outdatedCluster(guests), { spec });

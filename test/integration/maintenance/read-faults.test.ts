@@ -51,7 +51,7 @@ function emptyCluster({ hasCeph }: Hazard): ScenarioDocument {
   return { ...cluster, ...(hasCeph && ceph && { ceph }) };
 }
 
-describe('a maintenance with a hazard that a failed read could hide', () => {
+describe('a maintenance', () => {
   let world: OutageWorld;
 
   afterEach(() => world.close());
@@ -73,7 +73,7 @@ describe('a maintenance with a hazard that a failed read could hide', () => {
   for (const [name, hazard] of Object.entries(HAZARDS)) {
     const spec = { nodes: ['pve1'], nodesThatMayBeOff: ['pve3'] };
 
-    it(`reboots promptly in the control run, which lacks the hazard that ${name} @extended`, async () => {
+    it(`reboots promptly if nothing is wrong (the baseline for the test in which ${name}) @extended`, async () => {
       (await open(hazard)).maintain(spec);
       const requests = (await trial()).map(({ method, path }) => `${method} ${path}`);
       expect(requests).to.include('POST /nodes/pve1/status');

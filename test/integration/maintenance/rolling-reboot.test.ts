@@ -6,7 +6,7 @@ import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reb
 const HOUR_MS = 3_600_000;
 const BOUND = { node: 'pve2', cpus: 2, memory: '4Gi' } as const;
 
-describe('the maintenance of a simulated cluster', () => {
+describe('a maintenance on a simulated cluster', () => {
   let world: RebootWorld;
 
   afterEach(() => world.close());

@@ -45,7 +45,7 @@ const TIED = threeNodes({
   ],
 });
 
-describe('a maintenance of guests that are tied to their node', () => {
+describe('when guests are tied to their node, a maintenance', () => {
   let world: RebootWorld;
 
   afterEach(async () => {
@@ -69,7 +69,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
   }
 
-  it('returns only the tied guests after a reboot with `afterwards: Stay`, although its operator is killed', async () => {
+  it('moves only the tied guests back after a reboot with `afterwards: Stay`, even if the operator is killed', async () => {
     world = await openRebootWorld(TIED, { spec: { nodes: ['pve1'], afterwards: 'Stay' } });
     await world.pass(HOUR_MS, () => guestsOn('pve1').length < 4);
     world.operators.leader()?.kill();
@@ -106,7 +106,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     expect(condition()).to.equal(undefined);
   });
 
-  it('moves the guests of a private bridge to one node and back, although the operator is killed', async () => {
+  it('moves all guests that share a private bridge to the same node and back, even if the operator is killed', async () => {
     const vmids = [100, 101, 102, 103];
     const guests = [
       ...vmids.map((vmid) => vm(vmid, PRIVATE)),
@@ -144,7 +144,7 @@ describe('a maintenance of guests that are tied to their node', () => {
     await complete();
   });
 
-  it('names each displaced guest with its risk and its home node, until ignoreTies accepts the ties', async () => {
+  it('names each guest that is away from its node, with that node and the risk, until ignoreTies lists the ties', async () => {
     world = await openRebootWorld(TIED, { spec: DRAIN });
     await complete();
     world.operators.leader()?.kill();

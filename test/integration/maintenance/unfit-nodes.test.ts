@@ -38,7 +38,7 @@ describe('a node with half-installed packages', function () {
   this.timeout(300_000);
   const open = hostWorlds();
 
-  it('waits, stalls with the remedy after the drain timeout, and reboots once the upgrade has finished', async () => {
+  it('is not rebooted until its upgrade has finished, and stalls the maintenance with the remedy after timeouts.drain', async () => {
     const world = await open(outdatedCluster([]), { ...PVE1, timeouts: { drain: '10m', reboot: '30m' } });
     answerWith(world.simulator, PACKAGES, HALF_INSTALLED);
     expect(await untilReboot(world)).to.equal(false);
@@ -121,14 +121,14 @@ describe('a node that serves a storage', function () {
   });
 });
 
-describe('a node with network changes that nobody has applied', function () {
+describe('when a node has network changes that nobody has applied,', function () {
   this.timeout(300_000);
   const open = hostWorlds();
   const changes =
     '@@ -9,3 +9,3 @@\n iface vmbr0 inet static\n-\tbridge-ports eno1\n+\tbridge-ports secret2\n';
   const edit = (world: HostWorld) => answerWith(world.simulator, /^\/nodes\/pve1\/network$/, [], { changes });
 
-  it('has the changed interfaces and pending SDN changes named in the preview, but not the lines of the diff', async () => {
+  it('the preview names the changed interfaces and pending SDN changes, but does not quote the diff', async () => {
     const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
     edit(world);
     answerWith(world.simulator, /^\/cluster\/sdn\/vnets$/, [
@@ -142,7 +142,7 @@ describe('a node with network changes that nobody has applied', function () {
     expect(notesOf(world)).not.to.include('secret2');
   });
 
-  it('names the changes in its status while it reboots, even if they were made during the drain', async () => {
+  it("the node's status names the changes during the reboot, even if they were made during the drain", async () => {
     const world = await open(outdatedCluster([vm(100, 'pve1', 4)]), PVE1);
     await world.pass(10 * MINUTE_MS, () => world.entry('pve1')?.state === 'Draining');
     edit(world);
@@ -153,7 +153,7 @@ describe('a node with network changes that nobody has applied', function () {
   });
 });
 
-describe('a node whose guests HA moves under shutdown_policy=migrate', function () {
+describe('when HA moves the guests itself (shutdown_policy=migrate), a node', function () {
   this.timeout(300_000);
   const open = hostWorlds();
 
@@ -172,27 +172,27 @@ describe('a node whose guests HA moves under shutdown_policy=migrate', function 
   const RANKED = ['pve1:3', 'pve2:2', 'pve3:1'];
   const EQUAL = ['pve1:2', 'pve2:1', 'pve3:1'];
 
-  it('does not reboot if the next node by priority is full, although a third has room', async () => {
+  it("does not reboot if HA's preferred target is full, although another node has room", async () => {
     const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(200, 'pve2', 60)]), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
     expect(blockersOf(world)).to.include('HA may move it to pve2, which has no room');
   });
 
-  it('reboots if only the ZFS cache fills the next node by priority', async () => {
+  it("reboots if HA's preferred target is full only because of its ZFS cache", async () => {
     const scenario = preferringPve1(RANKED, [vm(100, 'pve1', 40, HA)]);
     const nodes = scenario.nodes.map((node) => (node.name === 'pve2' ? { ...node, zfsCache: '60Gi' } : node));
     const world = await open({ ...scenario, nodes }, PVE1);
     expect(await untilReboot(world, 10), blockersOf(world)).to.equal(true);
   });
 
-  it('does not reboot if the next node by priority has room for each of two guests, but not for both', async () => {
+  it("does not reboot if HA's preferred target has room for only one of the two guests", async () => {
     const guests = [vm(100, 'pve1', 30, HA), vm(101, 'pve1', 30, HA), vm(200, 'pve2', 40)];
     const world = await open(preferringPve1(RANKED, guests), PVE1);
     expect(await untilReboot(world, 3)).to.equal(false);
     expect(blockersOf(world)).to.include('101 vm-101 on pve1: HA may move it to pve2');
   });
 
-  it("does not reboot if one of two nodes of equal priority lacks the guest's bridge", async () => {
+  it("does not reboot if one of HA's two equally preferred targets lacks the guest's bridge", async () => {
     const guests = [vm(100, 'pve1', 4, { ...HA, config: { net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1' } })];
     const networks = [{ name: 'vmbr0' }, { name: 'vmbr1', nodes: ['pve1', 'pve2'] }];
     const world = await open(preferringPve1(EQUAL, guests, { networks }), PVE1);
@@ -210,7 +210,7 @@ describe('a node whose guests HA moves under shutdown_policy=migrate', function 
     expect(await untilReboot(await open(preferringPve1(EQUAL, guests), PVE1))).to.equal(true);
   });
 
-  it('reboots if only a node of a lower priority is full', async () => {
+  it("reboots if the only full node is not HA's preferred target", async () => {
     const world = await open(preferringPve1(RANKED, [vm(100, 'pve1', 40, HA), vm(300, 'pve3', 60)]), PVE1);
     expect(await untilReboot(world)).to.equal(true);
   });
