@@ -66,7 +66,7 @@ function retry(world: PolicyWorld): void {
   world.maintain({}, 'kernel', { [RETRY_NODES]: String(world.clock.now()) });
 }
 
-describe('a rolling reboot under any sequence of faults and user actions', () => {
+describe('under any sequence of faults and user actions, a rolling reboot', () => {
   it('never takes two nodes down at once, shuts no guest down, and reboots only nodes with an outdated kernel', async () => {
     const course = fc.array(fc.tuple(fc.integer({ min: 0, max: 12 * MINUTE }), act), { maxLength: 12 });
     await fc.assert(

@@ -30,7 +30,7 @@ describe('an interrupted rolling reboot', () => {
   // Each test tries every fifth call, so that none takes long. Reconcile timeouts are rare, and get only one test.
   const SLICES = [...[1, 2, 3, 4, 5].map((first) => ['After', first] as const), ['Late', 1] as const];
   for (const [when, first] of SLICES) {
-    it(`reboots each node and restarts its guests exactly once if ${when === 'Late' ? 'a reconcile times out' : 'the operator is killed'} at call ${first}, ${first + 5}, ${first + 10} and so on`, async () => {
+    it(`reboots each node and restarts its guests exactly once if ${when === 'Late' ? 'a reconcile times out' : 'the operator is killed'} at API call ${first}, ${first + 5}, ${first + 10} and so on`, async () => {
       const calls = await callsUndisturbed();
       for (let at = first; at <= calls; at += 5) {
         const world = begin();
@@ -45,7 +45,7 @@ describe('an interrupted rolling reboot', () => {
   }
 });
 
-describe('an operator that is killed while nodes pass gates', () => {
+describe('when the operator is killed at any API call, a maintenance with gates', () => {
   const GATED = { gates: ['BeforeReboot', 'AfterReboot'] };
 
   /** Passes each gate. Returns the gates, each with the number of reboots that were requested until then. */
@@ -73,7 +73,7 @@ describe('an operator that is killed while nodes pass gates', () => {
     return calls;
   }
 
-  it('waits once at each gate and reboots each node between its gates, wherever at a gate the kill happened', async () => {
+  it('waits once at each gate, and reboots each node between its two gates', async () => {
     const calls = await callsAtGates();
     expect(calls.length).to.be.above(40);
     for (const at of calls) {
@@ -93,7 +93,7 @@ describe('an operator that is killed while nodes pass gates', () => {
   });
 
   for (const outcome of ['Failed', 'TimedOut'] as const) {
-    it(`reboots no node if the first gate ends as ${outcome}, wherever the kill happened`, async () => {
+    it(`reboots no node if the first gate ends in the state ${outcome}`, async () => {
       async function reachOutcome(world: PolicyWorld): Promise<boolean> {
         return await world.run(HOUR, () => {
           if (outcome === 'Failed') answerGate(world, 'Fail');

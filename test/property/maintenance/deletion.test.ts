@@ -75,7 +75,7 @@ async function deleteMaintenance(deletion: Deletion): Promise<void> {
 }
 
 describe('a maintenance that is deleted at any time', () => {
-  it('releases its lock and cordons and starts its guests, or reports each leftover with the command that removes it', () =>
+  it('releases its lock, uncordons its Nodes and starts its guests, or else reports the commands that do so', () =>
     fc.assert(fc.asyncProperty(deletions, deleteMaintenance), {
       numRuns: 40,
       examples: [[LOSES_ALL_ACCESS]],

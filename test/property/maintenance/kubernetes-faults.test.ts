@@ -91,9 +91,9 @@ async function reboot(request: string, fault: Fault): Promise<void> {
   expectNoHarm(world);
 }
 
-describe('the reboot of a host with a control-plane Node of another Kubernetes cluster', () => {
+describe('when a host runs a control-plane Node of another Kubernetes cluster,', () => {
   for (const request of REQUESTS) {
-    it(`stays safe, and either cleans up or stalls, if the request '${request}' fails`, () =>
+    it(`failing '${request}' requests never let the host reboot with that Node undrained, or the maintenance complete with it cordoned`, () =>
       fc.assert(
         fc.asyncProperty(faults, (fault) => reboot(request, fault)),
         { numRuns: 3 },

@@ -122,10 +122,10 @@ function fewestShutdowns({ leavers, room, named }: RoomCase): number {
   return Math.min(...sizes);
 }
 
-describe('the guests that a reboot shuts down on nearly full nodes', () => {
+describe('on nearly full nodes, a reboot', () => {
   const seeds = Array.from({ length: CLUSTERS }, (_, at) => FIRST_SEED + at);
 
-  it('are as few as a brute-force search finds, and include a VM that could migrate live only if the spec lists it', async () => {
+  it('shuts down as few guests as a brute-force search, and a VM that could migrate live only if the spec lists that VM', async () => {
     const seen = { fits: 0, shutsDown: 0, isBlocked: 0 };
     for (const seed of seeds) {
       const given = randomCase(seed);
@@ -166,7 +166,7 @@ describe('the guests that a reboot shuts down on nearly full nodes', () => {
     expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).to.be.at.least(CLUSTERS / 20);
   }).timeout(600_000);
 
-  it('stay the same when the decision is made anew after each migration of the drain', async () => {
+  it('chooses the same guests to shut down when it decides again after each migration of the drain', async () => {
     for (const seed of seeds.slice(0, CLUSTERS / 3)) {
       const { cluster, traits } = randomCase(seed);
       const first = await decidedDrain(cluster, traits);

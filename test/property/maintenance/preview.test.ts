@@ -67,7 +67,7 @@ describe('the preview of a reboot on an undisturbed cluster', () => {
   afterEach(() => world.close());
 
   for (let seed = FIRST_SEED; seed < FIRST_SEED + CLUSTERS; seed += 1) {
-    it(`predicts whether the reboot completes, and names every guest that goes down or loses a tie (seed ${seed})`, async () => {
+    it(`predicts whether the reboot completes, and names every guest that goes down or leaves a node that it is tied to (seed ${seed})`, async () => {
       const { scenario, spec } = randomCase(seed);
       world = await openRebootWorld(scenario, { seed, spec: { ...spec, suspend: true } });
       const status = () => world.maintenance().status ?? {};

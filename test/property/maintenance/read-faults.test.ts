@@ -160,7 +160,7 @@ function pickCall(pick: Choose, states: readonly string[]): number {
   return pick([states.indexOf(state), states.lastIndexOf(state)]);
 }
 
-describe('a maintenance in which one read fails, is stale or is incomplete', () => {
+describe('when one read fails, is stale or is incomplete, a maintenance', () => {
   it("never requests a reboot that the cluster's real state forbids", () =>
     tryEachFault((pick, states, read) => ({
       from: pick([0, Math.max(0, states.indexOf('Drained'))]),

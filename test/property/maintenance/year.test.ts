@@ -115,7 +115,7 @@ async function liveThroughMonth(
   for (const node of power.broken) expect(messagesOf(world)).to.contain(`\`pvecm delnode ${node}\``);
 }
 
-describe('two operators and two tenants that reboot the nodes of one cluster for a year', () => {
+describe('over a year of reboots on one cluster, two operators and two tenants', () => {
   it('never take two nodes down at once, update every node each month, and need no intervention until a node breaks', async () => {
     await fc.assert(
       fc.asyncProperty(
