@@ -24,7 +24,7 @@ describe('a rolling reboot into a kernel that harms guests @extended', () => {
   const open = harmWorlds();
 
   for (const effect of ['crash', 'freeze'] as const) {
-    it(`stalls after the first node and the ${effect} of one VM, and names the old and the new kernel`, async () => {
+    it(`stalls at the ${effect} of the first VM, reboots no second node, and names the old and the new kernel`, async () => {
       const world = await open(outdatedCluster(guestsOn(vm, [4, 4, 4])));
       world.control.addHarm({ effect, fromNextBoot: true, after: '1m' });
       await expectNeverComplete(world, 30);

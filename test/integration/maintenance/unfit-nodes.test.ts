@@ -227,14 +227,14 @@ describe('a node with a stopped HA guest', function () {
     });
   const nodeOfGuest = (world: HostWorld) => world.simulator.cluster.guests()[0]?.node;
 
-  it('does not reboot under the shutdown policy failover if the guest has local disks', async () => {
+  it('does not reboot with shutdown_policy=failover if the guest has local disks', async () => {
     const world = await open(withStopped('failover', 'stopped', ON_ZFS), PVE1);
     await world.settle(3);
     expect(world.stalled()?.message).to.include('`ha-manager set vm:100 --state disabled`');
     expect(world.rebooted()).to.deep.equal([]);
   });
 
-  it("reboots under the shutdown policy failover if the guest's disks are shared, and the preview says that HA moves the guest", async () => {
+  it("reboots with shutdown_policy=failover if the guest's disks are shared, and the preview says that HA moves the guest", async () => {
     const world = await open(withStopped('failover', 'stopped'), PVE1);
     await untilReboot(world);
     expect(notesOf(world))
@@ -248,7 +248,7 @@ describe('a node with a stopped HA guest', function () {
     ['failover', 'disabled'],
     ['conditional', 'stopped'],
   ] as const) {
-    it(`reboots under the shutdown policy ${policy} if the guest's HA state is ${state}, and the guest stays with its local disks`, async () => {
+    it(`reboots, and keeps the guest with its local disks, if the guest's HA state is '${state}' and shutdown_policy=${policy}`, async () => {
       const world = await open(withStopped(policy, state, ON_ZFS), PVE1);
       expect(await world.finish(15)).to.equal(true);
       expect(nodeOfGuest(world)).to.equal('pve1');

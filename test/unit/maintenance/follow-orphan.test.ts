@@ -310,7 +310,7 @@ describe('when a maintenance is deleted but its PveCluster remains, the operator
   });
 });
 
-describe('a maintenance that the operator may not read', () => {
+describe('a maintenance that RBAC forbids the operator to read', () => {
   it('keeps its lock and its cordon for two minutes, because the permission may come back', async () => {
     const { world, other } = await cordoned();
     world.api.failKind('get', 'NodeMaintenance', apiError(403));

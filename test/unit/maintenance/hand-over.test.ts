@@ -72,7 +72,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(rebooted(world)).to.deep.equal(['pve1']);
   });
 
-  it("leaves the start of a failed node's guest to the next operator, although the lock was released", async () => {
+  it('lets the next operator start the guests that a reboot has shut down, even if their node has failed meanwhile', async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { bootMs: HOUR }));
     await world.run(30 * MINUTE);
     expect(world.proxmox.power.lock).to.equal(undefined);
@@ -93,7 +93,7 @@ describe('an operator whose own namespace is deleted', () => {
     expect(finalizersOf(world)).to.deep.equal([]);
   });
 
-  it("keeps the maintenance's finalizer, and logs the start command, if there is no lock in which to store the stopped guest", async () => {
+  it("keeps the maintenance's finalizer, and logs the start command, if no lock exists that could tell the next operator which guest is down", async () => {
     const world = await rebooting(({ proxmox }) => Object.assign(proxmox.power, { mayLock: false }));
     putNamespace(world);
     await world.shutDown();

@@ -13,7 +13,7 @@ const HOUR = 3_600_000;
 const MINUTE = 60_000;
 const BALANCING = { spec: { interval: '1m', tolerance: '20%', maxMigrations: 100 } };
 
-describe('balance policies during a maintenance', () => {
+describe('while a maintenance runs, BalancePolicies', () => {
   it('start no migration while the maintenance works on a node, and say so in the condition Ready', async () => {
     const world = createPolicyWorld();
     world.apply('lab', BALANCING);

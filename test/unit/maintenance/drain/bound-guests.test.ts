@@ -81,7 +81,7 @@ describe('when guests cannot leave the node to be rebooted, a maintenance', () =
     }
   });
 
-  it('starts a guest only once, even if a user then stops that guest', async () => {
+  it('starts a guest once after the reboot, and not again if a user then stops that guest', async () => {
     const world = begin();
     expect(await world.run(HOUR, () => world.proxmox.power.starts.length > 0)).to.equal(true);
     const guest = world.proxmox.guests.get(900);

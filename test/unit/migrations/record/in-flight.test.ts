@@ -131,7 +131,7 @@ describe('the search for migrations that the status has lost', () => {
     expect(untrackedMigrations([], [running(100, { user: 'root@pam' })], USER, none)).to.deep.equal([]);
   });
 
-  it('skips finished tasks, and tasks that may belong to an entry without a UPID', () => {
+  it('skips finished tasks, and the tasks of a guest whose migration is recorded but has no task ID yet', () => {
     expect(untrackedMigrations([entry(100, { state: 'Pending' })], [running(100)], USER, none)).to.deep.equal(
       [],
     );

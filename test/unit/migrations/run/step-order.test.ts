@@ -59,7 +59,7 @@ describe('a planned migration', () => {
     ],
     ['a running migration has the same target', { inFlight: [move('201 pve3 pve2')] }, 'Now'],
     [
-      'an earlier one first has to bring the guest to the source',
+      'the plan moves its guest twice, and the first migration has not ended',
       { before: [move('101 pve3 pve1')] },
       'Waits',
       /goes to pve1 first/,

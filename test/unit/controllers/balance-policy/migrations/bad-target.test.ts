@@ -44,7 +44,7 @@ async function untilOneIsDown(world: PolicyWorld): Promise<void> {
 }
 
 describe('a node on which guests do not start', () => {
-  it('leaves only one guest stopped before the policy stalls with the reason GuestHarmed', async () => {
+  it('receives only one guest before the policy stalls with the reason GuestHarmed', async () => {
     const world = begin(['pve3']);
     await world.run(3 * HOUR_MS);
     expect(downGuests(world)).to.have.lengthOf(1);

@@ -63,7 +63,7 @@ describe('a migration that the operator follows', () => {
 
 describe('a migration whose target has died', () => {
   for (const exitStatus of ['migration problems', 'unexpected status']) {
-    it(`counts as failed, without a response from the target, if its task ended with '${exitStatus}'`, async () => {
+    it(`counts as failed if its task ended with '${exitStatus}', although the target cannot be asked`, async () => {
       const world = createSerialPolicyWorld();
       world.proxmox.course(100, { exitStatus, moves: false });
       await world.run(5_000);
