@@ -89,7 +89,7 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
     await type('cslb snapshot "$HOME/lab.json"', /Using cluster lab/);
     await type('cslb ui', /http:\/\/127\.0\.0\.1/);
     const balance = /^ +(cslb balance .*)$/m.exec(first)?.[1] ?? expect.fail(first);
-    await type(balance, /pve1 → pve\d.*the file's dry_run/);
+    await type(balance, /pve1 → pve\d.*remove dry_run from the configuration file/);
     expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
 
     const file = join(shell.environment.HOME ?? '', '.config/cslb/config.yaml');
