@@ -147,7 +147,7 @@ describe('the recipes of the patch night guide', function () {
     await runInShell(COMMANDS.apply);
     await world.pass(600_000);
     expect(rebooted()).to.deep.equal([]);
-    expect(await runInShell(COMMANDS.checkReady)).to.match(/\bREADY\b.*\npatch-night .*\bTrue\b/);
+    expect(await runInShell(COMMANDS.checkReady)).to.include('patch-night condition met');
     const output = await runInShell(
       COMMANDS.waitForGate,
       COMMANDS.readId,

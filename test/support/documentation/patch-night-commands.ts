@@ -8,7 +8,7 @@ export const PATCH_NIGHT_COMMANDS = {
   unsetNoout: 'CSLB_NODE=pve1 ./noout.sh unset',
   playbook: 'ansible-playbook --inventory inventory.ini playbook.yml',
   apply: 'kubectl apply -n pve-cslb-system -f maintenance.yaml',
-  checkReady: 'kubectl get -n pve-cslb-system nmaint patch-night',
+  checkReady: 'kubectl wait -n pve-cslb-system nmaint patch-night --for condition=Ready --timeout 1m',
   waitForGate: 'kubectl wait -n pve-cslb-system nmaint patch-night --for condition=AtGate --timeout 6h',
   readId: `id=$(kubectl get -n pve-cslb-system nmaint patch-night -o jsonpath='{.status.gate.id}')`,
   readGate: `kubectl get -n pve-cslb-system nmaint patch-night -o jsonpath='{.status.gate.name} {.status.gate.node}'`,
