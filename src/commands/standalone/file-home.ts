@@ -1,7 +1,7 @@
 import { isGateAhead } from '../../api/gates.ts';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { isBeforeReboot, isInMaintenance } from '../../api/node-states.ts';
+import { isInMaintenance } from '../../api/node-states.ts';
 import { RETRY_NODES } from '../../api/resource.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -199,17 +199,13 @@ function objectNameOf(cluster: string): string {
 }
 
 /**
- * Says what a reboot leaves undone if it ends now. A node that is rebooting is not among the nodes that have not
- * rebooted, because the end waits for it.
+ * Says what a reboot leaves undone if it ends now. A node counts as rebooted once its reboot was requested, because
+ * the command waits for that reboot.
  */
 function describeUnfinished(maintenance: StoredMaintenance): readonly string[] {
-  const { spec, status: { nodes = [], gate } = {} } = maintenance;
+  const { spec, status: { nodes = [] } = {} } = maintenance;
   if (!rebootsNodes(spec.action)) return [];
-  const hasFailedBefore = (name: string) =>
-    gate?.name === 'BeforeReboot' && gate.node === name && gate.state !== 'Passed';
-  const waiting = nodes.filter(
-    (node) => node.state === 'Waiting' || isBeforeReboot(node) || hasFailedBefore(node.name),
-  );
+  const waiting = nodes.filter(({ state, rebootTime }) => state !== 'Done' && rebootTime === undefined);
   const ungated = nodes.find(
     (node) => isInMaintenance(node) && isGateAhead(maintenance, 'AfterReboot', node.name),
   );

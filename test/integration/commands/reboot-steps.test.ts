@@ -68,6 +68,20 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
     expect(code).to.equal(0);
   });
 
+  it('names a node whose drain has timed out as not rebooted, if the user gives up', async () => {
+    const cslb = standaloneCommand(simulator, labs.folder, (milliseconds) =>
+      clock.advance(20 * milliseconds),
+    );
+    simulator.control.addFault({
+      matches: { method: 'POST', path: /\/migrate$/ },
+      times: 1_000,
+      effect: { kind: 'answer', status: 500, reason: 'storage is busy', body: undefined },
+    });
+    const failed = await cslb('reboot pve1 --yes');
+    expect(failed.text).to.include('pve1 was not drained in time');
+    expect((await cslb('reboot --end')).text).to.include('It has not rebooted pve1.');
+  });
+
   it('lets a step read its input and finish despite two Ctrl-C, and then exits without a reboot', async () => {
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
     const { binary, args } = checkoutProgram([]);
