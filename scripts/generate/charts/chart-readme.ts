@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
+import { readProject } from '../addresses.ts';
 import { code, table } from '../docs/table.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { documentedValues } from './documented-values.ts';
@@ -14,7 +15,7 @@ const TEMPLATE = 'README.template.md';
  */
 export function chartReadmes(root: URL): readonly GeneratedFile[] {
   // Read the version from package.json, because Chart.yaml may not have been updated yet.
-  const { version } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
+  const { version } = readProject(root);
   return globSync(`helm/*/${TEMPLATE}`, { cwd: fileURLToPath(root) })
     .sort()
     .map((path) => {

@@ -10,8 +10,8 @@ export interface ReleaseFile {
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
 
 /**
- * Returns the manifest from which krew installs `kubectl cslb`. Linux gets the single executable, and macOS the npm
- * package, for which there is no executable. A platform whose archive is not among the files is left out.
+ * Returns the manifest from which krew installs `kubectl cslb`. Linux gets the single executable. macOS has none, and
+ * gets the npm package. A platform whose archive is not among the files is left out.
  */
 export function krewManifest({ version, repository }: Project, files: readonly ReleaseFile[]): object {
   const platforms = [

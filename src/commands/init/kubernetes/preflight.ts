@@ -17,6 +17,8 @@ export const OPERATOR_SELECTOR =
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
 export const POLL_INTERVAL_MS = 500;
 const WATCH_FLAG = '--watch-namespaces=';
+/** The OCI address of the charts. It is null in a program that was built from a clone. */
+const PUBLISHED_CHARTS: string | null = project.publishing.charts;
 
 export interface KubernetesTarget extends KubernetesSession {
   /** How long to wait for the operator, and for each object. */
@@ -33,7 +35,7 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
   const context = client.context ?? client.server;
   report(io, 'waiting', `checking namespace ${namespace} in Kubernetes context ${context}`);
   if ((await client.getDocument(`/apis/${API_VERSION}`, NEVER_ABORTED)) === undefined) {
-    printInstallCommands(target, project.publishing.charts);
+    printInstallCommands(target);
     throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
   }
   if (!skipsOperator) await checkOperator(target);
@@ -73,7 +75,7 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
   // The CRDs alone do not prove that the operator is installed, because uninstalling the chart leaves them
   // behind.
   if (deployments.items.length === 0) {
-    printInstallCommands(target, project.publishing.charts);
+    printInstallCommands(target);
     throw invalidInput(
       'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
     );
@@ -128,17 +130,16 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   }
 }
 
-/** @param charts The OCI address of the charts, which only a published build has. */
-function printInstallCommands({ io, contextFlags }: KubernetesTarget, charts: string | null): void {
+function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
   const helm = (...chart: readonly string[]) =>
     commandLine(
       ...['helm', 'upgrade', '--install', 'pve-cslb-operator', ...chart],
       ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
       ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
     );
-  if (charts !== null) {
+  if (PUBLISHED_CHARTS !== null) {
     printSection(io, 'To install the operator, run:', [
-      helm(`${charts}/pve-cslb-operator`, '--version', project.version),
+      helm(`${PUBLISHED_CHARTS}/pve-cslb-operator`, '--version', project.version),
     ]);
     return;
   }
