@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises';
+import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { parseScenario } from '../../simulator/scenario/read-document.ts';
 import { startSimulator } from '../../simulator/simulator.ts';
 import { whenAborted } from '../lib/abort.ts';
@@ -64,7 +65,7 @@ export const simulate: Command = {
       readLimitedFile(values.scenario, YAML_FILE),
       (why) => `The scenario ${values.scenario} cannot be read: ${why}.`,
     );
-    const document = parseScenario(text);
+    const document = withLoopbackAddresses(parseScenario(text));
     const scenario = values.speed === undefined ? document : { ...document, speed: Number(values.speed) };
     const stop = io.stopSignal();
     const simulator = await startSimulator({ scenario, host, port }).catch((error: unknown) => {
@@ -92,3 +93,10 @@ export const simulate: Command = {
     return 0;
   },
 };
+
+/** Gives each node without `ip` a loopback address, because `init` stores the nodes' addresses and connects to them. */
+function withLoopbackAddresses(document: ScenarioDocument): ScenarioDocument {
+  const addressOf = (number: number) => `127.0.${number >> 8}.${number & 255}`;
+  const nodes = document.nodes.map((node, index) => ({ ...node, ip: node.ip ?? addressOf(index + 1) }));
+  return { ...document, nodes };
+}

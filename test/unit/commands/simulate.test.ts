@@ -1,7 +1,9 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { SCENARIO } from '../../../simulator/scenario/document.ts';
 import { createScenario, parseScenario } from '../../../simulator/scenario/read-document.ts';
@@ -20,7 +22,7 @@ describe('cslb simulate', () => {
     scenario = join(directory, 'scenario.yaml');
     await writeFile(
       scenario,
-      'users: [{name: root@pam, tokens: [{id: demo, secret: 5f1c7a52-1a2b-4c3d-8e4f-0123456789ab, privsep: false}]}]\nnodes: [{name: pve1, cpus: 8, memory: 16Gi}]\n',
+      'users: [{name: root@pam, tokens: [{id: demo, secret: 5f1c7a52-1a2b-4c3d-8e4f-0123456789ab, privsep: false}]}]\nnodes: [{name: pve1, cpus: 8, memory: 16Gi}, {name: pve2, cpus: 8, memory: 16Gi}, {name: pve3, ip: 127.0.9.9, cpus: 8, memory: 16Gi}]\n',
     );
   });
 
@@ -33,7 +35,8 @@ describe('cslb simulate', () => {
     return { code, stderr: io.written.stderr };
   }
 
-  it('serves a scenario, says where in one line, and ends when told to', async () => {
+  /** Serves the scenario, reads one path of its API, and stops the command. */
+  async function serveAndGet(path: string) {
     const stop = new AbortController();
     const io = recordedIo({ signal: stop.signal });
     const caFile = join(directory, 'ca.pem');
@@ -43,25 +46,33 @@ describe('cslb simulate', () => {
       await new Promise((resolve) => setImmediate(resolve));
     expect(io.written.stderr).to.equal('');
     const said = JSON.parse(io.written.stdout);
+    const ca = await readFile(caFile, 'utf8');
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const headers = { Authorization: 'PVEAPIToken=root@pam!demo=5f1c7a52-1a2b-4c3d-8e4f-0123456789ab' };
+      request(`${said.url}/api2/json${path}`, { ca, headers, agent: false }, resolve)
+        .on('error', reject)
+        .end();
+    });
+    const body = await text(response);
+    stop.abort();
+    return { said, caFile, status: response.statusCode, body, code: await ended };
+  }
+
+  it('serves a scenario, says where in one line, and ends when told to', async () => {
+    const { said, caFile, status, code } = await serveAndGet('/nodes/pve1/status');
     expect(said).to.deep.equal({
       url: said.url,
       urls: { pve1: said.url },
       caFile,
       tokens: ['root@pam!demo'],
     });
-    const ca = await readFile(caFile, 'utf8');
-    const status = await new Promise<number | undefined>((resolve, reject) => {
-      const headers = { Authorization: 'PVEAPIToken=root@pam!demo=5f1c7a52-1a2b-4c3d-8e4f-0123456789ab' };
-      request(`${said.url}/api2/json/nodes/pve1/status`, { ca, headers, agent: false }, (response) => {
-        response.resume();
-        resolve(response.statusCode);
-      })
-        .on('error', reject)
-        .end();
-    });
-    expect(status).to.equal(200);
-    stop.abort();
-    expect(await ended).to.equal(0);
+    expect({ status, code }).to.deep.equal({ status: 200, code: 0 });
+  });
+
+  it('reports a loopback address for each node to which the scenario gives none', async () => {
+    const { body } = await serveAndGet('/cluster/status');
+    const entries: readonly { readonly ip?: string }[] = JSON.parse(body).data;
+    expect(entries.flatMap(({ ip }) => ip ?? [])).to.have.members(['127.0.0.1', '127.0.0.2', '127.0.9.9']);
   });
 
   it('says in a sentence what is wrong, and ends with 2', async () => {
