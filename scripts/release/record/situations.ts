@@ -49,4 +49,20 @@ export const SITUATIONS: Readonly<Record<string, ScenarioScript>> = {
       { operator: 'stop' },
     ],
   },
+  harmed: {
+    title: 'A guest is paused after its migration, and the policy is stalled',
+    proxmox: { events: [{ at: '0s', harm: { effect: 'pause', when: 'arrival', after: '20s', times: 1 } }] },
+    steps: [{ wait: { within: '10m', conditions: { Stalled: 'True GuestHarmed' } } }, { operator: 'stop' }],
+  },
+  gated: {
+    title: 'A node waits at the gate before its reboot, and its guest is still watched',
+    proxmox: { nodes: { pve3: { newKernel: '6.17.9-1-pve' } } },
+    credentials: { token: 'maintainer' },
+    policies: { lab: { suspend: true } },
+    maintenances: { kernel: { nodes: ['pve3'], gates: ['BeforeReboot'] } },
+    steps: [
+      { wait: { within: '30m', maintenance: 'kernel', conditions: { AtGate: 'True BeforeReboot' } } },
+      { operator: 'stop' },
+    ],
+  },
 };
