@@ -125,6 +125,17 @@ describe('the pods of the operator chart', () => {
     expect(container.image).to.equal(`${addressesOf(PACKAGE).image}:${PACKAGE.version}`);
   });
 
+  it('run a tag with its digest, keep the digest out of all labels, and still prefer image.digest', async () => {
+    const [pinned, other] = [`sha256:${'ab'.repeat(32)}`, `sha256:${'cd'.repeat(32)}`];
+    const image = { registry: '', repository: 'a/b', tag: `0.1.0@${pinned}` };
+    const { container, objects } = await renderOperator({ values: { image } });
+    expect(container.image).to.equal(`a/b:0.1.0@${pinned}`);
+    const withoutImages = JSON.stringify(objects, (key, value) => (key === 'image' ? undefined : value));
+    expect(withoutImages).to.include('app.kubernetes.io/version').and.not.include('abababab');
+    const overridden = await renderOperator({ values: { image: { ...image, digest: other } } });
+    expect(overridden.container.image).to.equal(`a/b@${other}`);
+  });
+
   it('run the configured image, preferring the digest and the global registry', async () => {
     const image = async (values: object) => (await renderOperator({ values })).container.image;
     const digest = `sha256:${'ab'.repeat(32)}`;
