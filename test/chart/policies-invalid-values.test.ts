@@ -124,6 +124,23 @@ const UNKNOWN: readonly Refused[] = [
     because: "at '/policies/lab/spec/historyLimit': maximum: got 201, want 200",
   },
   {
+    what: 'a percentage without its sign, with the right form',
+    values: policy({ tolerance: 15 }),
+    because:
+      "at '/policies/lab/spec/tolerance': value must be 'a percentage from 0% to 100%, such as 20% or 12.5%'",
+  },
+  {
+    what: 'a duration without its unit, with the right form',
+    values: policy({ stabilization: { guestCooldown: 60 } }),
+    because: "at '/policies/lab/spec/stabilization/guestCooldown': value must be 'a duration",
+  },
+  {
+    what: 'a fraction as a weight, with the right form',
+    values: policy({ weights: { cpu: 0.4 } }),
+    because:
+      "at '/policies/lab/spec/weights/cpu': value must be 'an integer from 0 to 1000, as in {cpu: 40, memory: 60}'",
+  },
+  {
     what: 'a cluster without credentials',
     values: { clusters: { lab: { spec: SPEC } } },
     because: "at '/clusters/lab': missing property 'credentials'",

@@ -3,8 +3,15 @@ import { isTransitionRule, type StructuralSchema } from './structural-schema.ts'
 
 /**
  * Describes what a schema allows, as a phrase to follow the field name: `must be an integer from 1 to 1000`.
+ * @param parent The schema of the object that has the field. Its example, if any, is shown too.
  */
-export function describeAllowed(schema: StructuralSchema): string {
+export function describeAllowed(schema: StructuralSchema, parent?: StructuralSchema): string {
+  if (parent?.example === undefined) return allowedValues(schema);
+  const fields = Object.entries(parent.example).map(([key, value]) => `${key}: ${value}`);
+  return `${allowedValues(schema)}, as in {${fields.join(', ')}}`;
+}
+
+function allowedValues(schema: StructuralSchema): string {
   const { minimum, maximum, minItems, maxItems } = schema;
   switch (schema.type) {
     case 'boolean':

@@ -29,7 +29,7 @@ export function fitsSchema(schema: StructuralSchema, value: unknown): boolean {
 export function schemaViolations(schema: StructuralSchema, value: unknown): readonly FieldProblem[] {
   const validate = validatorOf(schema);
   if (validate(value)) return [];
-  const problems = (validate.errors ?? []).map((error) => problemOf(error, value));
+  const problems = (validate.errors ?? []).map((error) => problemOf(error, schema, value));
   // Remove duplicates. One field can violate several schema keywords, and each gives the same message.
   return [...indexBy(problems, ({ path, message }) => `${path} ${message}`).values()];
 }
@@ -50,7 +50,7 @@ function jsonSchema(schema: StructuralSchema): object {
   };
 }
 
-function problemOf(error: ErrorObject, document: unknown): FieldProblem {
+function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown): FieldProblem {
   const steps = pathSegments(error.instancePath, document);
   // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;
@@ -67,10 +67,18 @@ function problemOf(error: ErrorObject, document: unknown): FieldProblem {
     const allowed = property ? `: it ${describeAllowed(property)}` : '';
     return { path: formatPath([...steps, key]), message: `is required${allowed}` };
   }
+  const parent = schemaAt(root, steps.slice(0, -1));
   return {
     path: formatPath(steps),
-    message: `${describeAllowed(schema)}; it is ${describeValue(error.data)}`,
+    message: `${describeAllowed(schema, parent)}; it is ${describeValue(error.data)}`,
   };
+}
+
+function schemaAt(root: StructuralSchema, steps: readonly (string | number)[]): StructuralSchema | undefined {
+  return steps.reduce<StructuralSchema | undefined>(
+    (schema, step) => (typeof step === 'number' ? schema?.items : schema?.properties?.[step]),
+    root,
+  );
 }
 
 /**

@@ -3,6 +3,8 @@ export interface StructuralSchema {
   readonly type: 'object' | 'array' | 'string' | 'integer' | 'boolean';
   readonly description?: string;
   readonly default?: unknown;
+  /** A valid value of an object with numeric fields. Messages about those fields show it. */
+  readonly example?: Readonly<Record<string, number>>;
   readonly enum?: readonly string[];
   readonly format?: string;
   readonly pattern?: string;

@@ -47,6 +47,12 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
     refusedWith: 'spec.weights must have both `cpu` and `memory`, such as {cpu: 40, memory: 60}',
   },
   {
+    title: 'a fraction as a weight',
+    manifest: policyManifest({ weights: { cpu: 0.4 } }),
+    refusedWith: 'spec.weights.cpu must be an integer from 0 to 1000, as in {cpu: 40, memory: 60}',
+    kubectlSays: 'spec.weights.cpu in body must be of type integer',
+  },
+  {
     title: 'a negative weight',
     manifest: policyManifest({ weights: { cpu: -1, memory: 60 } }),
     refusedWith: 'spec.weights.cpu must be an integer from 0 to 1000',

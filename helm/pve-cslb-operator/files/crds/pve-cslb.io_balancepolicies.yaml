@@ -224,6 +224,7 @@ spec:
                     The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Optimize
                     ignores a resource with weight 0, and treats all other weights alike.
                   type: object
+                  example: {cpu: 40, memory: 60}
                   x-kubernetes-validations:
                     - rule: has(self.cpu) && has(self.memory)
                       message: "must have both `cpu` and `memory`, such as {cpu: 40, memory: 60}"

@@ -6,7 +6,9 @@ import { isRecord } from '../../../../src/lib/fields.ts';
 import { DOCUMENTED_MANIFESTS } from '../../../support/documentation/documented-manifests.ts';
 
 const SCHEMA = new URL('../../../../helm/pve-cslb-policies/values.schema.json', import.meta.url);
-const validate = new Ajv({ allErrors: true }).compile(JSON.parse(readFileSync(SCHEMA, 'utf8')));
+const validate = new Ajv({ allErrors: true, allowUnionTypes: true }).compile(
+  JSON.parse(readFileSync(SCHEMA, 'utf8')),
+);
 
 /** Returns chart values that declare this object, without the fields that the chart expresses differently. */
 function valuesOf(object: Record<string, unknown>): object {
