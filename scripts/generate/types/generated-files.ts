@@ -58,6 +58,7 @@ const KINDS: readonly Kind[] = [
       'status.preview.guests[]': 'PreviewedGuest',
       'status.nodes[].guests[]': 'GuestLeft',
       'status.gate': 'GateStatus',
+      'status.turn': 'TurnRecord',
       'status.reboot': 'RebootIntent',
     },
     sharedLists: {

@@ -302,6 +302,7 @@ export interface NodeMaintenanceStatus {
    * The node that the guests in `away` left.
    */
   readonly awayFrom?: string;
+  readonly turn?: TurnRecord;
   readonly reboot?: RebootIntent;
   /**
    * When migrations were last planned.
@@ -420,6 +421,10 @@ export interface MaintainedNode {
      */
     readonly vmid?: number;
   };
+  /**
+   * True if the node booted in its turn before it had passed the gate BeforeReboot.
+   */
+  readonly missedGate?: boolean;
   /**
    * True if the node returned with fewer CPU flags, or with a loss that `spec.nodesThatMayBeDegraded` accepted. No guest is shut down for lack of this node.
    */
@@ -594,6 +599,67 @@ export interface GateStatus {
   readonly since: string;
 }
 /**
+ * The node whose turn it is, as it was last seen, so that a boot is followed whoever causes it. While a reboot is followed, `reboot` takes its place.
+ */
+export interface TurnRecord {
+  /**
+   * The node's name.
+   */
+  readonly node: string;
+  /**
+   * When `guests` was recorded, by Proxmox's clock.
+   */
+  readonly time: string;
+  /**
+   * True once the node has booted in this turn.
+   */
+  readonly hasBooted?: boolean;
+  /**
+   * The kernel that ran when the turn began.
+   */
+  readonly kernel?: string;
+  /**
+   * The storages that must be active again after a boot.
+   *
+   * Items: The name of a storage.
+   */
+  readonly storages: readonly string[];
+  /**
+   * The physical network interfaces that must exist again after a boot.
+   *
+   * Items: The name of a network interface.
+   */
+  readonly interfaces?: readonly string[];
+  /**
+   * The bridges that must be active again after a boot.
+   *
+   * Items: The name of a bridge.
+   */
+  readonly bridges?: readonly string[];
+  /**
+   * The SDN zones that must be available again after a boot.
+   *
+   * Items: The name of a zone.
+   */
+  readonly zones?: readonly string[];
+  /**
+   * The node's CPU flags, separated by spaces.
+   */
+  readonly cpuFlags?: string;
+  /**
+   * The Ceph daemons that must run again after a boot.
+   *
+   * Items: The name of a daemon, such as `osd.3`.
+   */
+  readonly cephDaemons?: readonly string[];
+  /**
+   * The VMIDs of the guests that run on the node.
+   *
+   * Items: The VMID of a guest.
+   */
+  readonly guests?: readonly number[];
+}
+/**
  * The current reboot, until the node is usable again.
  */
 export interface RebootIntent {
@@ -606,7 +672,7 @@ export interface RebootIntent {
    */
   readonly identity: string;
   /**
-   * When the reboot was requested, by Proxmox's clock.
+   * When the reboot was requested, or when somebody else's reboot began, by Proxmox's clock.
    */
   readonly intentTime: string;
   /**

@@ -11,7 +11,8 @@ describe('the largest possible status', () => {
     const status = CRD_FILES.find((crd) => crd.kind === kind)?.schema.properties?.status;
     if (!status) throw new Error(`${kind} has no status`);
 
-    const { history: _, ...largest } = Object(withinSums(status, maximalValue(status)));
+    // A maintenance has a baseline either in `turn` or in `reboot`, which is the larger of the two.
+    const { history: _, turn: __, ...largest } = Object(withinSums(status, maximalValue(status)));
     const bytesLeft = MAX_STATUS_BYTES - Buffer.byteLength(JSON.stringify(largest));
     const conditionsLeft = (status.properties?.conditions?.maxItems ?? 0) - Object.keys(conditions).length;
 

@@ -665,6 +665,9 @@ spec:
                             type: integer
                             minimum: 100
                             maximum: 999999999
+                      missedGate:
+                        description: True if the node booted in its turn before it had passed the gate BeforeReboot.
+                        type: boolean
                       isDegraded:
                         description: >-
                           True if the node returned with fewer CPU flags, or with a loss that
@@ -932,6 +935,88 @@ spec:
                   description: The node that the guests in `away` left.
                   type: string
                   maxLength: 63
+                turn:
+                  description: >-
+                    The node whose turn it is, as it was last seen, so that a boot is followed whoever causes
+                    it. While a reboot is followed, `reboot` takes its place.
+                  type: object
+                  required: [node, time, storages]
+                  properties:
+                    node:
+                      description: The node's name.
+                      type: string
+                      maxLength: 63
+                    time:
+                      description: When `guests` was recorded, by Proxmox's clock.
+                      type: string
+                      format: date-time
+                      maxLength: 20
+                    hasBooted:
+                      description: True once the node has booted in this turn.
+                      type: boolean
+                    kernel:
+                      description: The kernel that ran when the turn began.
+                      type: string
+                      maxLength: 64
+                    storages:
+                      description: The storages that must be active again after a boot.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a storage.
+                        type: string
+                        maxLength: 100
+                    interfaces:
+                      description: The physical network interfaces that must exist again after a boot.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a network interface.
+                        type: string
+                        maxLength: 32
+                    bridges:
+                      description: The bridges that must be active again after a boot.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a bridge.
+                        type: string
+                        maxLength: 32
+                    zones:
+                      description: The SDN zones that must be available again after a boot.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a zone.
+                        type: string
+                        maxLength: 16
+                    cpuFlags:
+                      description: The node's CPU flags, separated by spaces.
+                      type: string
+                      maxLength: 3072
+                    cephDaemons:
+                      description: The Ceph daemons that must run again after a boot.
+                      type: array
+                      maxItems: 128
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The name of a daemon, such as `osd.3`.
+                        type: string
+                        maxLength: 72
+                    guests:
+                      description: The VMIDs of the guests that run on the node.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The VMID of a guest.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
                 reboot:
                   description: The current reboot, until the node is usable again.
                   type: object
@@ -946,7 +1031,7 @@ spec:
                       type: string
                       maxLength: 160
                     intentTime:
-                      description: When the reboot was requested, by Proxmox's clock.
+                      description: When the reboot was requested, or when somebody else's reboot began, by Proxmox's clock.
                       type: string
                       format: date-time
                       maxLength: 20
