@@ -1,10 +1,12 @@
-import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
+import { type KubernetesObject, objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import { withStalledOrphans } from '../kubernetes-maintenance/checkpoint.ts';
 import { createCheckpointStore } from '../kubernetes-maintenance/checkpoint-store.ts';
 import { orAborted, resolvesBeforeAbort } from '../lib/abort.ts';
+import { messageOf } from '../lib/errors.ts';
 import {
   BALANCE_POLICIES,
+  FIELD_MANAGER,
   NODE_MAINTENANCES,
   PVE_CLUSTERS,
   type StoredCluster,
@@ -17,7 +19,7 @@ import { createKubernetesNodesController } from './kubernetes-nodes/controller.t
 import { createMaintenanceController } from './node-maintenance/controller.ts';
 import { createClusterController } from './pve-cluster/controller.ts';
 import { createSchemaAwareClient } from './schema-aware-client.ts';
-import { createServedSchemas, OLDER_CRD } from './served-schemas.ts';
+import { createServedSchemas, OLDER_CRD, SCHEMA_POLL_MS } from './served-schemas.ts';
 import { runControllers } from './shared/manager.ts';
 import { createObjectCache } from './shared/object-cache.ts';
 import { type Caches, createServices, type OperatorOptions } from './shared/services.ts';
@@ -55,6 +57,7 @@ export function createOperator(options: OperatorOptions) {
     createObjectCache<T>({
       ...{ client, namespaces, clock, random, logger, optional },
       kind: { ...kind, annotations: ANNOTATIONS },
+      complete: client.withFullStatus,
     });
   const caches: Caches = {
     clusters: cacheOf<StoredCluster>(PVE_CLUSTERS),
@@ -86,6 +89,24 @@ export function createOperator(options: OperatorOptions) {
     }
   }
 
+  /** Stores the rest of each pruned status once its CRD is upgraded. Its controller sees nothing to write. */
+  async function keepStatusesWhole(): Promise<void> {
+    const kinds = [
+      [PVE_CLUSTERS, clusters],
+      [BALANCE_POLICIES, policies],
+      [NODE_MAINTENANCES, maintenances],
+    ] as const;
+    for (;;) {
+      await clock.sleep(SCHEMA_POLL_MS, signal);
+      for (const [kind, cache] of kinds)
+        for (const object of cache.list())
+          await client.completeStatus(kind, object, FIELD_MANAGER, signal).catch((error: unknown) => {
+            const fields = { kind: kind.kind, object: objectKey(object), error: messageOf(error) };
+            logger.debug(fields, 'Could not store the rest of a pruned status');
+          });
+    }
+  }
+
   async function runUntilStopped(): Promise<void> {
     if (!(await resolvesBeforeAbort(prepare(), signal))) return;
     const services = createServices({ ...options, client, signal, graceSignal }, caches, checkpoints);
@@ -93,6 +114,7 @@ export function createOperator(options: OperatorOptions) {
     await Promise.all([
       runControllers(services, controllers),
       resolvesBeforeAbort(keepCheckpointsInSync(), signal),
+      resolvesBeforeAbort(keepStatusesWhole(), signal),
     ]);
   }
 

@@ -6,7 +6,7 @@ import type { ApiClient } from '../kubernetes/client/api-client.ts';
 import { ApiError } from '../kubernetes/client/api-error.ts';
 import type { KubernetesObject } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
-import { statusEquals, statusOf } from '../kubernetes/runtime/status-writer.ts';
+import { statusEquals, statusOf, writeStatus } from '../kubernetes/runtime/status-writer.ts';
 import { ascending } from '../lib/collections.ts';
 import { OperatorError } from '../lib/errors.ts';
 import { type Fields, fieldsOf } from '../lib/fields.ts';
@@ -28,18 +28,53 @@ const REQUIRED_STATUS_FIELDS: Readonly<Record<string, readonly string[]>> = {
   NodeMaintenance: ['migrations', 'nodes', 'reboot'],
 };
 
+/** A status that the served schema could not hold. */
+interface PrunedStatus {
+  readonly full: object;
+  /** What was left of it. */
+  readonly sent: object;
+  /** The status and the version of the object after that write. */
+  readonly stored: object | undefined;
+  readonly resourceVersion: string;
+}
+
+export interface SchemaAwareClient extends ApiClient {
+  /** Returns the object with the status that was last written to it, if that status was pruned. */
+  withFullStatus<T extends KubernetesObject>(object: T): T;
+  /** Writes a cached object's status again if its CRD has been upgraded. Otherwise it makes no request. */
+  completeStatus(
+    kind: ResourceKind,
+    cached: KubernetesObject,
+    fieldManager: string,
+    signal: AbortSignal,
+  ): Promise<void>;
+}
+
 /**
  * Wraps the API client so that the controllers work with any version of our CRDs. A status is pruned to the
  * served schema before it is written. The full status is kept in memory and restored on reads, so that the
  * controllers do not repeat finished work.
  */
-export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchemas): ApiClient {
+export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchemas): SchemaAwareClient {
   /** The statuses that were pruned, by object UID. */
-  const prunedStatuses = new Map<string, { readonly stored: object | undefined; readonly full: object }>();
+  const prunedStatuses = new Map<string, PrunedStatus>();
 
   function withFullStatus<T extends KubernetesObject>(object: T): T {
     const known = prunedStatuses.get(object.metadata.uid);
-    return known && statusEquals(statusOf(object), known.stored) ? { ...object, status: known.full } : object;
+    if (!known || statusOf(object) === known.full) return object;
+    // A cached object may carry an earlier full status, if the last write changed only pruned fields.
+    const isLastWrite =
+      object.metadata.resourceVersion === known.resourceVersion ||
+      statusEquals(statusOf(object), known.stored);
+    return isLastWrite ? { ...object, status: known.full } : object;
+  }
+
+  /** Whether the CRD would now hold more of the status, or the status has a notice that is no longer true. */
+  function isIncomplete(kind: ResourceKind, object: KubernetesObject): boolean {
+    const known = prunedStatuses.get(object.metadata.uid);
+    const status = statusOf(object) ?? {};
+    if (known?.full === status) return !statusEquals(storable(kind, status), known.sent);
+    return schemas.missing(kind.kind).length === 0 && !statusEquals(withNotice(status, ''), status);
   }
 
   function storable({ kind }: ResourceKind, status: object): object {
@@ -52,11 +87,19 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
       const message = `status.${lost} cannot be stored: the CustomResourceDefinition is ${OLDER_CRD}`;
       throw new OperatorError('ApiServerRefused', message);
     }
-    return schemas.missing(kind).length === 0 ? stored : withNotice(stored);
+    return withNotice(stored, schemas.missing(kind).length === 0 ? '' : NOTICE);
   }
 
-  return {
+  const aware: SchemaAwareClient = {
     ...client,
+    withFullStatus,
+    async completeStatus(kind, cached, fieldManager, signal) {
+      if (!isIncomplete(kind, cached)) return;
+      const { namespace, name } = cached.metadata;
+      const object = await aware.get(kind, namespace, name, signal);
+      const status = object && statusOf(object);
+      if (status) await writeStatus({ client: aware, kind, object, status, fieldManager, signal });
+    },
     async get<T extends KubernetesObject>(...call: Parameters<ApiClient['get']>) {
       const object = await client.get<T>(...call);
       return object && withFullStatus(object);
@@ -77,8 +120,15 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
       const write = async () => {
         const status = storable(kind, object.status);
         const stored = await client.applyStatus<T>(kind, { ...object, status }, fieldManager, signal);
-        if (statusEquals(status, object.status)) prunedStatuses.delete(uid);
-        else prunedStatuses.set(uid, { stored: statusOf(stored), full: object.status });
+        const { resourceVersion } = stored.metadata;
+        if (statusEquals(status, withNotice({ ...object.status }, ''))) prunedStatuses.delete(uid);
+        else
+          prunedStatuses.set(uid, {
+            full: object.status,
+            sent: status,
+            stored: statusOf(stored),
+            resourceVersion,
+          });
         return withFullStatus(stored);
       };
       try {
@@ -92,6 +142,7 @@ export function createSchemaAwareClient(client: ApiClient, schemas: ServedSchema
       }
     },
   };
+  return aware;
 }
 
 /** Orders the conditions so that a CRD that cannot hold all of them loses the newest types. */
@@ -109,16 +160,16 @@ function sizeOf(value: unknown): number {
 }
 
 /**
- * Prepends the outdated-CRD notice to the `Ready` message. It is not appended, because the message may end
- * with a command.
+ * Starts the `Ready` message with the outdated-CRD notice, or with none. The notice is not appended, because the
+ * message may end with a command.
  */
-function withNotice(status: Fields): object {
+function withNotice(status: Fields, notice: typeof NOTICE | ''): object {
   const { conditions } = status;
   if (!Array.isArray(conditions)) return status;
   const noted = conditions.map((condition: Condition) =>
-    condition.type !== 'Ready' || condition.message.startsWith(NOTICE)
-      ? condition
-      : { ...condition, message: `${NOTICE}${condition.message}` },
+    condition.type === 'Ready'
+      ? { ...condition, message: `${notice}${condition.message.replace(NOTICE, '')}` }
+      : condition,
   );
   return { ...status, conditions: noted };
 }

@@ -9,7 +9,8 @@ import type { OperatorOptions } from './shared/services.ts';
 /** A message fragment that follows "The CustomResourceDefinition is". */
 export const OLDER_CRD = 'older than the operator: apply the one that came with the operator';
 
-const REFRESH_MS = 60_000;
+/** How often outdated schemas are read again. */
+export const SCHEMA_POLL_MS = 60_000;
 
 /** The CRD schemas that the API server serves. They may be older or newer than the operator. */
 export type ServedSchemas = ReturnType<typeof createServedSchemas>;
@@ -67,7 +68,7 @@ export function createServedSchemas({
     /** Reloads the schemas every minute while they are unknown or outdated, until the signal is aborted. */
     async poll(signal: AbortSignal): Promise<void> {
       while (!signal.aborted) {
-        await clock.sleep(REFRESH_MS, signal).catch(() => undefined);
+        await clock.sleep(SCHEMA_POLL_MS, signal).catch(() => undefined);
         if (address === undefined || missing.size > 0) await refresh(signal);
       }
     },

@@ -5,15 +5,21 @@ import {
   type ReflectorOptions,
 } from '../../kubernetes/runtime/reflector.ts';
 
-export interface ObjectCacheOptions extends Omit<ReflectorOptions, 'namespace'> {
+export interface ObjectCacheOptions<T> extends Omit<ReflectorOptions, 'namespace'> {
   /** The namespaces to watch. An empty list means all. */
   readonly namespaces: readonly string[];
+  /** Adds what the API server could not store. A write that changes only that causes no watch event. */
+  readonly complete: (object: T) => T;
 }
 
 /** A cache of the objects of one kind in the watched namespaces, updated by watch events. */
 export type ObjectCache<T extends KubernetesObject> = ReturnType<typeof createObjectCache<T>>;
 
-export function createObjectCache<T extends KubernetesObject>({ namespaces, ...rest }: ObjectCacheOptions) {
+export function createObjectCache<T extends KubernetesObject>({
+  namespaces,
+  complete,
+  ...rest
+}: ObjectCacheOptions<T>) {
   const reflectors =
     namespaces.length === 0
       ? [createReflector<T>(rest)]
@@ -35,10 +41,13 @@ export function createObjectCache<T extends KubernetesObject>({ namespaces, ...r
       }
       return reflectors.every((reflector) => reflector.hasSynced()) ? undefined : 'not synced yet';
     },
-    get: (key: string): T | undefined =>
-      reflectors.map((reflector) => reflector.get(key)).find((object) => object !== undefined),
+    get(key: string): T | undefined {
+      const found = reflectors.map((reflector) => reflector.get(key)).find((object) => object !== undefined);
+      return found && complete(found);
+    },
     // `flatMap` copies element by element, and is many times slower than `concat`.
-    list: (): readonly T[] => ([] as T[]).concat(...reflectors.map((reflector) => reflector.list())),
+    list: (): readonly T[] =>
+      ([] as T[]).concat(...reflectors.map((reflector) => reflector.list())).map(complete),
     onChange(handler: (change: ObjectChange<T>) => void): void {
       for (const reflector of reflectors) reflector.onChange(handler);
     },

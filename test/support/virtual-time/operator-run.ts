@@ -1,4 +1,4 @@
-import { createOperator } from '../../../src/controllers/operator.ts';
+import { createOperator, type Operator } from '../../../src/controllers/operator.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { NamespacedName } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { createLeaderElector } from '../../../src/kubernetes/leader/leader-elector.ts';
@@ -27,6 +27,8 @@ export interface OperatorRun {
   /** Whether this run is the leader. Always true without leader election. */
   leads(): boolean;
   unsavedCheckpoints(): number;
+  /** Returns the objects that its metrics describe. */
+  readonly cached: Pick<Operator, 'policies' | 'clusters' | 'maintenances'>;
 }
 
 export interface OperatorRunOptions {
@@ -112,6 +114,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     resume,
     leads: () => elector?.isCertain() ?? true,
     unsavedCheckpoints: operator.unsavedCheckpoints,
+    cached: operator,
   };
 
   function resume(): void {
