@@ -24,6 +24,7 @@ import { followReboot } from './reboot/follow-reboot.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { watchRebootedNodes } from './reboot/watch-nodes.ts';
 import { findCandidates } from './state/candidates.ts';
+import { whyHarmed } from './state/harm.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -43,6 +44,8 @@ const MIGRATING_POLL_MS = 2_000;
 const CLAIM_POLL_MS = 5_000;
 /** How often an idle maintenance checks for new kernels. */
 const IDLE_POLL_MS = 600_000;
+/** How often a maintenance reads the cluster while a guest is harmed. The end of the harm triggers a reconcile. */
+const HARMED_POLL_MS = 1_800_000;
 
 /** Runs the steps of one reconcile and returns the requeue delay. Errors are left to the caller. */
 export async function takeMaintenanceSteps(context: MaintenanceContext): Promise<number> {
@@ -242,8 +245,10 @@ const NODE_SPECIFIC_REASONS: readonly WaitReason['reason'][] = [
   'NodeDegraded',
 ];
 
-/** Returns the requeue delay for a wait. It is longer while suspended or outside the windows. */
-function requeueDelayFor({ record, clock }: MaintenanceContext, why: WaitReason | undefined): number {
+/** Returns the requeue delay for a wait. It is longer outside the windows, and if the wait's end triggers a reconcile. */
+function requeueDelayFor(context: MaintenanceContext, why: WaitReason | undefined): number {
+  const { record, clock } = context;
+  if (whyHarmed(context)) return HARMED_POLL_MS;
   if (why?.reason === 'Suspended') return IDLE_POLL_MS;
   const window = windowState(record.object.spec.windows, clock.now());
   return window.kind === 'Closed' ? Math.min(IDLE_POLL_MS, window.opens - clock.now()) : WAITING_POLL_MS;

@@ -19,6 +19,8 @@ export interface ObjectMemory extends PolicyMemory {
   reportedSituation?: Situation;
   /** The monotonic time before which a policy's outdated status is not refreshed. */
   refreshAfter?: number | undefined;
+  /** The monotonic time at which a stalled policy last read the loads. Undefined if they are outdated. */
+  loadsReadAt?: number | undefined;
 }
 
 export type ObjectMemories = ReturnType<typeof createObjectMemories>;

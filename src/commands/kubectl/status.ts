@@ -12,7 +12,7 @@ import { isOutdated, type ProblemView } from '../../presentation/cluster-view.ts
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
-import { nextEvaluation, relativeTime } from '../../presentation/relative-time.ts';
+import { lastingSince, nextEvaluation } from '../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
@@ -221,7 +221,7 @@ function problemLines(
   { io, style, wrap }: PolicyCommandInput,
 ): readonly string[] {
   return problems.flatMap(({ severity, title, message, since }) => {
-    const age = since === undefined ? '' : ` (${relativeTime(since, io.clock.now(), 'starts', 'since')})`;
+    const age = since === undefined ? '' : ` (${lastingSince(since, io.clock.now())})`;
     return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
       style(severity === 'Critical' ? 'red' : 'yellow', line),
     );

@@ -2,8 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
+import { isBusy } from '../../migrations/run/run.ts';
 import type { Situation } from '../../physical-cluster/object-memory.ts';
+import { refreshLoads } from '../../policy/evaluation/refresh-loads.ts';
 import { refreshStatus } from '../../policy/evaluation/refresh-status.ts';
+import { specDuration } from '../../policy/settings.ts';
 import { SETTLE_SECONDS } from '../../proxmox/inventory/guest-entry.ts';
 import { isRequeued } from '../shared/run-reconcile.ts';
 import type { PolicyContext } from './policy-context.ts';
@@ -46,10 +49,41 @@ export async function refreshIfOutdated(context: PolicyContext): Promise<number 
   }
 }
 
+/**
+ * Refreshes the loads of a policy that a harmed guest has stalled: once per interval, and at once if a user asks
+ * or the situation changes. A read that fails leaves the stall as it is reported.
+ */
+export async function refreshWhileStalled(context: PolicyContext): Promise<void> {
+  const { record, memory, clock, logger } = context;
+  if (isBusy(context)) {
+    memory.loadsReadAt = undefined;
+    return;
+  }
+  const { spec, status, requests } = record.policy;
+  const situation = context.situation();
+  const ageMs = clock.monotonic() - (memory.loadsReadAt ?? Number.NEGATIVE_INFINITY);
+  const isRequested =
+    requests.evaluation !== undefined && requests.evaluation !== status.lastHandledReconcileAt;
+  const isOutdated =
+    ageMs >= specDuration(spec.interval, 'spec.interval') ||
+    !isDeepStrictEqual(situation, memory.reportedSituation);
+  if (!isRequested && !isOutdated) return;
+  try {
+    if ((await statisticsDelayMs(context)) > 0) return;
+    await refreshLoads(context);
+    memory.reportedSituation = situation;
+    memory.loadsReadAt = clock.monotonic();
+  } catch (error) {
+    if (!isOperatorError(error) || isRequeued(error)) throw error;
+    logger.info({ detail: messageOf(error) }, 'Could not refresh the status');
+  }
+}
+
 /** Notes that the status describes a situation, which must have been taken before the cluster was read. */
 export function markCurrent({ memory }: PolicyContext, situation: Situation): void {
   memory.reportedSituation = situation;
   memory.refreshAfter = undefined;
+  memory.loadsReadAt = undefined;
 }
 
 /** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */

@@ -13,6 +13,7 @@ import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-c
 import { peerKey, peerKeyOf } from '../../physical-cluster/peers.ts';
 import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
 import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
+import { withoutPlan } from '../../policy/evaluation/refresh-loads.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
 import { isRetryRequested, type Policy } from '../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
@@ -29,7 +30,7 @@ import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
 import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
-import { markCurrent, refreshIfOutdated } from './outdated-status.ts';
+import { markCurrent, refreshIfOutdated, refreshWhileStalled } from './outdated-status.ts';
 import { createPolicyContext, type PolicyContext, type PolicyReconcile } from './policy-context.ts';
 import { createPolicyRecord, type PolicyRecord } from './policy-record.ts';
 
@@ -71,7 +72,7 @@ export async function reconcilePolicy(
       await confirmSuspension(record);
       const cluster = findCluster(record.object, clusters);
       if (!cluster) return REQUEUE_UNTIL_PROBED;
-      return await runSteps(createPolicyContext(reconcile, cluster, ended));
+      return await runSteps(reconcile, createPolicyContext(reconcile, cluster, ended));
     },
     fail: (error) => fail(reconcile, error),
   });
@@ -86,19 +87,30 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
 }
 
 /** Runs the steps of one reconcile. The caller stores any thrown error in the status. */
-async function runSteps(context: PolicyContext): Promise<ReconcileResult> {
+async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Promise<ReconcileResult> {
   const { record, host, notReady, watch } = context;
   await backfillSpecDigest(record);
   if (isRetryRequested(record.policy)) await watch.store(withoutAcceptedHarm);
   await followMigrations(context, notReady);
   const harm = watch.describeHarm();
-  if (harm !== undefined) throw new OperatorError('GuestHarmed', harm);
+  if (harm !== undefined) return await stallForHarm(reconcile, context, harm);
   if (!isBusy(context)) {
     host.releaseCluster();
     if (record.object.metadata.deletionTimestamp !== undefined) return { kind: 'Done' };
   }
   const delayMs = isBusy(context) ? await reportMigrating(context) : await evaluateWhenDue(context);
   return { kind: 'RequeueAfter', milliseconds: delayMs };
+}
+
+/** Reports the stall first, because reading the loads can take long if the harm comes from a hung node. */
+async function stallForHarm(
+  reconcile: PolicyReconcile,
+  context: PolicyContext,
+  message: string,
+): Promise<ReconcileResult> {
+  const result = await fail(reconcile, new OperatorError('GuestHarmed', message));
+  await refreshWhileStalled(context);
+  return result;
 }
 
 /** Like the steps below, returns the milliseconds until the next reconcile. */
@@ -205,7 +217,7 @@ async function fail(reconcile: PolicyReconcile, error: unknown): Promise<Reconci
     logMessage: 'Could not evaluate policy',
     conditions: withUnknownResults(failedConditions(failure, POLICY_CONDITION_TYPES), record.policy),
     change: ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
-      ...status,
+      ...(isOperatorError(error, 'GuestHarmed') ? withoutPlan(status) : status),
       observedGeneration: record.policy.generation,
       ...(failure.stalled && { activity: 'Stalled' }),
       ...(isTransient && evaluation && { evaluation }),

@@ -24,6 +24,8 @@ import { planFor, policySpecOf, settingsFor, startMigrations } from './maintenan
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
 const RETURN_POLL_MS = 5_000;
+/** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
+const LOCK_POLL_MS = 300_000;
 /** How long the guests of an interrupted drain are remembered. After that, they are not migrated back. */
 const MAX_AWAY_MS = 2 * 86_400_000;
 
@@ -91,7 +93,7 @@ export async function returnGuests(
     return advance(context, entry, event, ({ away: _, awayFrom: __, ...status }) => status);
   };
   if (whyHarmed(context) && !isSuspended(record.object))
-    return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
+    return await report(context, { node: name, requeueMs: LOCK_POLL_MS });
   if (now - Date.parse(node.since) > timeoutOf(record.object.spec, 'drain'))
     return await finish(() => 'the return took longer than timeouts.drain');
   const pause = whyPaused(record.object, now);

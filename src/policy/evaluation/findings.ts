@@ -140,7 +140,8 @@ function isSamePlan(migrations: readonly PlannedMigration[], before: PlanStatus 
   });
 }
 
-function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
+/** Returns `status.loadSeries` with the loads that the plan started from. */
+export function nextLoadSeries({ spec, status }: Policy, { nodes }: Plan, now: number): readonly string[] {
   return appendLoadSample(status.loadSeries ?? [], {
     timeMs: now,
     nodes,

@@ -1,7 +1,7 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
-import { acceptHarmCommand, describeHarm, describeState } from '../../migrations/record/harm-messages.ts';
+import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
@@ -27,9 +27,7 @@ function harmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
   const [first] = guests;
   if (!cluster || !first) return [];
   const title =
-    guests.length === 1
-      ? `Guest ${guestLabel(first)} ${describeState(first)}`
-      : `${guests.length} guests were harmed`;
+    guests.length === 1 ? `Guest ${guestLabel(first)} was harmed` : `${guests.length} guests were harmed`;
   const message = describeHarm(guests, acceptHarmCommand(cluster.metadata, guests));
   return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
 }

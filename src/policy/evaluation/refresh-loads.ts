@@ -1,0 +1,44 @@
+import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { assessMovability } from '../../balancing/diagnostics/movability.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
+import { readQuorateInventory } from '../../migrations/quorum.ts';
+import { assessPolicy } from './assess-policy.ts';
+import { mayAdopt } from './evaluate-policy.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import { nextLoadSeries } from './findings.ts';
+import { propose } from './propose.ts';
+
+/**
+ * Brings the loads of a policy that a harmed guest has stalled up to date. It leaves the conditions alone, and
+ * stores no plan, because none could run.
+ */
+export async function refreshLoads(context: EvaluationContext): Promise<void> {
+  const { record, clock, host } = context;
+  const inventory = await readQuorateInventory(context);
+  // Only a policy without `lastEvaluationTime` adopts migrations, so this is its last chance.
+  const hasAdopted = mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory));
+  if (hasAdopted) return;
+  host?.releaseCluster();
+  const { live } = await assessPolicy(context, inventory);
+  const now = clock.now();
+  const { policy } = record;
+  const { evaluation: request } = policy.requests;
+  await record.store((status) =>
+    withoutPlan({
+      ...status,
+      ...propose(policy, live, now).statusFields,
+      loadSeries: nextLoadSeries(policy, live.plan, now),
+      movability: assessMovability(live.cluster, live.settings),
+      lastEvaluationTime: formatTime(now),
+      ...(request !== undefined && { lastHandledReconcileAt: request }),
+    }),
+  );
+  host?.reportGuests(live, { ...live.plan, migrations: [] });
+}
+
+/** Removes the plan, and the loads that it predicts. */
+export function withoutPlan({ plan: _, nodes, ...status }: BalancePolicyStatus): BalancePolicyStatus {
+  const present = nodes?.map(({ plannedWeight: _, plannedCpu: __, plannedMemory: ___, ...node }) => node);
+  return { ...status, ...(present && { nodes: present }) };
+}

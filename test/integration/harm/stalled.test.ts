@@ -1,0 +1,141 @@
+import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
+import { REQUESTED_AT } from '../../../src/api/resource.ts';
+import { kindSchema } from '../../../src/api/validation/crd-schema.ts';
+import { clusterGauges } from '../../../src/metrics/status-gauges.ts';
+import { viewPlan } from '../../../src/presentation/view-migrations.ts';
+import type { StoredPolicy } from '../../../src/resources/kinds.ts';
+import { publishingKinds, schemaWithout } from '../../support/kubernetes/published-schemas.ts';
+import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
+import { failReads, MINUTE_MS, outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { vm } from '../../support/maintenance/ordinary-clusters.ts';
+
+function policyIn({ api }: HarmWorld): StoredPolicy {
+  return api.read<StoredPolicy>('BalancePolicy', 'lab/lab') ?? expect.fail('There is no policy.');
+}
+
+/** Lets the first guest that migrates be paused on its target. */
+async function harmOneGuest(world: HarmWorld): Promise<void> {
+  world.control.addHarm({ effect: 'pause', after: '10s', times: 1 });
+  await world.minutes(30, () => world.policyStalled() !== undefined);
+}
+
+describe('an operator that a harmed guest has stalled', () => {
+  const openWorld = harmWorlds();
+
+  async function openStalledPolicy(spec: object = {}) {
+    const world = await openWorld(outdatedCluster(guestsOn(vm, [8, 8])), { suspend: true });
+    world.removeMaintenance();
+    world.balance(spec);
+    await harmOneGuest(world);
+    await world.minutes(2);
+    return world;
+  }
+
+  const memoryOfPve1 = (world: HarmWorld) => Number.parseFloat(world.policy().nodes?.[0]?.memory ?? '');
+
+  it("keeps the policy's loads current, shows no planned migration, and says each fact once", async () => {
+    const world = await openStalledPolicy();
+    const { nodes = [], conditions } = world.policy();
+    expect(nodes.map(({ guests }) => guests).toSorted()).to.deep.equal([0, 7, 8]);
+    const before = memoryOfPve1(world);
+
+    world.control.removeGuest(106);
+    world.control.removeGuest(107);
+    await world.minutes(7);
+
+    const status = world.policy();
+    expect(memoryOfPve1(world)).to.be.below(before);
+    expect(world.clock.now() - Date.parse(status.lastEvaluationTime ?? '')).to.be.below(7 * MINUTE_MS);
+    expect(status.conditions).to.deep.equal(conditions);
+    expect(world.migrations()).to.have.lengthOf(1);
+    expect(viewPlan({ policy: policyIn(world), maintenances: [] })).to.equal(undefined);
+    expect(status.nodes?.filter(({ plannedMemory }) => plannedMemory)).to.deep.equal([]);
+    const [problem] = world.view().problems;
+    expect(`${problem?.title} ${problem?.message}`.match(/is paused on pve3/g)).to.have.lengthOf(1);
+  });
+
+  it('reads the loads at once when a user asks for an evaluation @extended', async () => {
+    const world = await openStalledPolicy({ interval: '1h' });
+    const policy = policyIn(world);
+    const asked = world.clock.now();
+    world.api.put({ ...policy, metadata: { ...policy.metadata, annotations: { [REQUESTED_AT]: 'now' } } });
+    await world.pass(2_000);
+
+    expect(world.policy()).to.include({ lastHandledReconcileAt: 'now', activity: 'Stalled' });
+    expect(Date.parse(world.policy().lastEvaluationTime ?? '')).to.be.closeTo(asked, 2_000);
+  });
+
+  it('still reports the harm while the loads cannot be read @extended', async () => {
+    const world = await openStalledPolicy();
+    const { conditions, lastEvaluationTime } = world.policy();
+    failReads(world.simulator, /cluster\/ha\//);
+    await world.minutes(10);
+
+    expect(world.policy()).to.deep.include({ conditions, lastEvaluationTime });
+  });
+});
+
+describe('an operator whose CRDs are older', () => {
+  const openWorld = harmWorlds();
+  const LACKING = {
+    PveCluster: ['status.harmedGuests', 'status.watchedGuests', 'status.provenNodes'],
+    BalancePolicy: ['status.movability'],
+    NodeMaintenance: ['status.progress'],
+  } as const;
+  const KINDS = ['PveCluster', 'BalancePolicy', 'NodeMaintenance'] as const;
+
+  /** Returns a world whose operators have started with the older CRDs, and a function that upgrades those. */
+  async function open() {
+    const world = await openWorld(outdatedCluster(guestsOn(vm, [8, 8])), { suspend: true });
+    let schemas = Object.fromEntries(KINDS.map((kind) => [kind, schemaWithout(kind, LACKING[kind])]));
+    world.api.getDocument = publishingKinds(() => schemas);
+    await world.minutes(2);
+    world.balance();
+    const upgrade = () => {
+      schemas = Object.fromEntries(KINDS.map((kind) => [kind, kindSchema(kind)]));
+    };
+    return { world, upgrade };
+  }
+
+  function kindsWithNotice({ api }: HarmWorld): readonly string[] {
+    return KINDS.filter((kind) =>
+      api
+        .all<StoredPolicy>(kind)
+        .some(({ status }) => findCondition(status?.conditions, 'Ready')?.message.includes('is older')),
+    );
+  }
+
+  it('counts a harmed guest in the metric, and stores every status whole once the CRDs are upgraded', async () => {
+    const { world, upgrade } = await open();
+    await harmOneGuest(world);
+    await world.minutes(10);
+    const [cluster] = world.operators.leader()?.cached.clusters() ?? [];
+    expect(clusterGauges().pve_cslb_cluster_harmed_guests?.read(cluster?.status ?? {}, world.clock)).to.equal(
+      1,
+    );
+    expect(world.harmed()).to.deep.equal([]);
+    expect(kindsWithNotice(world)).to.deep.equal(KINDS);
+
+    upgrade();
+    await world.minutes(2);
+
+    expect(kindsWithNotice(world)).to.deep.equal([]);
+    expect(world.harmed()).to.have.lengthOf(1);
+    expect(world.policy()).to.have.property('movability');
+    expect(world.status()).to.have.property('progress');
+  });
+
+  it("removes an earlier process's notice before the policy's next evaluation is due @extended", async () => {
+    const { world, upgrade } = await open();
+    world.balance({ mode: 'DryRun', interval: '1h' });
+    await world.minutes(1);
+    expect(kindsWithNotice(world)).to.include('BalancePolicy');
+
+    world.operators.leader()?.kill();
+    upgrade();
+    await world.minutes(4);
+
+    expect(kindsWithNotice(world)).to.deep.equal([]);
+  });
+});
