@@ -37,6 +37,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
   const startMinutes = new Map(
     all.flatMap((each) => (each.firstMinute > 0 ? [[each.guest.vmid, each.firstMinute]] : [])),
   );
+  const migrated = new Set<number>();
   const cache = new Map<number, ObservedLoads>();
 
   /** Returns the seconds since the node's last reboot, which are negative while it is offline. */
@@ -108,6 +109,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
         memoryBytes: load.memoryBytes,
         memoryHostBytes: load.memoryBytes,
         uptimeSeconds: started === undefined ? guest.uptimeSeconds : (minute - started) * 60,
+        ...(migrated.has(vmid) && { arrivedLive: true as const }),
       };
     });
     const nodes = online.map((node) => {
@@ -161,6 +163,7 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
     cache.clear();
     places.set(vmid, target);
     startMinutes.set(vmid, minute);
+    migrated.add(vmid);
   }
 
   /** Empties a node as an admin would: the largest guest first, each to where memory ends up lowest. */

@@ -14,7 +14,7 @@ export const BLOCK_REASONS = {
   NotRunning: 'It is paused, suspended or similar.',
   Locked: 'It is locked, for example by a backup or a snapshot.',
   BusyWithTask: 'It has a running task, or a backup job of several guests runs on its node.',
-  CoolingDown: 'It is in cooldown after a migration or a failed attempt.',
+  CoolingDown: 'It is in cooldown after its start, a migration or a failed attempt.',
   Settling: 'It has just migrated or started, so its statistics are stale.',
   KubernetesNode: 'Its Kubernetes node, or a fellow control-plane node, is cordoned or not Ready.',
   NodeUnavailable: 'Its node is offline or in maintenance, or could not be read.',

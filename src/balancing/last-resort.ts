@@ -1,32 +1,72 @@
 import { indexBy } from '../lib/collections.ts';
+import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
 
+type PlanFor = (settings: BalanceSettings) => Plan;
+
 /**
- * Plans without moving the guests that are marked as hard to migrate. Plans again with those guests if the
- * first plan leaves a rule broken or a drain unfinished, or does nothing about a lack of memory. The second
+ * Plans without the guests that have started recently or are hard to migrate. Plans again with those guests if
+ * the first plan leaves a rule broken or a drain unfinished, or does nothing about a lack of memory. The second
  * plan serves only those needs. A lack of CPU is not among them, because it only slows guests down, whereas a
- * long pause breaks their connections.
+ * long pause breaks their connections. The guests that are hard to migrate are tried last.
  */
-export function planWithLastResort(
-  settings: BalanceSettings,
-  planFor: (settings: BalanceSettings) => Plan,
-): Plan {
+export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
+  const urgent: BalanceSettings = {
+    ...onlyUrgent(settings),
+    reliefScope: 'MemoryShortage',
+    startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
+  };
+  const first = planFor(settings);
+  const plan = nodesOfSparedStarts(cluster, first).length === 0 ? first : ifItHelps(first, urgent, planFor);
+  const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
+  return sparesHardGuests ? ifItHelps(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
+}
+
+/**
+ * Plans without the guests that have started recently. Cslb repairs no rules and drains no nodes, so they move
+ * only off a node that lacks memory, and only if no other guest moves.
+ */
+export function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
-  const spared = plan.skipped.filter(({ block }) => block === 'HardToMigrate');
+  if (plan.migrations.length > 0) return plan;
+  const spared = nodesOfSparedStarts(cluster, plan);
+  const full = plan.nodes
+    .filter(
+      ({ name, memoryUsedShare = 0 }) =>
+        spared.includes(name) && memoryUsedShare > settings.relieveAbove.memory,
+    )
+    .map(({ name }) => name);
+  if (full.length === 0) return plan;
+  const forced = planFor({ ...settings, startedGuestsMayLeave: full });
+  return forced.migrations.length > 0 ? forced : plan;
+}
+
+/** Returns the nodes on which a guest that has started recently waits for the end of a cooldown. */
+function nodesOfSparedStarts({ guests }: Cluster, { skipped }: Plan): readonly string[] {
+  const waiting = new Set(skipped.filter(({ block }) => block === 'CoolingDown').map(({ vmid }) => vmid));
+  return guests
+    .filter(({ vmid, startCooldownUntil }) => startCooldownUntil !== undefined && waiting.has(vmid))
+    .map(({ node }) => node);
+}
+
+/** Returns the plan for the `urgent` settings if it meets a need that `plan` leaves open, and else `plan`. */
+function ifItHelps(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan {
   const lacksMemory =
     plan.migrations.length === 0 && plan.fullNodes.some(({ resource }) => resource === 'memory');
-  if (spared.length === 0 || (plan.unmet.after === 0 && !lacksMemory)) return plan;
-  const forced = planFor({ ...onlyUrgent(settings), reliefScope: 'MemoryShortage', usesLastResort: true });
+  if (plan.unmet.after === 0 && !lacksMemory) return plan;
+  const forced = planFor(urgent);
   const helps = forced.unmet.after < plan.unmet.after || (lacksMemory && forced.migrations.length > 0);
   if (!helps) return plan;
   const moved = targetsOf(forced.migrations);
-  const staying = [...forced.skipped, ...spared.filter(({ vmid }) => !moved.has(vmid))];
+  const spared = plan.skipped.filter(
+    ({ vmid, block }) => (block === 'HardToMigrate' || block === 'CoolingDown') && !moved.has(vmid),
+  );
   return {
     ...forced,
     // The second plan overlooks the nodes that lack CPU.
     fullNodes: plan.fullNodes.filter(({ isContended }) => !isContended),
-    skipped: [...indexBy(staying, ({ vmid }) => vmid).values()].sort(byVmid),
+    skipped: [...indexBy([...forced.skipped, ...spared], ({ vmid }) => vmid).values()].sort(byVmid),
   };
 }

@@ -3,7 +3,7 @@ import { evaluateNodeLoss } from './capacity/node-loss.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
 import { planKeepingTies, withHomeRules } from './keep-ties.ts';
-import { planWithLastResort } from './last-resort.ts';
+import { planCslbWithLastResort, planWithLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { accountMemory } from './load/memory-account.ts';
 import type { Cluster } from './model/cluster.ts';
@@ -51,7 +51,8 @@ export function makePlan(
 
 function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
   const known = sortCluster(cluster);
-  if (settings.strategy === 'Cslb') return planCslb(known, settings);
+  if (settings.strategy === 'Cslb')
+    return planCslbWithLastResort(known, settings, (each) => planCslb(known, each));
   const loaded = withUrgentMemory(known, settings);
-  return planWithLastResort(settings, (each) => planOptimize(loaded, each, shouldStop));
+  return planWithLastResort(loaded, settings, (each) => planOptimize(loaded, each, shouldStop));
 }

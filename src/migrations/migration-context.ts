@@ -1,4 +1,4 @@
-import type { BalancePolicyStatus, MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { BalancePolicyStatus, HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
 import type { StatusStore } from '../api/status-store.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Logger } from '../lib/logger.ts';
@@ -80,6 +80,8 @@ export interface OtherMigrations extends MigrationRestrictions {
   readonly displaced: NonNullable<BalancePolicyStatus['displaced']>;
   /** The UIDs of the maintenances that still exist. */
   readonly maintenanceUids: readonly string[];
+  /** The ended migrations that the owners' histories still hold. */
+  readonly history: readonly HistoryEntry[];
   /** The end times of finished migrations, in Proxmox time. */
   readonly endTimes: readonly number[];
 }
@@ -92,6 +94,7 @@ export const NO_OTHER_MIGRATIONS: OtherMigrations = {
   hardToMigrate: [],
   displaced: [],
   maintenanceUids: [],
+  history: [],
   endTimes: [],
 };
 

@@ -99,6 +99,7 @@ export function migrationsOf(
     cooldowns: records.flatMap(({ cooldowns = [] }) => cooldowns),
     departures: records.flatMap(({ departures = [] }) => departures),
     hardToMigrate: records.flatMap(({ hardToMigrate = [] }) => hardToMigrate),
+    history: records.flatMap(({ history = [] }) => history),
     endTimes: [
       ...records.flatMap(({ history = [] }) => history.map(({ endTime }) => Date.parse(endTime) || 0)),
       ...all.flatMap((peer) => lastEnd(peerKey(peer)) ?? []),

@@ -45,16 +45,22 @@ export function leavesForDrain({ vmid, node }: Pick<Guest, 'vmid' | 'node'>, ind
 }
 
 /**
- * Blocks the guest if it is marked as hard to migrate, or if HA would move such a guest along with it. A
- * guest on a drained node is not blocked, nor one that is away from the node that it is tied to.
+ * Blocks the guest if it is hard to migrate or has started recently, or if HA would move such a guest along with
+ * it. A guest on a drained node is not blocked, nor one that is away from the node that it is tied to.
  */
 function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
-  const { placement, usesLastResort } = index.settings;
-  const until =
-    guest.hardToMigrateUntil ??
-    companionsOf(guest, index).find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
-  if (until === undefined || usesLastResort || guest.homeNode !== undefined) return undefined;
-  return isDrained(guest.node, placement) ? undefined : { kind: 'HardToMigrate', until };
+  const { placement, usesLastResort, startedGuestsMayLeave } = index.settings;
+  const moved = [guest, ...companionsOf(guest, index)];
+  const hardUntil = moved.find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
+  const startedUntil = moved
+    .flatMap((each) => each.startCooldownUntil ?? [])
+    .sort()
+    .at(-1);
+  if ((hardUntil ?? startedUntil) === undefined) return undefined;
+  if (guest.homeNode !== undefined || isDrained(guest.node, placement)) return undefined;
+  if (hardUntil !== undefined && !usesLastResort) return { kind: 'HardToMigrate', until: hardUntil };
+  if (startedUntil === undefined || startedGuestsMayLeave?.includes(guest.node)) return undefined;
+  return { kind: 'CoolingDown', until: startedUntil, isAfterStart: true };
 }
 
 export function skippedGuest(guest: Guest, block: SkippedGuest['block'], reason: string): SkippedGuest {

@@ -170,6 +170,8 @@ export interface Guest {
   readonly uptimeSeconds: number;
   /** Set if a VM's uptime counts from a recent live migration, not from its boot. */
   readonly arrivedLive?: true;
+  /** Set if a container's uptime counts from the restart that a recent migration needed. */
+  readonly arrivedByRestart?: true;
   /**
    * Whether the guest migrated or started so recently that its statistics are stale
    * (docs/development/proxmox-api.md §4.3, Staleness).
@@ -177,6 +179,8 @@ export interface Guest {
   readonly settling: boolean;
   /** The end of the guest's cooldown after a successful or failed migration, in RFC 3339 format. */
   readonly cooldownUntil?: string;
+  /** Until this time, in RFC 3339 format, a guest that has started recently migrates only as a last resort. */
+  readonly startCooldownUntil?: string;
   /**
    * The nodes that the guest left recently. Optimize moves the guest back to one of them only to satisfy a
    * rule, drain a node or relieve a full node.

@@ -1,4 +1,4 @@
-import type { Cluster, Guest } from './cluster.ts';
+import type { Cluster, Guest, GuestType } from './cluster.ts';
 
 /** Matches the guest locks that a task holds while it runs. A killed task leaves its lock behind. */
 const TASK_LOCKS = /^(?:backup|clone|create|disk|migrate|rollback|snapshot|snapshot-delete|suspending)$/;
@@ -14,6 +14,20 @@ export function hasTaskLock({ lock = '' }: Pick<Guest, 'lock'>): boolean {
 export function isStoppedAtRest(guest: Guest): boolean {
   const { status, activeTask, settling } = guest;
   return status === 'stopped' && activeTask === undefined && !settling && !hasTaskLock(guest);
+}
+
+/**
+ * How long after a migration's end the guest's uptime may seem to begin. An uptime lags by up to 10 s, and HA
+ * starts a container in a task of its own after the migration.
+ */
+const MAX_START_DELAY_SECONDS: Readonly<Record<GuestType, number>> = { qemu: 10, lxc: 60 };
+
+/** Whether a running guest's uptime counts from a migration that ended so long ago, and not from a later start. */
+export function isUptimeSinceMigration(
+  { type, uptimeSeconds }: Pick<Guest, 'type' | 'uptimeSeconds'>,
+  secondsSinceMigration: number,
+): boolean {
+  return secondsSinceMigration <= uptimeSeconds + MAX_START_DELAY_SECONDS[type];
 }
 
 /** Predicts the cluster once the backup jobs of several guests have ended. */

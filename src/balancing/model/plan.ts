@@ -65,6 +65,8 @@ export interface BalanceSettings extends HasTerms {
   readonly relievesTightMemory?: boolean;
   /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
+  /** The nodes that guests may leave for the plan's goals although they have started recently. */
+  readonly startedGuestsMayLeave?: readonly string[];
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
   readonly takesGuestsHome?: boolean;
   /** How many more migrations that count are allowed today. There is no limit if this is absent. */

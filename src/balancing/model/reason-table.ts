@@ -36,7 +36,14 @@ export const GUEST_REASONS = reasonTable({
   BusyWithTask: reason('Passing', 'Momentary', ({ task, isOfNode }: { task: string; isOfNode?: true }) =>
     isOfNode ? `a backup job that may include it runs on its node (${task})` : `busy with a task (${task})`,
   ),
-  CoolingDown: reason('Passing', 'Momentary', ({ until }: { until: string }) => `in cooldown until ${until}`),
+  CoolingDown: reason(
+    'Passing',
+    'Momentary',
+    ({ until, isAfterStart }: { until: string; isAfterStart?: true }) =>
+      isAfterStart
+        ? `started recently, so it does not move for balance until ${until}`
+        : `in cooldown until ${until}`,
+  ),
   HardToMigrate: reason(
     'Passing',
     'Momentary',

@@ -9,6 +9,7 @@ import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
+import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
 
 /** What a plan is made with, besides its request. */
 export interface Planning extends ExaminationSource {
@@ -74,7 +75,16 @@ export async function planMigrations(planning: Planning, request: PlanRequest): 
   const { settings } = input;
   const cluster = { ...input.cluster, ...facts };
   const cooldownEnds = cooldownEndTimes(history.cooldowns, now);
-  const clusterWithCooldowns = markCooldowns(cluster, cooldownEnds);
+  const startCooldownEnds = startCooldownEndTimes(
+    {
+      guests: cluster.guests,
+      ended: history.ended,
+      cooldownMs: request.settings.startCooldownMs ?? 0,
+      proxmoxTime: inventory.proxmoxTime,
+    },
+    now,
+  );
+  const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const makePlan = (wanted: Cluster) => planning.makePlan(wanted, settings);
   const { plan, examinations } = await makeCachedPlan(planning, {
     cluster: clusterWithCooldowns,
@@ -85,10 +95,12 @@ export async function planMigrations(planning: Planning, request: PlanRequest): 
     budget,
   });
   const examined = withExaminations(cluster, examinations);
-  const hasCooldowns = clusterWithCooldowns.guests.some(({ cooldownUntil }) => cooldownUntil !== undefined);
+  const cooldownEndOf = (vmid: number) =>
+    Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
+  const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   const coolingUntil =
     plan.result.kind === 'Exhausted' && hasCooldowns
-      ? earliestCooldownEnd(await makePlan(examined), cooldownEnds)
+      ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
       : undefined;
   return {
     plan: inventory.quorate ? plan : withoutMigrations(plan),
@@ -121,10 +133,10 @@ async function readFacts(
  */
 function earliestCooldownEnd(
   { migrations }: Plan,
-  cooldownEnds: ReadonlyMap<number, number>,
+  cooldownEndOf: (vmid: number) => number,
 ): number | undefined {
   const ends = migrations
-    .map((migration) => Math.max(...movedGuests(migration).map(({ vmid }) => cooldownEnds.get(vmid) ?? 0)))
+    .map((migration) => Math.max(...movedGuests(migration).map(({ vmid }) => cooldownEndOf(vmid))))
     .filter((end) => end > 0);
   return ends.length === 0 ? undefined : Math.min(...ends);
 }

@@ -41,6 +41,7 @@ function settingsOf(spec: BalancePolicySpec, status: BalancePolicyStatus, { term
     continues: isBalancing({ spec, status }),
     continuedResources: status.balancingResources,
     takesGuestsHome: true,
+    startCooldownMs: migrationLimits(spec).cooldownMs,
     terms,
   };
   if (spec.mode !== 'Approve') return settings;

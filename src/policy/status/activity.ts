@@ -89,7 +89,7 @@ function describe(activity: Idle, terms: SettingTerms): string {
     case 'AwaitingEvaluation':
       return `Guests migrate at the next evaluation, at ${formatTime(activity.due)}, if that is still needed.`;
     case 'CoolingDown':
-      return `The guests that could help have just migrated, or failed to. The first may migrate again at ${formatTime(activity.until)}.`;
+      return `The guests that could help have just started, migrated, or failed to migrate. The first may migrate at ${formatTime(activity.until)}.`;
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Cluster, ClusterNode, Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { isUptimeSinceMigration } from '../../balancing/model/guest-activity.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ascending, indexBy } from '../../lib/collections.ts';
 import type { TaskEntry } from '../responses/cluster.ts';
@@ -22,8 +23,6 @@ import { activeTasks } from './running-migration.ts';
  * statistics daemon, plus the broadcast to the other nodes (docs/development/proxmox-api.md §4.3, Staleness).
  */
 export const SETTLE_SECONDS = 25;
-/** The reporting interval of pvestatd. A guest's uptime lags by up to this much. */
-const STATISTICS_INTERVAL_SECONDS = 10;
 
 /**
  * Reads the guests from their entries in /cluster/resources. Never throws, so that one bad entry does not
@@ -96,10 +95,12 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     return unreadable(entry, 'the cluster lists its VMID more than once');
   }
   const isFresh = (entry.uptime ?? 0) < SETTLE_SECONDS || context.justMigrated.has(vmid);
-  const arrivedLive =
+  const hasArrived =
     entry.status === 'running' &&
-    (context.secondsSinceMigration.get(vmid) ?? Infinity) <=
-      (entry.uptime ?? 0) + STATISTICS_INTERVAL_SECONDS;
+    isUptimeSinceMigration(
+      { type: entry.type, uptimeSeconds: entry.uptime ?? 0 },
+      context.secondsSinceMigration.get(vmid) ?? Infinity,
+    );
   // Omit the target of a replication job that is being removed, because Proxmox rejects migrations to that
   // node. The job still limits the guest to replication targets, so this list may be empty.
   const jobs = context.replications
@@ -130,7 +131,8 @@ function guestOf(entry: GuestResource, context: GuestContext): Guest | Unreadabl
     memoryHostBytes: entry.memhost ?? 0,
     memoryMaxBytes: entry.maxmem ?? 0,
     uptimeSeconds: entry.uptime ?? 0,
-    ...(arrivedLive && { arrivedLive }),
+    ...(hasArrived &&
+      (entry.type === 'qemu' ? { arrivedLive: true as const } : { arrivedByRestart: true as const })),
     settling:
       entry.status === 'running' ? isFresh : entry.status === 'stopped' && context.justStarted.has(vmid),
     examination: undefined,
@@ -165,7 +167,7 @@ function justStarted(tasks: readonly TaskEntry[], proxmoxTime: number): Readonly
   );
 }
 
-/** Returns the seconds since each VM's last successful migration, by VMID. This includes migrations by HA. */
+/** Returns the seconds since each guest's last successful migration, by VMID. This includes migrations by HA. */
 function secondsSinceMigration(
   tasks: readonly TaskEntry[],
   proxmoxTime: number,
@@ -173,7 +175,8 @@ function secondsSinceMigration(
   const ages = new Map<number, number>();
   for (const { type, id, status, endtime } of tasks) {
     const vmid = parseVmid(id);
-    if (type !== 'qmigrate' || !succeeded(status) || vmid === undefined || endtime === undefined) continue;
+    const movesGuest = type === 'qmigrate' || type === 'vzmigrate';
+    if (!movesGuest || !succeeded(status) || vmid === undefined || endtime === undefined) continue;
     ages.set(vmid, Math.min(ages.get(vmid) ?? Infinity, proxmoxTime / 1_000 - endtime));
   }
   return ages;

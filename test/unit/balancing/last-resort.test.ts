@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import type { Cluster } from '../../../src/balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
+import type { Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { cluster, gib, guest, node } from '../../support/balancing/cluster-model.ts';
 import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
@@ -53,6 +54,64 @@ describe('a VM that is hard to migrate', () => {
       expect(plan({ ...ALONE, ...traits })).to.deep.equal({ moved: [1], block: undefined });
     });
   }
+});
+
+describe('a guest that has started recently', () => {
+  const STARTED = { startCooldownUntil: '2026-02-01T00:00:00Z' };
+  const HARD = { hardToMigrateUntil: '2026-03-01T00:00:00Z' };
+
+  /** Guest 1 has started, and is the lightest one on node a, so both strategies would pick it. */
+  function planFor(memoryUsedGib: number, traits: OptimizeTraits, others: Partial<Guest> = {}) {
+    const nodes = [node('a', { memoryUsedGib }), node('b'), node('c')];
+    const guests = [
+      guest(1, 'a', { ...sized(15), ...STARTED }),
+      guest(2, 'a', { ...sized(20), ...others }),
+      guest(3, 'a', { ...sized(40), ...others }),
+    ];
+    const settings = optimize({ weights: { cpu: 0, memory: 1 }, ...FULL, ...traits });
+    return makePlan(cluster({ nodes, guests }), settings);
+  }
+  const movedBy = ({ migrations }: Plan) => migrations.map(({ vmid }) => vmid);
+  const APART = { placement: { rules: [rule('AntiAffinity', [1, 3])] } };
+
+  for (const strategy of ['Cslb', 'Optimize'] as const) {
+    it(`does not move for balance under ${strategy}, and the plan says until when`, () => {
+      const made = planFor(80, { strategy }, STARTED);
+
+      expect(movedBy(made)).to.deep.equal([]);
+      expect(made.skipped.find(({ vmid }) => vmid === 1)).to.include({
+        block: 'CoolingDown',
+        reason: 'started recently, so it does not move for balance until 2026-02-01T00:00:00Z',
+      });
+    });
+
+    it(`stays under ${strategy} if an older guest can relieve its full node`, () => {
+      expect(movedBy(planFor(95, { strategy })))
+        .to.have.length.above(0)
+        .and.not.include(1);
+    });
+
+    it(`leaves a node that lacks memory under ${strategy} if all guests there have started`, () => {
+      expect(movedBy(planFor(95, { strategy }, STARTED))).to.deep.equal([1]);
+    });
+  }
+
+  it('moves for a required rule, while the other started guests stay', () => {
+    const pinned = { placement: { rules: [rule('Pin', [1], { nodes: ['b'] })] } };
+
+    expect(movedBy(planFor(80, pinned, STARTED))).to.deep.equal([1]);
+  });
+
+  it('moves for a drain', () => {
+    expect(movedBy(planFor(80, { placement: { drainNodes: ['a'] } }, STARTED))).to.have.members([1, 2, 3]);
+  });
+
+  it('repairs a rule in place of a smaller VM that is hard to migrate', () => {
+    const guests = [guest(1, 'a', { ...sized(20), ...STARTED }), guest(3, 'a', { ...sized(2), ...HARD })];
+    const given = cluster({ nodes: [node('a', { memoryUsedGib: 25 }), node('b')], guests });
+
+    expect(movedBy(makePlan(given, optimize(APART)))).to.deep.equal([1]);
+  });
 });
 
 describe('a VM that is hard to migrate, on a node that lacks CPU', () => {

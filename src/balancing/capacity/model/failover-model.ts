@@ -105,16 +105,14 @@ function withoutCeiling(guest: Guest): Guest {
  */
 function withoutTemporaryBlocks(guest: Guest): Guest {
   const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, mayAwaitBackup, settling } = guest;
-  if (
-    !settling &&
-    (cooldownUntil ?? hardToMigrateUntil ?? leftNodes ?? lock ?? activeTask ?? mayAwaitBackup) === undefined
-  )
-    return guest;
+  const until = cooldownUntil ?? guest.startCooldownUntil ?? hardToMigrateUntil;
+  if (!settling && (until ?? leftNodes ?? lock ?? activeTask ?? mayAwaitBackup) === undefined) return guest;
   const {
     cooldownUntil: _,
     leftNodes: __,
     hardToMigrateUntil: ___,
     mayAwaitBackup: ____,
+    startCooldownUntil: _____,
     ...unblocked
   } = guest;
   return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };

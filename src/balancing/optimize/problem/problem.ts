@@ -2,7 +2,7 @@ import { measureOvercommitment } from '../../constraints/overcommitment.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
-import type { Cluster, OnlineNode } from '../../model/cluster.ts';
+import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../model/exclusions.ts';
 import { onlyRepairs, pursues } from '../../model/goals.ts';
 import { compareGuests, compareNames } from '../../model/order.ts';
@@ -224,17 +224,22 @@ export function buildProblem(
     mayReceive,
     allowedTargets: findAllowedTargets(units, nodes, mayReceive, index),
     rules: pursues(settings, 'Rules') ? rules : withoutRepairs(rules),
-    isLastResort: units.map(
-      (unit) =>
-        settings.usesLastResort === true &&
-        unitGuests(unit).some(({ hardToMigrateUntil }) => hardToMigrateUntil !== undefined),
-    ),
+    isLastResort: units.map((unit) => unitGuests(unit).some((guest) => movesAsLastResort(guest, settings))),
     withStopped: loadsWithStopped(cluster, nodes, units, loads),
     left: units.map((unit) => {
       const names = unitGuests(unit).flatMap((guest) => guest.leftNodes ?? []);
       return names.flatMap((name) => nodeOf.get(name) ?? []);
     }),
   };
+}
+
+/** Whether the guest is movable only because the plan is a last resort (see `last-resort.ts`). */
+function movesAsLastResort(
+  guest: Guest,
+  { usesLastResort, startedGuestsMayLeave }: BalanceSettings,
+): boolean {
+  if (usesLastResort && guest.hardToMigrateUntil !== undefined) return true;
+  return startedGuestsMayLeave !== undefined && guest.startCooldownUntil !== undefined;
 }
 
 /** Returns the resource's position in `Problem.resources`, or -1 if its weight is 0. */

@@ -62,6 +62,8 @@ describe('guests that HA moves together', () => {
     await fc.assert(
       fc.asyncProperty(fc.tuple(fate, fate, fate), deaths, async (fates, calls) => {
         const world = createGroupWorld({ stabilization: { guestCooldown: '24h' } });
+        // The guests have run for longer than the cooldown.
+        for (const guest of world.proxmox.guests.values()) guest.startTime -= 86_400 * SECOND_MS;
         for (const [index, { course, seconds, exitStatus }] of fates.entries()) {
           world.proxmox.haCourse(100 + index, course);
           world.proxmox.course(100 + index, { milliseconds: seconds * SECOND_MS, exitStatus });

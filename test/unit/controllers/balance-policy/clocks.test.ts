@@ -15,6 +15,8 @@ const DAY = 24 * HOUR;
 
 function begin(spec: object = {}): PolicyWorld {
   const world = createPolicyWorld();
+  // The guests have run for longer than any cooldown of these tests.
+  for (const guest of world.proxmox.guests.values()) guest.startTime -= 2 * HOUR;
   world.apply('lab', { spec: { interval: '1m', ...spec } });
   return world;
 }

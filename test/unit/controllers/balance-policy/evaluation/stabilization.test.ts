@@ -21,6 +21,8 @@ function change(world: PolicyWorld, vmid: number, traits: { node?: string; lock?
 
 function begin(spec: object): PolicyWorld {
   const world = createPolicyWorld();
+  // The guests have run for longer than any cooldown of these tests.
+  for (const guest of world.proxmox.guests.values()) guest.startTime -= 24 * HOUR;
   world.apply('lab', { spec: { interval: '1m', ...spec } });
   return world;
 }
