@@ -59,6 +59,8 @@ export const NODE_DEPENDENCIES: Readonly<Record<GuestType | 'rawLxc' | 'cluster'
     ['Snippet', 'hookscript cicustom'],
     ['LocalNetwork', 'net[n]'],
     ['HostResource', 'rng0', matching(/\/dev\/hwrng/)],
+    // Other VMs may be pinned to the same CPUs on the target, which no load shows beforehand.
+    ['HostResource', 'affinity', matching(/\d/)],
     // VirGL renders on the node's GPU.
     ['HostResource', 'vga', matching(/\bvirtio-gl\b/)],
     // `args` may name host devices or files. Paths such as /run and /usr/share are exempt, because QEMU

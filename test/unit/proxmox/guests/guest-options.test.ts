@@ -36,6 +36,7 @@ describe('the table of dependencies on a node', () => {
   for (const [type, key, dependency, tied, free] of [
     ['qemu', 'usb1', 'Device', 'host=1-2', 'spice,usb3=1'],
     ['qemu', 'serial0', 'Device', '/dev/ttyS0', 'socket'],
+    ['qemu', 'affinity', 'HostResource', '0-3,32-35', ''],
     ['qemu', 'rng0', 'HostResource', 'source=/dev/hwrng', 'source=/dev/urandom'],
     ['qemu', 'vga', 'HostResource', 'virtio-gl,memory=64', 'virtio'],
     ['qemu', 'args', 'HostResource', '-fw_cfg name=opt/a,file=/root/a', '-fw_cfg name=opt/a,file=/etc/pve/a'],
