@@ -376,7 +376,7 @@ export interface Stabilization {
    */
   readonly window: string;
   /**
-   * How long a guest stays in place after a migration, from 0s to 720h. Failures extend the cooldown.
+   * How long a guest stays in place after a migration, from 0s to 720h. Failures extend the cooldown. After its start, a guest does not move for balance for as long.
    */
   readonly guestCooldown: string;
   /**

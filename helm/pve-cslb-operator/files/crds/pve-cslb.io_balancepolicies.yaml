@@ -491,7 +491,7 @@ spec:
                     guestCooldown:
                       description: >-
                         How long a guest stays in place after a migration, from 0s to 720h. Failures extend
-                        the cooldown.
+                        the cooldown. After its start, a guest does not move for balance for as long.
                       type: string
                       default: 1h
                       maxLength: 20
