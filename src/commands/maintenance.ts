@@ -15,7 +15,7 @@ import { readingTerms } from './files/advice-terms.ts';
 import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
 import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
-import { type OptionTable, type OptionValues, parseOptions } from './option-table.ts';
+import { type OptionTable, type OptionValues, parseOptions, withoutSecrets } from './option-table.ts';
 import { endLocally, type LocalWish, maintainLocally } from './standalone/file-home.ts';
 import type { LocalRun } from './standalone/local-engine.ts';
 import { findOwnNode } from './standalone/own-node.ts';
@@ -236,14 +236,15 @@ function reportLocked(io: CommandIo): ExitCode {
   return 1;
 }
 
-/** Returns the arguments that select the cluster, the policy and the state. They omit secrets, which a proxy's URL may have too. */
+/** Returns the arguments that select the cluster, the policy and the state, without secrets. */
 function argumentsOf(values: Values): readonly string[] {
-  const { 'token-secret': _, 'proxmox-pass': __, 'proxmox-proxy': ___, ...connection } = CONNECTION_OPTIONS;
-  return Object.entries(values)
-    .filter(([name]) => Object.hasOwn({ ...PLACE_OPTIONS, ...connection }, name))
+  const table = { ...PLACE_OPTIONS, ...CONNECTION_OPTIONS };
+  const args = Object.entries(values)
+    .filter(([name]) => Object.hasOwn(table, name))
     .flatMap(([name, given]) =>
       [given ?? []]
         .flat()
         .flatMap((value) => (typeof value === 'string' ? [`--${name}`, value] : [`--${name}`])),
     );
+  return withoutSecrets(args, table);
 }

@@ -27,6 +27,8 @@ export interface Option {
   readonly variables?: readonly string[];
   /** Whether quotes around the environment variable's value are part of the value, as in a password. */
   readonly keepsQuotes?: true;
+  /** Says whether a value is or contains a secret. No message and no printed command repeats such a value. */
+  isSecret?(value: string): boolean;
   /** The format that values must match. By default any text is valid. */
   readonly form?: OptionFormat;
   /**
@@ -222,4 +224,18 @@ export function mergeOptions<T extends OptionTable>(
 /** Returns an option's usage, such as `-o, --output FORM`. */
 export function usageOf(name: string, { value, short }: Option): string {
   return `${short === undefined ? '' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`;
+}
+
+/** Returns a command line without the options whose values are secret, so that it can be printed. */
+export function withoutSecrets(args: readonly string[], table: OptionTable): readonly string[] {
+  const isSecret = (flag = '', value = '') =>
+    Object.entries(table).some(
+      ([name, option]) =>
+        [name, ...(option.aliases ?? [])].some((each) => flag === `--${each}`) && option.isSecret?.(value),
+    );
+  return args.filter((arg, at) => {
+    const [flag, ...joined] = arg.split('=');
+    const value = joined.length > 0 ? joined.join('=') : args[at + 1];
+    return !isSecret(flag, value) && !isSecret(args[at - 1], arg);
+  });
 }

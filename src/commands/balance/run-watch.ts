@@ -4,6 +4,8 @@ import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
 import { describeHarm, newestHarmTime } from '../../migrations/record/harm-messages.ts';
 import { openHarm, type WatchRecord } from '../../migrations/record/watch-record.ts';
+import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
+import { withoutSecrets } from '../option-table.ts';
 
 /** The watch of `cslb balance`, whose lists are in its state file. */
 export interface RunWatch extends GuestWatch {
@@ -31,12 +33,7 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
   };
 }
 
-/** The options whose values must not reach a log. Without them, the command asks for the secret. */
-const SECRET_OPTION = /^--(?:token-secret|proxmox-pass)(=|$)/;
-
 function acceptCommand(args: readonly string[], guests: readonly HarmedGuest[]): string {
-  const kept = args.filter(
-    (arg, at) => !SECRET_OPTION.test(arg) && SECRET_OPTION.exec(args[at - 1] ?? '')?.[1] !== '',
-  );
+  const kept = withoutSecrets(args, CONNECTION_OPTIONS);
   return ['cslb balance', ...kept.map(shellQuote), '--accept-harm', newestHarmTime(guests)].join(' ');
 }

@@ -1,7 +1,13 @@
 import type { Environment } from '../../lib/environment.ts';
 import { usageError } from '../../lib/errors.ts';
 import type { CommandIo } from '../command.ts';
-import { mergeOptions, type OptionValues, optionsInEnvironment, variableOf } from '../option-table.ts';
+import {
+  mergeOptions,
+  type OptionTable,
+  type OptionValues,
+  optionsInEnvironment,
+  variableOf,
+} from '../option-table.ts';
 
 /**
  * The options for connecting to a Proxmox cluster, shared by all commands. Each option has an environment
@@ -30,6 +36,7 @@ export const CONNECTION_OPTIONS = {
   },
   'proxmox-proxy': {
     value: 'URL',
+    isSecret: (url: string) => url.includes('@'),
     help: 'an HTTP proxy on the way to the nodes, such as http://proxy.example:3128; HTTPS_PROXY has no effect',
   },
   'token-id': {
@@ -44,6 +51,7 @@ export const CONNECTION_OPTIONS = {
   },
   'token-secret': {
     value: 'SECRET',
+    isSecret: () => true,
     help: 'the secret itself; prefer the environment variable, because other users can see the command line',
   },
   'proxmox-user': { value: 'USER', help: 'a user with realm, such as root@pam, in place of a token' },
@@ -54,6 +62,7 @@ export const CONNECTION_OPTIONS = {
   },
   'proxmox-pass': {
     value: 'PASSWORD',
+    isSecret: () => true,
     keepsQuotes: true,
     help: 'the password itself; prefer the environment variable, because other users can see the command line',
   },
@@ -100,8 +109,6 @@ const HTTPS_ONLY_OPTIONS = [
 
 const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1'];
 
-const SECRETS = ['token-secret', 'proxmox-pass'] as const;
-
 /**
  * Merges the connection settings from all sources. The command line overrides the environment, which
  * overrides `earlier` (defaults and a configuration file). Warns about secrets on the command line.
@@ -116,7 +123,7 @@ export function connectionSettings(
   const settings = mergeOptions(CONNECTION_OPTIONS, ...earlier, environment, commandLine);
   const backend = backendOf(settings);
   if (backend !== 'https') rejectUnusedOptions(commandLine, backend);
-  for (const name of SECRETS.filter((secret) => commandLine[secret] !== undefined)) {
+  for (const name of secretsIn(commandLine)) {
     const advice =
       backend === 'https'
         ? `use ${variableOf(name)} or a file instead`
@@ -124,6 +131,14 @@ export function connectionSettings(
     io.stderr.write(`cslb: warning: all users of this machine can see --${name}; ${advice}.\n`);
   }
   return settings;
+}
+
+/** Returns the names of the options whose values are secret. */
+function secretsIn(settings: ConnectionSettings): readonly string[] {
+  const table: OptionTable = CONNECTION_OPTIONS;
+  return Object.entries(settings)
+    .filter(([name, value]) => typeof value === 'string' && table[name]?.isSecret?.(value))
+    .map(([name]) => name);
 }
 
 /** Whether the command line or the environment selects a cluster. */

@@ -7,7 +7,7 @@ import { isFingerprint, type TlsTrust } from '../../proxmox/client/tls-agent.ts'
 import type { CommandIo } from '../command.ts';
 import { readText } from '../files/manifest-file.ts';
 import { stateDirectory } from '../files/state-directory.ts';
-import type { ConnectionSettings } from './connection-options.ts';
+import { CONNECTION_OPTIONS, type ConnectionSettings } from './connection-options.ts';
 import { knownFingerprints } from './known-certificates.ts';
 
 /** The settings that a client needs to connect over HTTPS. */
@@ -40,7 +40,8 @@ export async function readConnection(settings: ConnectionSettings, io: CommandIo
 
 function proxyOf({ 'proxmox-proxy': proxy }: ConnectionSettings): string | undefined {
   if (proxy === undefined || (/^https?:\/\//.test(proxy) && URL.canParse(proxy))) return proxy;
-  throw usageError(`--proxmox-proxy must be a URL such as http://proxy.example:3128, not '${proxy}'.`);
+  const given = CONNECTION_OPTIONS['proxmox-proxy'].isSecret(proxy) ? '' : `, not '${proxy}'`;
+  throw usageError(`--proxmox-proxy must be a URL such as http://proxy.example:3128${given}.`);
 }
 
 function hostsOf({ 'proxmox-node': hosts = [] }: ConnectionSettings): readonly string[] {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { type LiveLab, liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
+import { startTunnelProxy } from '../../support/processes/tunnel-proxy.ts';
 import { labScenario } from '../../support/simulator/scenarios.ts';
 
 const ARGS = ['balance', '--tolerance', '0.3'];
@@ -63,6 +64,20 @@ describe('when a migrated guest crashes, cslb balance', () => {
     expect((await run(lab)).code).to.equal(0);
     const targets = lab.simulator.cluster.tasks().map(({ target }) => target);
     expect(targets.filter((target) => target === 'pve3')).to.have.lengthOf(1);
+  });
+
+  it('prints no password of --proxmox-proxy, neither in its JSON nor on stderr', async () => {
+    const lab = await crashingAfter('10s');
+    const proxy = await startTunnelProxy(lab.simulator.port);
+    try {
+      const url = `http://ops:hunter2@127.0.0.1:${proxy.port}`;
+      const { stdout, stderr } = await run(lab, [...ARGS, '--proxmox-proxy', url, '-o', 'json']);
+      expect(stdout + stderr)
+        .to.include('--accept-harm')
+        .and.not.to.include('hunter2');
+    } finally {
+      await proxy.close();
+    }
   });
 
   it('still exits with 1 if the guest was listed as harmed after the time given to --accept-harm', async () => {
