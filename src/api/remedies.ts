@@ -26,21 +26,6 @@ export function adviceFor(remedy: string): string {
   return new Map<string, string>(Object.entries(REMEDIES)).get(remedy) ?? `${remedy}.`;
 }
 
-const START_AGAIN = 'End the maintenance, and start it again';
-
-/** The advice for a maintenance that has no manifest to edit. It keeps the settings with which it started. */
-const FLAG_REMEDIES: Readonly<Partial<Record<Remedy, string>>> = {
-  RestartContainers: `${START_AGAIN} with --restart-containers.`,
-  UseReplicas: `${START_AGAIN}, so that it uses the replicas.`,
-  CopyLocalDisks: `${START_AGAIN} with --copy-local-disks.`,
-  ShutDownGuests: `${START_AGAIN} with --shut-down-guests.`,
-  ShutDownHaGuests: `${START_AGAIN} with --shut-down-ha-guests.`,
-};
-
-export function flagAdviceFor(remedy: Remedy): string {
-  return FLAG_REMEDIES[remedy] ?? REMEDIES[remedy];
-}
-
 /** Whether a preview could read every node. If not, it lacks guests, and says nothing about what they need. */
 export function isWhollyRead(blockers: readonly { readonly remedy: string }[]): boolean {
   return !blockers.some(({ remedy }) => remedy === 'ReadAgain');

@@ -92,11 +92,11 @@ async function previewManifest(
   if (subject && !sharesCluster(object, subject))
     return leftOut('OtherCluster', 'It refers to another PveCluster than the policy does.');
   const names = cluster.inventory.cluster.nodes.map((each) => each.name);
-  const missing = whyNoNode(spec.nodes, names);
+  const missing = whyNoNode(spec.nodes, names, 'kubectl cslb');
   const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));
   const [node] = selected;
   if (missing !== undefined || node === undefined) return leftOut('NodeNotFound', missing?.message ?? '');
-  const tooMany = whyTooMany(selected);
+  const tooMany = whyTooMany(selected, 'kubectl cslb');
   if (tooMany !== undefined) return leftOut('TooManyNodes', tooMany.message);
   if (isSuspended(object)) {
     const held = rebootsNodes(spec.action)

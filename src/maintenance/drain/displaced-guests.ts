@@ -78,6 +78,7 @@ export function assessDisplacedGuests(
   { spec, status = {} }: Maintenance,
   cluster: Cluster,
   ignoredTies: BalanceSettings['ignoredTies'],
+  terms?: BalanceSettings['terms'],
 ): { readonly entries: readonly Displacement[]; readonly condition: ConditionUpdate } {
   const { displaced = [] } = status;
   const active = activeNode(status);
@@ -86,6 +87,8 @@ export function assessDisplacedGuests(
   const staying = away.filter(({ home }) => !rebootsNodes(spec.action) || home !== active?.name);
   return {
     entries: displaced.filter((entry) => away.includes(entry) || isLeaving(entry)),
-    condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced),
+    condition: displacedCondition(staying, cluster, displaced.length >= MAINTENANCE_LIMITS.displaced, {
+      terms,
+    }),
   };
 }

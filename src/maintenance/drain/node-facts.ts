@@ -14,6 +14,7 @@ import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
+import { advise } from '../state/advice.ts';
 import { isDue, isOffline } from '../state/candidates.ts';
 import { describeNetworkChanges, fitnessScope } from '../state/fitness.ts';
 import { whyHarmed } from '../state/harm.ts';
@@ -22,7 +23,7 @@ import {
   type KubernetesShutdown,
   shutdownWithoutKubernetes,
 } from '../state/kubernetes-shutdown.ts';
-import { hasManifest, type Maintenance, offNodeAdvice } from '../state/maintenance.ts';
+import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
@@ -122,7 +123,9 @@ export async function readPreRebootFacts(
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
     // that the node has no guests.
     if (isKeptEmpty && !hasGuests(node.name, inventory)) return facts;
-    const advice = isOffline(node.name, inventory) ? `. ${offNodeAdvice(context.host.terms.program)}` : '';
+    const advice = isOffline(node.name, inventory)
+      ? `. ${advise(context.host.terms.program, 'BringNodeBack')}`
+      : '';
     const message = `${node.name} could not be read: ${error.message}${advice}`;
     return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
   }
@@ -167,7 +170,6 @@ export async function surveyNode(
   const impact = await proxmox.readShutdownImpact(node, signal, {
     skipsVotes,
     hasNoQDevice: qdevice === 'None',
-    hasManifest: hasManifest(context.host.terms.program),
   });
   const entries = [...(record.object.status?.migrations ?? []), ...peers.migrations().entries];
   const scope = fitnessScope(action, state);

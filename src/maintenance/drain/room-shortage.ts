@@ -20,6 +20,7 @@ import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-i
 import { formatBytes } from '../../lib/bytes.ts';
 import { ascending, sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { advise } from '../state/advice.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { describeLackOfRoom } from './guest-fate.ts';
 import { type DrainQuestion, guestsOn } from './leaving-guests.ts';
@@ -191,7 +192,7 @@ function describeShortfall({ scarcity, bytes, isLowerBound }: Shortfall): string
 export function shortageReason(
   { lack, lacksDiskSpace, mayCountCache, awaited, consentFor, whyTooLarge }: RoomShortage,
   stuck: readonly Guest[],
-  { spec }: DrainQuestion,
+  { spec, survey }: DrainQuestion,
 ): { readonly why: WaitReason; readonly proposed: readonly number[] } {
   if (awaited !== undefined)
     return {
@@ -211,7 +212,11 @@ export function shortageReason(
     lack,
     helps && `shutting down ${names} would end that`,
     proposed.length > 0 &&
-      `\`guestsThatMayShutDown: [${[...(spec.guestsThatMayShutDown ?? []), ...proposed].join(', ')}]\` allows it`,
+      advise(
+        survey.program,
+        'ShutDownToFit',
+        [...(spec.guestsThatMayShutDown ?? []), ...proposed].join(', '),
+      ),
     mayCountCache && 'a ZFS cache counts as used memory unless a policy states its size in load.zfsCache',
   ]).join('; ');
   const settings = unique(

@@ -39,7 +39,7 @@ export function assessLock(
   const { cluster } = inventory;
   const holder = parseLock(comment);
   if (holder?.isLease) {
-    const message = `NodeMaintenance '${holder.name}' works on ${holder.node} and holds the pool ${REBOOT_POOL} as its lock.`;
+    const message = `The maintenance '${holder.name}' works on ${holder.node} and holds the pool ${REBOOT_POOL} as its lock.`;
     return { reason, message };
   }
   if (!holder || !isAbandoned(holder, inventory, rebootTimeoutMs)) {
@@ -51,7 +51,7 @@ export function assessLock(
     (vmid) => !cluster.guests.some((guest) => guest.vmid === vmid && guest.status === 'running'),
   );
   const message = present([
-    `NodeMaintenance '${holder.name}' did not finish the reboot of ${holder.node} that it requested at ${holder.time}.`,
+    `The maintenance '${holder.name}' did not finish the reboot of ${holder.node} that it requested at ${holder.time}.`,
     down.length > 0 && `Guests are still down. Start them first: ${startCommand(holder.node, down)}.`,
     `Remove its lock: ${unlockCommands(cluster)}.`,
   ]).join(' ');

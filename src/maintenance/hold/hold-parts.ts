@@ -122,11 +122,11 @@ async function releaseLock(
     reason: 'ClusterHeld',
     message: `${howToUnlock(inventory)} ${asSentence(cause)}`,
   });
-  if (!proxmox) return failed('The operator has no connection to the cluster');
+  if (!proxmox) return failed('There is no connection to the cluster');
   try {
     const id = ownLockId(context, (await proxmox.readRebootLock(signal)) ?? '');
     if (id === undefined || (await proxmox.releaseRebootLock(id, signal))) return undefined;
-    return failed('Proxmox did not let the operator delete it');
+    return failed('Proxmox refused to delete it');
   } catch (error) {
     if (!isOperatorError(error)) throw error;
     return failed(error.message);

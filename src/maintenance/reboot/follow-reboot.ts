@@ -6,6 +6,7 @@ import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { recoverFromLock } from '../hold/reboot-lock.ts';
+import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS } from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
@@ -114,9 +115,9 @@ async function executeStep(
       const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
       const { kernelAfter } = done;
       const notes = present([
-        bootedOldKernel(done) && describeOldKernel(done),
+        bootedOldKernel(done) && describeOldKernel(done, context.host.terms.program),
         done.isDegraded &&
-          'It has lost CPU flags, or something that spec.nodesThatMayBeDegraded accepts, so some guests may be unable to migrate to it.',
+          'It has lost CPU flags, or something else whose loss you have accepted, so some guests may be unable to migrate to it.',
       ]);
       const hasMoreSteps = record.status.away?.length || isGateAhead(record.object, 'AfterReboot', name);
       const state = hasMoreSteps ? 'Returning' : 'Done';
@@ -154,6 +155,9 @@ async function withKernelAfter(
   return kernelAfter ? { ...node, kernelAfter } : node;
 }
 
-function describeOldKernel({ name, kernelAfter, kernelInstalled }: MaintainedNode): string {
-  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so the operator stops rebooting it for new kernels. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.`;
+function describeOldKernel(
+  { name, kernelAfter, kernelInstalled }: MaintainedNode,
+  program: MaintenanceProgram,
+): string {
+  return `It booted ${kernelAfter} again although ${kernelInstalled} is installed, so this maintenance stops rebooting it for new kernels. If the old kernel is pinned, run \`proxmox-boot-tool kernel unpin\` on ${name}; otherwise \`proxmox-boot-tool refresh\` says what is wrong. ${advise(program, 'RebootAgain')}`;
 }

@@ -13,7 +13,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { lastOpening } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
-import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
+import { advise, type MaintenanceProgram } from './advice.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
 import { entryOf, inState, isSkippedAsOffline, MAX_NODES } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
@@ -69,7 +69,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
     nodes: [...entries, ...deselected].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names, context.host.terms.program) ??
-      whyTooMany(selected) ??
+      whyTooMany(selected, context.host.terms.program) ??
       (waiting.length > 0 || isSuspended(record.object) ? undefined : whyUnknown(unknown)),
   };
 }
@@ -198,12 +198,12 @@ async function readKernels(
 }
 
 /** Reports the selected nodes that do not fit into the status, and are therefore not maintained. */
-export function whyTooMany(selected: readonly string[]): WaitReason | undefined {
+export function whyTooMany(selected: readonly string[], program: MaintenanceProgram): WaitReason | undefined {
   if (selected.length <= MAX_NODES) return undefined;
   return {
     reason: 'InvalidSpec',
     stalled: true,
-    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.toSorted(compareNames).slice(MAX_NODES))}: split spec.nodes over several maintenances.`,
+    message: `A maintenance handles at most ${MAX_NODES} nodes, which leaves out ${abbreviateList(selected.toSorted(compareNames).slice(MAX_NODES))}: ${advise(program, 'SplitNodes')}.`,
   };
 }
 
@@ -211,7 +211,7 @@ export function whyTooMany(selected: readonly string[]): WaitReason | undefined 
 export function whyNoNode(
   globs: readonly string[],
   names: readonly string[],
-  program?: MaintenanceTerms['program'],
+  program: MaintenanceProgram,
 ): WaitReason | undefined {
   const missing = unmatched(globs, names);
   const isWrong = missing.some(isLiteralGlob) || missing.length === globs.length;
@@ -219,6 +219,6 @@ export function whyNoNode(
   return {
     reason: 'NodeNotFound',
     stalled: true,
-    message: `The cluster has no node ${abbreviateList(missing)}: correct ${hasManifest(program) ? 'spec.nodes' : 'the name'}.`,
+    message: `The cluster has no node ${abbreviateList(missing)}: ${advise(program, 'CorrectNodes')}.`,
   };
 }

@@ -6,7 +6,7 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { FitnessQuestion, NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
-import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
+import { advise, type MaintenanceProgram } from './advice.ts';
 
 /** An obstacle that lies in the node itself. It has the shape of a `WaitReason`. */
 interface Unfitness {
@@ -29,7 +29,7 @@ export function assessFitness(
   node: string,
   fitness: NodeFitness,
   { action, storagesThatMayBeOff = [] }: NodeMaintenanceSpec,
-  program: MaintenanceTerms['program'],
+  program: MaintenanceProgram,
 ): { readonly obstacles: readonly Unfitness[]; readonly notes: readonly string[] } {
   const mustStayOn = ({ name }: { readonly name: string }) =>
     rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name);
@@ -38,12 +38,7 @@ export function assessFitness(
   const doubtful = unused.filter((storage) => mustStayOn(storage) && storage.unreadVmids.length > 0);
   const describe = ({ name, guests }: (typeof needed)[number]) =>
     `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
-  const acceptOff = (name: string) => {
-    const command = `\`${program} reboot --storage-may-be-off ${name}\``;
-    return hasManifest(program)
-      ? `name ${name} in spec.storagesThatMayBeOff (${command})`
-      : `accept that with ${command}`;
-  };
+  const acceptOff = (name: string) => advise(program, 'AcceptStorageOff', name);
   const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
   const obstacles: readonly (Unfitness | undefined)[] = [
     ...needed.map((storage) => ({

@@ -1,5 +1,6 @@
 import type { NodeMaintenance } from '../../api/generated/node-maintenance.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
+import type { MaintenanceProgram } from './advice.ts';
 
 /** What the steps read of a maintenance. It is stored as a NodeMaintenance, or in a command's state file. */
 export interface Maintenance extends Pick<NodeMaintenance, 'spec' | 'status'> {
@@ -18,19 +19,9 @@ export function retryPhrase({ retryCommand, retryOptions }: MaintenanceTerms): s
   return `\`${retryCommand}\`${retryOptions === undefined ? '' : ` with ${retryOptions}`}`;
 }
 
-/** Whether the user can edit the maintenance's spec. `cslb` has no manifest, and makes the spec from its flags. */
-export function hasManifest(program: MaintenanceTerms['program'] = 'kubectl cslb'): boolean {
-  return program === 'kubectl cslb';
-}
-
-/** Advises on a node that is off. */
-export function offNodeAdvice(program: MaintenanceTerms['program']): string {
-  return hasManifest(program) ? 'Bring it back, or name it in spec.nodesThatMayBeOff.' : 'Bring it back.';
-}
-
 /** The commands that messages recommend. They depend on where the maintenance is stored. */
 export interface MaintenanceTerms {
-  readonly program: 'kubectl cslb' | 'cslb';
+  readonly program: MaintenanceProgram;
   /** The command with which a user has the maintenance try its failed and defective nodes again. */
   readonly retryCommand: string;
   /** A phrase that names the options which the user has to add to `retryCommand`, if there are any. */

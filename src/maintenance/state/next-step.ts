@@ -1,10 +1,9 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
-import { adviceFor, flagAdviceFor } from '../../api/remedies.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { descending, unique } from '../../lib/collections.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
-import { hasManifest, type MaintenanceTerms } from './maintenance.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
 import type { WaitReason } from './obstacles.ts';
 
 /**
@@ -52,7 +51,7 @@ export interface LeavingGuest {
 /** The facts about a node whose reboot has not been requested. */
 export interface PreRebootFacts {
   /** The program that messages recommend. */
-  readonly program?: MaintenanceTerms['program'];
+  readonly program: MaintenanceProgram;
   readonly action: MaintenanceAction;
   /** Whether the spec selects the node and the node needs the action. */
   readonly isWanted: boolean;
@@ -81,7 +80,7 @@ interface RebootTimes {
 /** The facts about a node whose reboot has been requested. */
 export interface RebootingFacts extends RebootTimes {
   /** The program that messages recommend. */
-  readonly program?: MaintenanceTerms['program'];
+  readonly program: MaintenanceProgram;
   readonly power: PowerState;
   /** The number of reboot requests sent. */
   readonly requests: number;
@@ -117,7 +116,6 @@ export interface SettlingFacts extends RebootTimes {
  */
 const REQUEST_LOST_AFTER_MS = 300_000;
 const MAX_REQUESTS = 3;
-const SKIP_OFF_NODE = 'If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.';
 
 /** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
 export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
@@ -210,7 +208,7 @@ export function checkDrainTimeout(
 export function stuckGuests(
   node: string,
   guests: readonly LeavingGuest[],
-  program?: MaintenanceTerms['program'],
+  program: MaintenanceProgram,
 ): WaitReason | undefined {
   const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
@@ -224,7 +222,7 @@ export function stuckGuests(
   const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
   const sentences = [
     `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`,
-    ...remedies.map((remedy) => (hasManifest(program) ? adviceFor(remedy) : flagAdviceFor(remedy))),
+    ...remedies.map((remedy) => adviseRemedy(program, remedy)),
   ];
   return { ...first.why, message: sentences.join(' ') };
 }
@@ -234,7 +232,10 @@ export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now:
   const late = checkRebootTimeout(node, facts, now);
   if (late && facts.power === 'Down')
     return failure(
-      `${late}: it does not respond. Check its console.${hasManifest(facts.program) ? ` ${SKIP_OFF_NODE}` : ''}`,
+      present([
+        `${late}: it does not respond. Check its console.`,
+        advise(facts.program, 'SkipOffNode'),
+      ]).join(' '),
     );
   if (late) return failure(`${late}: it has not gone down. Check its console.`);
   if (facts.power !== 'Up' || facts.sinceRequestMs < REQUEST_LOST_AFTER_MS) return { kind: 'Follow' };

@@ -2,7 +2,8 @@ import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/no
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
-import { hasManifest, type Maintenance, type MaintenanceTerms, retryPhrase } from './maintenance.ts';
+import { advise } from './advice.ts';
+import { type Maintenance, type MaintenanceTerms, retryPhrase } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
@@ -51,7 +52,7 @@ export function whyDefective(
     others.length > 0 &&
       `Other nodes have defects too: ${abbreviateList(others.map((each) => each.node.name))}.`,
     `Repair ${node.name}, and then run ${retryPhrase(terms)}.`,
-    hasManifest(terms.program) && 'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
+    advise(terms.program, 'AcceptDefect'),
   ]).join(' ');
   return { reason: 'NodeDegraded', message, stalled: true };
 }

@@ -18,9 +18,9 @@ import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { haResetCommands } from '../../migrations/record/harm-messages.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
+import { advise, type MaintenanceProgram } from './advice.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 import type { HeldNode } from './held-nodes.ts';
-import { hasManifest, type MaintenanceTerms, offNodeAdvice } from './maintenance.ts';
 
 /** What a node waits for, or why it has failed. */
 export interface WaitReason {
@@ -55,7 +55,7 @@ export interface NodeSurvey {
   /** Stopped guests that the reboot would start. */
   readonly wouldStart: readonly Guest[];
   /** The program that messages recommend. */
-  readonly program: MaintenanceTerms['program'];
+  readonly program: MaintenanceProgram;
 }
 
 /** The facts that decide whether a node may go down. Whether its guests can migrate is checked elsewhere. */
@@ -79,7 +79,7 @@ export function assessObstacles(facts: RebootPreconditions) {
     { ...impact, kubernetes },
   );
   const [quorum, services] = partition(
-    outageObstacles(outage, facts.program),
+    outageObstacles(outage, facts),
     ({ reason }) => reason === 'QuorumAtRisk',
   );
   const fitness = assessFitness(node, facts.fitness, spec, facts.program);
@@ -119,16 +119,15 @@ const MAX_FINDINGS = 3;
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
 function outageObstacles(
   { objections }: OutageAssessment,
-  program: NodeSurvey['program'],
+  { program, impact }: NodeSurvey,
 ): readonly WaitReason[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
     // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
     const checks = unique(findings.map(({ check }) => check));
     const message = present([
       ...unique(findings.map(describeFinding)).slice(0, MAX_FINDINGS),
-      hasManifest(program) &&
-        !checks.includes(undefined) &&
-        `To reboot anyway, name ${checks.join(', ')} in spec.ignoredCephWarnings.`,
+      !checks.includes(undefined) && advise(program, 'IgnoreCephWarnings', checks.join(', ')),
+      subject === 'Quorum' && impact.isQDeviceUnknown && advise(program, 'DenyQDevice'),
     ]).join(' ');
     return {
       reason: OUTAGE_REASONS[subject],
@@ -153,7 +152,8 @@ function absentNodes(preconditions: RebootPreconditions) {
     .filter(({ mayBeOff }) => !mayBeOff)
     .map(({ name, detail }) => `${name} (${detail})`);
   return (
-    absent.length > 0 && `Not available: ${abbreviateList(absent)}. ${offNodeAdvice(preconditions.program)}`
+    absent.length > 0 &&
+    `Not available: ${abbreviateList(absent)}. ${advise(preconditions.program, 'BringNodeBack')}`
   );
 }
 

@@ -9,7 +9,8 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
-import { hasManifest, type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
+import { advise } from '../state/advice.ts';
+import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
@@ -52,7 +53,7 @@ export function summarizeStatus(
   const ready: WaitReason = working
     ? {
         reason: 'Maintaining',
-        message: present([describeWork(working), describeLater(preview, nodes)]).join(' '),
+        message: present([describeWork(working), describeLater(preview, nodes, terms)]).join(' '),
       }
     : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
@@ -91,9 +92,7 @@ function whyFailed(
     hasBooted && describeKernels(failed),
     why?.message,
     retry,
-    hasBooted &&
-      hasManifest(terms.program) &&
-      'To go on without a lost storage, network or Ceph daemon, name the node in spec.nodesThatMayBeDegraded.',
+    hasBooted && advise(terms.program, 'AcceptLosses'),
   ];
   return { reason: 'NodeFailed', message: present(sentences).join(' ') };
 }
@@ -116,9 +115,11 @@ function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedN
       return `${name} is back, and its guests return to it.`;
     case 'Done':
       return `${name} is done.`;
-    case 'Waiting':
     case 'Drained':
+      return `${name} is drained.`;
     case 'Failed':
+      return `${name} has failed.`;
+    case 'Waiting':
       return `${name} is next.`;
   }
 }
@@ -127,10 +128,14 @@ function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedN
 function describeLater(
   preview: NodeMaintenanceStatus['preview'],
   nodes: readonly MaintainedNode[],
+  { program }: MaintenanceTerms,
 ): string | undefined {
   const isLater = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
   const blocked = preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isLater(node)) ?? [];
   if (blocked.length === 0 || !preview?.blockers.some(needsPerson)) return undefined;
   const named = blocked.map(({ vmid, name, node }) => `${vmid} ${name} on ${node}`);
-  return `Later nodes are blocked by ${abbreviateList(named, 3)}: see status.preview.blockers.`;
+  return present([
+    `Later nodes are blocked by ${abbreviateList(named, 3)}.`,
+    advise(program, 'SeeBlockers'),
+  ]).join(' ');
 }

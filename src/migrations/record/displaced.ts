@@ -4,6 +4,7 @@ import { isPlatformTie, platformTies } from '../../balancing/constraints/platfor
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
+import { type HasTerms, ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Displacement } from './migration-record.ts';
@@ -87,6 +88,7 @@ export function displacedCondition(
   staying: readonly Displacement[],
   cluster: Cluster,
   isFull: boolean,
+  settings: HasTerms = {},
 ): ConditionUpdate {
   if (staying.length === 0) return { type: 'GuestsDisplaced', status: 'Absent' };
   const overflow = isFull
@@ -96,12 +98,12 @@ export function displacedCondition(
     type: 'GuestsDisplaced',
     status: 'True',
     reason: 'TieBroken',
-    message: overflow + describe(staying, cluster),
+    message: overflow + describe(staying, cluster, settings),
   };
 }
 
 /** The advice comes first, because a long message loses its end. */
-function describe(staying: readonly Displacement[], { guests }: Cluster): string {
+function describe(staying: readonly Displacement[], { guests }: Cluster, settings: HasTerms): string {
   const harmOf = ({ home, ties }: Displacement) =>
     `${ties.map((kind) => HARMS[kind]).join(' and ')} while away from ${home}`;
   const harms = [...Map.groupBy(staying, harmOf)].map(([harm, entries]) => {
@@ -110,6 +112,6 @@ function describe(staying: readonly Displacement[], { guests }: Cluster): string
     );
     return `${abbreviateList(names, 10)} ${harm}`;
   });
-  const kinds = unique(staying.flatMap(({ ties }) => ties)).join(', ');
-  return `Migrate the guests in status.displaced home, or accept the harm with \`migration.ignoreTies: [${kinds}]\`: ${harms.join('; ')}.`;
+  const kinds = unique(staying.flatMap(({ ties }) => ties));
+  return `Migrate these guests home, or accept the harm with \`${ignoreTiesTerm(settings, ...kinds)}\`: ${harms.join('; ')}.`;
 }

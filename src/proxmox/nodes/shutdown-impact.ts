@@ -21,6 +21,8 @@ export interface ShutdownImpact extends ClusterServices {
   /** The tasks that have run for more than a day and may be hanging. */
   readonly oldTasks: readonly { readonly name: string; readonly upid: string }[];
   readonly haOnReboot: HaOnReboot;
+  /** Set if `quorum` is unreadable only because it is unknown whether the cluster has a QDevice. */
+  readonly isQDeviceUnknown?: boolean;
 }
 
 /**
@@ -36,8 +38,6 @@ export interface ImpactOptions {
   readonly skipsVotes?: boolean;
   /** Whether the user has stated that the cluster has no QDevice. */
   readonly hasNoQDevice?: boolean;
-  /** Whether the user has a manifest in which to state that, so that advice may name its field. */
-  readonly hasManifest?: boolean;
 }
 
 /** Matches the tasks that do not block a reboot: open consoles and incoming migration tunnels. */
@@ -50,15 +50,20 @@ export async function readShutdownImpact(
   reader: BoundReader,
   node: string,
   qdeviceLookup: QDeviceLookup,
-  { skipsVotes = false, ...statement }: ImpactOptions = {},
+  { skipsVotes = false, hasNoQDevice = false }: ImpactOptions = {},
 ): Promise<ShutdownImpact> {
   const status = await readClusterStatus(reader);
   const members = status.corosync.nodes;
   const nodes = members.map(({ name }) => name);
+  const lookup = { hasFailed: false };
+  // A readable system report takes precedence over the user's statement.
+  const lookUpQDevice: QDeviceLookup = async (...request) => {
+    const found = await qdeviceLookup(...request);
+    lookup.hasFailed = found.kind === 'Unreadable';
+    return lookup.hasFailed && hasNoQDevice ? NO_QDEVICE : found;
+  };
   const [quorum, ceph, tasks, options] = await Promise.all([
-    skipsVotes
-      ? SKIPPED
-      : toReading(readQuorum(reader, members, status, withStatement(qdeviceLookup, statement))),
+    skipsVotes ? SKIPPED : toReading(readQuorum(reader, members, status, lookUpQDevice)),
     toReading(readCephForShutdown(reader, node, nodes)),
     readNodeTasks(reader, node, { source: 'active' }),
     reader.read(datacenterOptions, '/cluster/options'),
@@ -74,6 +79,7 @@ export async function readShutdownImpact(
       .filter(({ starttime }) => options.proxmoxTime - starttime * 1_000 > DAY_MS)
       .map(({ name, upid }) => ({ name, upid })),
     haOnReboot: haOnRebootOf(options.data),
+    ...(lookup.hasFailed && quorum.kind === 'Unreadable' && { isQDeviceUnknown: true }),
   };
 }
 
@@ -82,19 +88,4 @@ export function haOnRebootOf({ ha }: DatacenterOptions): HaOnReboot {
   const { shutdown_policy: policy } = fieldsOf(ha);
   if (policy === 'migrate') return 'Migrate';
   return policy === 'failover' ? 'Failover' : 'Freeze';
-}
-
-/** Falls back on the user's statement that there is no QDevice. A readable system report takes precedence. */
-function withStatement(
-  lookup: QDeviceLookup,
-  { hasNoQDevice = false, hasManifest = true }: ImpactOptions,
-): QDeviceLookup {
-  return async (...request) => {
-    const found = await lookup(...request);
-    if (found.kind === 'Read') return found;
-    if (hasNoQDevice) return NO_QDEVICE;
-    if (!hasManifest) return found;
-    const detail = `set spec.qdevice to None if \`pvecm status\` lists no QDevice; otherwise, ${found.detail}`;
-    return { ...found, detail };
-  };
 }

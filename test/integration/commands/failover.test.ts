@@ -225,7 +225,8 @@ describe('the failover verdict', () => {
     };
     simulator.control.setQDevice('stopped');
     simulator.control.addFault({ matches: { path: /report/ }, times: 1, effect: { kind: 'nullData' } });
-    expect((await reboot(false)).objections[0]?.message).to.include('set spec.qdevice to None');
+    const impact = await proxmox.readShutdownImpact('pve3', signal);
+    expect([impact.quorum.kind, impact.isQDeviceUnknown]).to.deep.equal(['Unreadable', true]);
     expect((await reboot(true)).verdict).to.equal('Safe');
     await advance(5 * MINUTE);
     expect((await reboot(true)).verdict).to.equal('Unsafe');

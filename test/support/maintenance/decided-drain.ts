@@ -19,6 +19,7 @@ export interface DrainTraits {
   readonly spec?: Partial<NodeMaintenanceSpec>;
   readonly placement?: Partial<PolicySpec['placement']>;
   readonly haOnReboot?: HaOnReboot;
+  readonly survey?: Partial<NodeSurvey>;
   readonly announced?: readonly number[];
   /** The guests that Kubernetes does not let go down. */
   readonly kept?: readonly number[];
@@ -50,6 +51,7 @@ export async function decidedDrain(
     program: 'kubectl cslb',
     seesAllGuests: true,
     wouldStart: [],
+    ...traits.survey,
   };
   let plans = 0;
   const decision = await decideDrain(

@@ -1,3 +1,4 @@
+import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { RecordedIoOptions } from '../commands/command-io.ts';
@@ -11,6 +12,8 @@ const WAIT_FACTOR = 8;
 /** Longer sleeps are the timeouts of requests, which need real time. */
 const MAX_WAIT_MS = 30_000;
 const MAX_VIRTUAL_MS = 6 * 3_600_000;
+/** What a user without Kubernetes cannot act on. */
+const KUBERNETES_TERMS = /\bspec\.|\bstatus\.[a-z]|\bthe operator\b/i;
 
 interface RunOptions extends RecordedIoOptions {
   /** Ctrl-C is pressed at the first wait at which this returns true. */
@@ -18,7 +21,8 @@ interface RunOptions extends RecordedIoOptions {
 }
 
 /**
- * Returns a function that runs `cslb` against a simulator, with its state in `folder`.
+ * Returns a function that runs `cslb` against a simulator, with its state in `folder`. The function fails
+ * if the command speaks of a manifest's fields or of the operator.
  *
  * @param pass Lets time pass in the simulator. It is called whenever the command waits.
  */
@@ -46,6 +50,8 @@ export function standaloneCommand(
       clock,
       signal: stop.signal,
     });
-    return { ...result, text: `${result.stdout} ${result.stderr}`.replaceAll(/\s+/g, ' ') };
+    const text = `${result.stdout} ${result.stderr}`.replaceAll(/\s+/g, ' ');
+    if (!args.includes('--export')) expect(text, 'the output of cslb').not.to.match(KUBERNETES_TERMS);
+    return { ...result, text };
   };
 }

@@ -48,6 +48,7 @@ function* cases(): Generator<Case> {
               for (const guests of [...GUESTS, undefined]) {
                 const isKeptEmpty = state === 'Drained' && action === 'Drain';
                 const facts: PreRebootFacts = {
+                  program: 'kubectl cslb',
                   action,
                   isWanted,
                   pause: isPaused && !isKeptEmpty ? why : undefined,
@@ -132,7 +133,13 @@ describe('after the reboot request, a node', () => {
   const step = (power: PowerState, minutes: number, { isLate = false, requests = 1 } = {}) =>
     whileRebooting(
       node('Rebooting', isLate),
-      { power, sinceRequestMs: minutes * 60_000, requests, rebootTimeoutMs: 2 * HOUR },
+      {
+        program: 'kubectl cslb',
+        power,
+        sinceRequestMs: minutes * 60_000,
+        requests,
+        rebootTimeoutMs: 2 * HOUR,
+      },
       NOW,
     ).kind;
 

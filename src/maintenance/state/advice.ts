@@ -1,0 +1,95 @@
+import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+
+/** The program with which the user manages a maintenance. `cslb` has no manifest, and makes the spec from flags. */
+export type MaintenanceProgram = 'kubectl cslb' | 'cslb';
+
+/** One piece of advice for each kind of user. `subject` is the value that the user has to set, if it has one. */
+interface Phrases {
+  readonly manifest: (subject: string) => string;
+  /** Undefined if `cslb` has no such setting. */
+  readonly flags: ((subject: string) => string) | undefined;
+}
+
+const START_AGAIN = 'End the maintenance, and start it again';
+
+/** A maintenance of `cslb` keeps the settings with which it started. */
+function remedyPhrases(remedy: Remedy, flags: string): Phrases {
+  return { manifest: () => REMEDIES[remedy], flags: () => flags };
+}
+
+/** All advice that names a field or a flag. */
+const ADVICE = {
+  RestartContainers: remedyPhrases('RestartContainers', `${START_AGAIN} with --restart-containers.`),
+  UseReplicas: remedyPhrases('UseReplicas', `${START_AGAIN}, so that it uses the replicas.`),
+  CopyLocalDisks: remedyPhrases('CopyLocalDisks', `${START_AGAIN} with --copy-local-disks.`),
+  ShutDownGuests: remedyPhrases('ShutDownGuests', `${START_AGAIN} with --shut-down-guests.`),
+  ShutDownHaGuests: remedyPhrases('ShutDownHaGuests', `${START_AGAIN} with --shut-down-ha-guests.`),
+  ShutDownToFit: {
+    manifest: (vmids) => `\`guestsThatMayShutDown: [${vmids}]\` allows it`,
+    flags: () => '--shut-down-to-fit allows it when a maintenance starts',
+  },
+  AcceptStorageOff: {
+    manifest: (name) =>
+      `name ${name} in spec.storagesThatMayBeOff (\`kubectl cslb reboot --storage-may-be-off ${name}\`)`,
+    flags: (name) => `accept that with \`cslb reboot --storage-may-be-off ${name}\``,
+  },
+  BringNodeBack: {
+    manifest: () => 'Bring it back, or name it in spec.nodesThatMayBeOff.',
+    flags: () => 'Bring it back.',
+  },
+  SkipOffNode: {
+    manifest: () => 'If it stays off, name it in spec.nodesThatMayBeOff to continue with the other nodes.',
+    flags: undefined,
+  },
+  AcceptDefect: {
+    manifest: () => 'To go on without a repair, name the node in spec.nodesThatMayBeDegraded.',
+    flags: undefined,
+  },
+  AcceptLosses: {
+    manifest: () =>
+      'To go on without a lost storage, network or Ceph daemon, name the node in spec.nodesThatMayBeDegraded.',
+    flags: undefined,
+  },
+  IgnoreCephWarnings: {
+    manifest: (checks) => `To reboot anyway, name ${checks} in spec.ignoredCephWarnings.`,
+    flags: undefined,
+  },
+  DenyQDevice: {
+    manifest: () => 'If `pvecm status` lists no QDevice, set spec.qdevice to None.',
+    flags: undefined,
+  },
+  CorrectNodes: { manifest: () => 'correct spec.nodes', flags: () => 'correct the name' },
+  SplitNodes: {
+    manifest: () => 'split spec.nodes over several maintenances',
+    flags: () => 'name fewer nodes',
+  },
+  RebootAgain: {
+    manifest: () => 'Then reboot it yourself or set the annotation pve-cslb.io/retry-nodes.',
+    flags: () => 'Then reboot it again.',
+  },
+  SeeBlockers: { manifest: () => 'See status.preview.blockers.', flags: undefined },
+} as const satisfies Readonly<Record<string, Phrases>>;
+
+type Topic = keyof typeof ADVICE;
+
+/** The advice on a topic: a phrase, or undefined if `cslb` lacks the setting. */
+type AdviceOn<T extends Topic> = (typeof ADVICE)[T]['flags'] extends undefined ? string | undefined : string;
+
+/** Returns advice that the program's user can follow. */
+export function advise<T extends Topic>(program: MaintenanceProgram, topic: T, subject = ''): AdviceOn<T> {
+  const { manifest, flags }: Phrases = ADVICE[topic];
+  return (hasManifest(program) ? manifest(subject) : flags?.(subject)) as AdviceOn<T>;
+}
+
+/** Returns the advice for what a guest needs in order to leave its node. */
+export function adviseRemedy(program: MaintenanceProgram, remedy: Remedy): string {
+  return namesSetting(remedy) ? advise(program, remedy) : REMEDIES[remedy];
+}
+
+function namesSetting(remedy: Remedy): remedy is Remedy & Topic {
+  return Object.hasOwn(ADVICE, remedy);
+}
+
+function hasManifest(program: MaintenanceProgram): boolean {
+  return program === 'kubectl cslb';
+}
