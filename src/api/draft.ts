@@ -40,6 +40,19 @@ export function isDisposableDraft({
   return metadata.annotations?.[DRAFT] === DISPOSABLE;
 }
 
+interface Work {
+  readonly metadata: { readonly namespace: string; readonly annotations?: Readonly<Record<string, string>> };
+  readonly spec: { readonly action: string; readonly nodes: readonly string[] };
+}
+
+/** Whether a command's draft previews the round that would take the place of another command's maintenance. */
+export function previewsNewRound(draft: Work, other: Work): boolean {
+  const workOf = ({ metadata, spec }: Work) =>
+    [metadata.namespace, spec.action, ...spec.nodes.toSorted()].join();
+  const isGated = other.metadata.annotations?.[GATED_NODES] !== undefined;
+  return isDisposableDraft(draft) && isGated && workOf(draft) === workOf(other);
+}
+
 /** Returns a maintenance from the API server with the nodes of its annotation in `spec.nodes`, if they apply. */
 export function withAnnotatedNodes(maintenance: Fields): Fields {
   const spec = fieldsOf(maintenance.spec);

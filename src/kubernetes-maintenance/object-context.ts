@@ -1,3 +1,4 @@
+import { previewsNewRound } from '../api/draft.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { REBOOT } from '../api/resource.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
@@ -132,7 +133,10 @@ export function connectedContext(
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .sort((one, other) => compareAge(one.metadata, other.metadata))
       .map(({ spec }) => spec),
-    heldNodes: (inventory) => [...heldNodes(found.maintenances), ...nodesHeldByCommands(inventory)],
+    heldNodes: (inventory) => [
+      ...heldNodes(found.maintenances.filter((each) => !previewsNewRound(record.object, each))),
+      ...nodesHeldByCommands(inventory),
+    ],
     migrations: () => migrationsOf(found, memories.lastEnd),
     acquireCluster: () => clusterLocks.acquire(cluster.identity, record.object, found.all, clock.now()),
   };

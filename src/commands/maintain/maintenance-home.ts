@@ -27,13 +27,24 @@ export type Freshness = 'Fresh' | 'Likely' | 'Unknown';
 export interface MaintenanceHome {
   /** Returns the maintenance that an earlier command created for the same work, if it is still under way. */
   findUnderWay(spec: NewSpec): Promise<StoredMaintenance | undefined>;
+  /**
+   * Returns when a user accepted the maintenance's preview. Undefined if it needs no command to go on, or comes from a
+   * manifest: such a maintenance does not expire.
+   */
+  consentTimeOf(maintenance: StoredMaintenance): string | undefined;
   /** Called once before the first preview. Returns whether a policy may pass on restarts and copies of disks. */
   beginPreviews(): Promise<{ readonly mayInheritRestarts: boolean; readonly mayInheritCopies: boolean }>;
   previewOf(spec: NewSpec): Promise<PreviewStatus>;
+  /** Returns the preview of the nodes that an earlier command's maintenance has left, if there is one. */
+  previewRest(maintenance: StoredMaintenance, nodes: readonly string[]): Promise<PreviewStatus | undefined>;
   /** Returns the manifest for `--export`. */
   manifestOf(name: string, spec: NewSpec): object;
   /** Stores the maintenance, which then starts. */
   create(name: string, spec: NewSpec): Promise<void>;
+  /** Starts a new round in the place of a suspended one, and keeps where guests belong. Returns the round's name. */
+  renew(earlier: StoredMaintenance, name: string, spec: NewSpec): Promise<string>;
+  /** Like `resume`, but the maintenance starts no migration and no reboot until `renew`. */
+  suspend(maintenance: StoredMaintenance): Promise<Freshness | 'Interrupted'>;
   /** Has an earlier command's maintenance checked again. From then on, `read` shows the result. */
   resume(maintenance: StoredMaintenance): Promise<Freshness | 'Interrupted'>;
   /**
@@ -49,6 +60,7 @@ export interface MaintenanceHome {
 /** What the commands say about a maintenance, where that depends on its home. All but the commands are sentences. */
 export interface HomeWording {
   readonly created: string;
+  readonly renewed: string;
   readonly resumed: string;
   /** What becomes of the maintenance after Ctrl-C. */
   readonly interrupted: string;

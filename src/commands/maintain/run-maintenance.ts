@@ -3,7 +3,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { needsPerson } from '../../api/remedies.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
-import { present } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { viewPreview } from '../../presentation/view-preview.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
@@ -13,6 +13,9 @@ import { confirm } from '../init/progress.ts';
 import { previewLines } from '../terminal/preview-lines.ts';
 import { type Style, styleFor } from '../terminal/style.ts';
 import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
+import { describePause, describeRound, findLongPause, type LongPause } from './earlier-work/long-pause.ts';
+import { previewContinuation } from './earlier-work/preview-continuation.ts';
+import { settleMaintenance } from './earlier-work/settle-maintenance.ts';
 import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
 import { describeSteps, matchGates, requireGates } from './gates/gate-keeper.ts';
 import type { GateSteps } from './gates/gate-options.ts';
@@ -42,30 +45,78 @@ const BLOCKED =
   'It cannot finish yet, so nothing was started. Remove what blocks it, and run this command again.';
 const UNCONFIRMED =
   'The operator has not confirmed the status, which may be outdated: check the operator with `kubectl cslb status`.';
+const NEW_ROUND =
+  'That is too long ago to count for tonight. This command finishes a reboot that is open. It then shows a new preview, and with new consent it starts over with all named nodes.';
 const STARTED = { kind: 'Started' } as const;
 
-/** Previews a maintenance, asks once, creates it and follows it. */
+/** Starts the maintenance that a command line asks for, or goes on with that of an earlier command. */
 export async function runMaintenance(
   session: MaintenanceSession,
   order: MaintenanceOrder,
 ): Promise<ExitCode> {
   const { io, home } = session;
+  const begun = await home.findUnderWay(order.spec);
+  if (!begun || order.goal === 'Export') return await startRound(session, order);
+  const { name } = begun.metadata;
+  const now = io.clock.now();
+  const consentTime = home.consentTimeOf(begun);
+  const pause = rebootsNodes(begun.spec.action) ? findLongPause(begun, consentTime, now) : undefined;
+  const age = pause ? [describePause(name, pause, now), ...describeRound(begun)] : [];
+  if (pause && consentTime !== undefined) {
+    write(io.stdout, [noteLines([...age, NEW_ROUND]), noteLines([howToLeaveOut(session, name)])]);
+    return await replaceRound(session, order, begun);
+  }
+  const notes = matchGates(session, order.steps, begun);
+  if (order.goal === 'Preview') {
+    write(io.stdout, [
+      noteLines(age.slice(0, 1)),
+      ...(await previewContinuation(session, begun)),
+      noteLines(notes),
+    ]);
+    return 0;
+  }
+  write(io.stdout, [noteLines([home.wordingFor(name).resumed, ...age, ...notes])]);
+  return await watchAgain(session, begun, order, pause);
+}
+
+function howToLeaveOut({ home }: MaintenanceSession, name: string): string {
+  return `To reboot only some nodes instead, end it with \`${home.wordingFor(name).endCommand}\`, and then name those nodes.`;
+}
+
+/** Finishes what a round with expired consent has left open, and then offers a new round. */
+async function replaceRound(
+  session: MaintenanceSession,
+  order: MaintenanceOrder,
+  earlier: StoredMaintenance,
+): Promise<ExitCode> {
+  if (order.goal === 'Preview') return await startRound(session, order);
+  const end = await settleMaintenance(session, earlier, order.steps);
+  return end.kind === 'Settled'
+    ? await startRound(session, order, end.maintenance)
+    : finish(session, earlier.metadata.name, order, end);
+}
+
+/**
+ * Previews a maintenance, asks once, creates it and follows it.
+ *
+ * @param earlier The suspended maintenance whose place it takes, if any.
+ */
+async function startRound(
+  session: MaintenanceSession,
+  order: MaintenanceOrder,
+  earlier?: StoredMaintenance,
+): Promise<ExitCode> {
+  const { io, home } = session;
   const { spec, goal } = order;
   const reboots = rebootsNodes(spec.action);
-  const begun = await home.findUnderWay(spec);
-  if (begun && (goal === 'Start' || goal === 'Watch')) {
-    const notes = matchGates(session, order.steps, begun);
-    write(io.stdout, [noteLines([home.wordingFor(begun.metadata.name).resumed, ...notes])]);
-    return await watchAgain(session, begun, order);
-  }
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
   const wish = { spec, accepted: order.accepted, ...(await home.beginPreviews()) };
   const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
   requireGates(order.steps, preview);
-  const name = nameOf(spec, preview.time);
-  const wording = home.wordingFor(name);
+  const newName = nameOf(spec, preview.time);
+  const wording = home.wordingFor(newName);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
   const style = styleFor({
     env: io.env,
@@ -87,12 +138,13 @@ export async function runMaintenance(
   ]);
   const once = reboots ? oneRound(preview.time) : {};
   const complete = { ...spec, ...once, ...proposal.settings };
-  if (goal === 'Export') io.stdout.write(stringify(home.manifestOf(name, complete), { version: '1.1' }));
+  if (goal === 'Export') io.stdout.write(stringify(home.manifestOf(newName, complete), { version: '1.1' }));
   if (isBlocked) return 3;
   if (goal === 'Preview' || goal === 'Export') return 0;
   await obtainConsent(session, proposal, order);
-  await home.create(name, complete);
-  write(io.stdout, [noteLines([wording.created])]);
+  if (!earlier) await home.create(newName, complete);
+  const name = earlier ? await home.renew(earlier, newName, complete) : newName;
+  write(io.stdout, [noteLines([earlier ? home.wordingFor(name).renewed : wording.created])]);
   return finish(
     session,
     name,
@@ -106,6 +158,7 @@ async function watchAgain(
   session: MaintenanceSession,
   maintenance: StoredMaintenance,
   order: MaintenanceOrder,
+  pause: LongPause | undefined,
 ): Promise<ExitCode> {
   const { name } = maintenance.metadata;
   if (order.goal !== 'Watch') return finish(session, name, order, STARTED);
@@ -115,7 +168,11 @@ async function watchAgain(
   const end = await followMaintenance(session, name, order.steps);
   // Success may be taken as the signal to power off the node.
   const isDoubtful = end.kind === 'Complete' && freshness === 'Unknown';
-  return finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
+  const code = finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
+  if (code !== 0 || !pause?.rebooted.length) return code;
+  const warning = `Warning: the reboot of ${abbreviateList(pause.rebooted)} dates from before the pause. For a new round of all named nodes, run this command again.`;
+  write(session.io.stdout, [noteLines([warning])]);
+  return 3;
 }
 
 /**

@@ -2,7 +2,7 @@ import { isGateAhead } from '../../api/gates.ts';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../api/node-states.ts';
-import { RETRY_NODES } from '../../api/resource.ts';
+import { RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -21,7 +21,14 @@ import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/main
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
 import { createDriver, isTrue, type MaintenanceDriver, windDown } from './drive-maintenance.ts';
-import { createFiledRecord, newMaintenance, parseMaintenance, plainManifest } from './filed-maintenance.ts';
+import {
+  createFiledRecord,
+  inPlaceOf,
+  newMaintenance,
+  parseMaintenance,
+  plainManifest,
+  withoutStop,
+} from './filed-maintenance.ts';
 import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
 
 const NO_EVICTION =
@@ -107,20 +114,39 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
   let driver: MaintenanceDriver | undefined;
   const drive = (maintenance: StoredMaintenance) =>
     createDriver(createLocalEngine(run, createFiledRecord(maintenance, state.storeMaintenance, clock)));
+  async function start(maintenance: StoredMaintenance): Promise<void> {
+    await state.storeMaintenance(maintenance);
+    driver = drive(maintenance);
+  }
+  async function resume(maintenance: StoredMaintenance): Promise<'Fresh'> {
+    driver = drive(withoutStop(maintenance));
+    if (wish.retries) await driver.record.annotate({ [RETRY_NODES]: new Date(clock.now()).toISOString() });
+    return 'Fresh';
+  }
+  const started = (name: string) => `Started the maintenance ${name}. It works only while this command runs.`;
+  /** The stored maintenance, if it does the work that the command line asks for. */
+  const storedFor = (spec: NewSpec) => {
+    const stored = parseMaintenance(state.maintenance, stateName);
+    return stored && isSameWork(stored.spec, spec) ? stored : undefined;
+  };
   return {
     async findUnderWay(spec) {
       const stored = parseMaintenance(state.maintenance, stateName);
       if (stored && isSameWork(stored.spec, spec)) return stored;
-      if (!stored || isOver(stored) || wish.goal !== 'Watch') return undefined;
+      if (!stored || isOver(stored) || wish.goal === 'Export') return undefined;
       const [action = '', ...nodes] = wordsOf(stored.spec);
       const continuation = present([
         `\`${commandFor([action, ...nodes])}\``,
         describeStepFlags(stored.spec.gates),
       ]);
-      throw invalidInput(
-        `the maintenance ${stored.metadata.name} has not ended: continue it with ${continuation.join(' and ')}, or end it with \`${commandFor([action, '--end'])}\`.`,
+      const refusal = `the maintenance ${stored.metadata.name} has not ended: continue it with ${continuation.join(' and ')}, or end it with \`${commandFor([action, '--end'])}\`.`;
+      if (wish.goal === 'Watch') throw invalidInput(refusal);
+      io.stdout.write(
+        paragraphs([noteLines([`Without --dry-run, this command starts nothing, because ${refusal}`])]),
       );
+      return undefined;
     },
+    consentTimeOf: ({ metadata }) => metadata.creationTimestamp,
     async beginPreviews() {
       io.stderr.write('Working out a preview…\n');
       return {
@@ -128,17 +154,24 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
         mayInheritCopies: policy?.migration.localDisks === true,
       };
     },
-    previewOf: (spec) => previewOf(run, spec),
-    manifestOf: plainManifest,
-    async create(name, spec) {
-      const maintenance = newMaintenance(name, spec, clock.now());
-      await state.storeMaintenance(maintenance);
-      driver = drive(maintenance);
+    previewOf: (spec) => previewOf(run, spec, storedFor(spec)),
+    async previewRest(maintenance, nodes) {
+      // The nodes are known to be due, so their clocks need not be read.
+      const { bootedBefore: _, ...spec } = maintenance.spec;
+      const everyNode = rebootsNodes(spec.action) ? ({ onlyIf: 'Always' } as const) : {};
+      return await previewOf(run, { ...spec, ...everyNode, nodes }, maintenance);
     },
-    async resume(maintenance) {
-      driver = drive(maintenance);
-      if (wish.retries) await driver.record.annotate({ [RETRY_NODES]: new Date(clock.now()).toISOString() });
-      return 'Fresh';
+    manifestOf: plainManifest,
+    create: (name, spec) => start(newMaintenance(name, spec, clock.now())),
+    async renew(earlier, name, spec) {
+      await start(inPlaceOf(earlier, newMaintenance(name, spec, clock.now())));
+      return name;
+    },
+    resume,
+    async suspend(maintenance) {
+      const freshness = await resume(maintenance);
+      await driver?.record.annotate({ [STOPPED]: formatTime(clock.now()) });
+      return freshness;
     },
     read: async () => await driver?.advance(),
     async request(_, annotations) {
@@ -146,7 +179,8 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       driver?.wake();
     },
     wordingFor: (name) => ({
-      created: `Started the maintenance ${name}. It works only while this command runs.`,
+      created: started(name),
+      renewed: started(name),
       resumed: `Continuing the maintenance ${name}, which keeps its settings.`,
       interrupted:
         'Paused. Nothing more starts, not even guests that a reboot has shut down, until you run this command again.',
@@ -168,15 +202,21 @@ function isOver(maintenance: StoredMaintenance | undefined): boolean {
   return isTrue(maintenance, 'Complete') && !needsCleanup(maintenance.status);
 }
 
-/** Makes the preview that the operator makes for a draft. It stores nothing. */
-async function previewOf(run: LocalRun, spec: NewSpec): Promise<PreviewStatus> {
+/**
+ * Makes the preview that the operator makes for a draft. It stores nothing.
+ *
+ * @param earlier The maintenance that the work continues or replaces. The preview does not wait for what that holds.
+ */
+async function previewOf(
+  run: LocalRun,
+  spec: NewSpec,
+  earlier: StoredMaintenance | undefined,
+): Promise<PreviewStatus> {
   const { proxmox, clock, signal, policy } = run;
-  const record = createFiledRecord(
-    newMaintenance('preview', spec, clock.now()),
-    async () => undefined,
-    clock,
-  );
-  const { context } = createLocalEngine(run, record);
+  const draft = newMaintenance('preview', spec, clock.now());
+  const record = createFiledRecord(earlier ? inPlaceOf(earlier, draft) : draft, async () => undefined, clock);
+  const { context, readMarks } = createLocalEngine(run, record);
+  if (earlier) await readMarks();
   const inventory = await context.migrations.readInventory(signal);
   if (!inventory.quorate) throw notQuorate();
   if (policy) rejectMisspelledExclusions(inventory.cluster, policy.exclusions);

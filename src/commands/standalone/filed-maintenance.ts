@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import { API_VERSION } from '../../api/resource.ts';
+import { API_VERSION, STOPPED } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { readStatus, validateManifest } from '../../api/validation/validate-manifest.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -38,6 +38,25 @@ export function newMaintenance(name: string, spec: NewSpec, now: number): Stored
   throw usageError(
     `The arguments result in an invalid maintenance: ${problems.map(({ path, message }) => `${path} ${message}`).join('; ')}.`,
   );
+}
+
+/**
+ * Returns a new round in the place of an earlier one. With the same UID, it owns what the earlier round has left in
+ * Proxmox. It also knows where guests belong, so that they return after their node's reboot.
+ */
+export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance): StoredMaintenance {
+  const { displaced, away, awayFrom } = earlier.status ?? {};
+  return {
+    ...round,
+    metadata: { ...round.metadata, uid: earlier.metadata.uid },
+    status: { ...(displaced && { displaced }), ...(away && awayFrom && { away, awayFrom }) },
+  };
+}
+
+/** Returns the maintenance without the stop that a command has set because its consent had expired. */
+export function withoutStop(maintenance: StoredMaintenance): StoredMaintenance {
+  const { [STOPPED]: _, ...annotations } = maintenance.metadata.annotations ?? {};
+  return { ...maintenance, metadata: { ...maintenance.metadata, annotations } };
 }
 
 function metadataOf(name: string, uid: string): StoredMaintenance['metadata'] {

@@ -94,8 +94,16 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
   };
   const context: MaintenanceContext = createMaintenanceContext(base, cluster, migrationMemory, NEVER_ABORTED);
 
+  /** Reads which nodes are marked as held in Proxmox, and notes which of the marks are this maintenance's. */
+  async function readMarks(): Promise<ReadonlyMap<string, string>> {
+    const found = await holds.read(signal);
+    marked = [...found].filter(([, comment]) => isLockOf(uid, comment)).map(([node]) => node);
+    return found;
+  }
+
   return {
     record,
+    readMarks,
     context,
 
     /** Looks at the watched guests that are due. */
@@ -111,8 +119,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
 
     /** Marks exactly these nodes as held in Proxmox. The marks of other maintenances are left alone. */
     async markNodes(wanted = nodesHeldBy(record.object)): Promise<void> {
-      const found = await holds.read(signal);
-      marked = [...found].filter(([, comment]) => isLockOf(uid, comment)).map(([node]) => node);
+      const found = await readMarks();
       for (const node of marked.filter((each) => !wanted.includes(each))) await holds.remove(node, signal);
       for (const node of wanted.filter((each) => !found.has(each))) {
         await holds.add(

@@ -78,7 +78,7 @@ function hasLeftovers(stored: unknown, wanted: unknown): boolean {
   );
 }
 
-function mergePatch(from: Fields, to: Fields): Fields {
+export function mergePatch(from: Fields, to: Fields): Fields {
   const changed = Object.keys({ ...from, ...to }).filter((name) => !isDeepStrictEqual(from[name], to[name]));
   return Object.fromEntries(
     changed.map((name) => {

@@ -1,7 +1,9 @@
 import { findCondition } from '../../../api/condition-updates.ts';
 import { gatedFields } from '../../../api/draft.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
-import { isDraft } from '../../../api/suspension.ts';
+import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
+import { isDraft, isStopped } from '../../../api/suspension.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
 import {
   BALANCE_POLICIES,
   NODE_MAINTENANCES,
@@ -13,6 +15,7 @@ import { inContext } from '../shared/kubernetes-options.ts';
 import { annotate, listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
 import { awaitFreshStatus } from './fresh-status.ts';
+import { renewMaintenance } from './renew-maintenance.ts';
 import { createMaintenance, manifestOf, type PluginSession, readMaintenance } from './session.ts';
 
 /** Returns the home of a maintenance that is a NodeMaintenance, and that the operator runs. */
@@ -24,22 +27,41 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
       listed = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
       return listed.find((each) => isUnderWay(each, spec));
     },
+    // Only the command writes this annotation, and only for a maintenance that waits for the command's steps.
+    consentTimeOf: ({ metadata, spec }) =>
+      metadata.annotations?.[GATED_NODES] === undefined ? undefined : spec.bootedBefore,
     async beginPreviews() {
       await deleteAbandonedDrafts(session, listed);
       io.stderr.write('Asking the operator for a preview…\n');
       return await readInheritance(session);
     },
     previewOf: (spec) => previewOf(session, spec),
+    // A draft would wait for the maintenance's own lock, so this is the preview that the operator keeps up to date.
+    previewRest: async ({ status }, nodes) =>
+      status?.preview && {
+        ...status.preview,
+        nodes: status.preview.nodes.filter(({ name }) => nodes.includes(name)),
+      },
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
     create(name, spec) {
       const gated = spec.gates && gatedFields(spec.nodes);
       return createMaintenance(session, { name, ...gated?.metadata }, { ...spec, ...gated?.spec });
+    },
+    async renew(earlier, _, spec) {
+      await renewMaintenance(session, earlier, spec);
+      return earlier.metadata.name;
+    },
+    async suspend(maintenance) {
+      const stop = { [STOPPED]: formatTime(io.clock.now()) };
+      if (!isStopped(maintenance)) await annotate(client, NODE_MAINTENANCES, maintenance.metadata, stop);
+      return await awaitFreshStatus(session, maintenance);
     },
     resume: (maintenance) => awaitFreshStatus(session, maintenance),
     read: (name) => readMaintenance(session, name),
     request: (name, annotations) => annotate(client, NODE_MAINTENANCES, { namespace, name }, annotations),
     wordingFor: (name) => ({
       created: `Created the NodeMaintenance ${name}.`,
+      renewed: `Started a new round of the NodeMaintenance ${name}.`,
       resumed: `The NodeMaintenance ${name} already does this, and keeps its settings.`,
       interrupted: 'Stopped watching. The maintenance continues: run this command again to watch it.',
       afterStall: 'It continues once that is fixed: run this command again to watch it.',

@@ -1,0 +1,29 @@
+import { gatedFields } from '../../../api/draft.ts';
+import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
+import { mergePatch } from '../../../kubernetes/client/apply-status.ts';
+import { NEVER_ABORTED } from '../../../lib/abort.ts';
+import { fieldsOf } from '../../../lib/fields.ts';
+import { NODE_MAINTENANCES, type StoredMaintenance } from '../../../resources/kinds.ts';
+import type { NewSpec } from '../../maintain/maintenance-home.ts';
+import type { PluginSession } from './session.ts';
+
+/**
+ * Replaces the spec of a stopped maintenance, and lifts the stop in the same write. The object stays, because only
+ * its status knows where its guests belong.
+ */
+export async function renewMaintenance(
+  { client }: PluginSession,
+  { metadata, spec: earlier }: StoredMaintenance,
+  spec: NewSpec,
+): Promise<void> {
+  const gated = spec.gates && gatedFields(spec.nodes);
+  const annotations = { [STOPPED]: null, [GATED_NODES]: null, ...gated?.metadata.annotations };
+  // `earlier.nodes` comes from the annotation, so it does not show whether the stored field has to change.
+  const changes = { ...mergePatch(fieldsOf(earlier), fieldsOf(spec)), nodes: spec.nodes, ...gated?.spec };
+  await client.patch(
+    NODE_MAINTENANCES,
+    metadata,
+    { metadata: { annotations }, spec: changes },
+    NEVER_ABORTED,
+  );
+}
