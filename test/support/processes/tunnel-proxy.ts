@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 /** A proxy on loopback that only makes tunnels: for HTTP (`CONNECT`) and SOCKS5. */
 export interface TunnelProxy {
@@ -14,7 +14,9 @@ const SOCKS_VERSION = 5;
 /** @param port The loopback port to which every tunnel actually connects. */
 export async function startTunnelProxy(port: number): Promise<TunnelProxy> {
   const tunnels: string[] = [];
+  const clients: Socket[] = [];
   const server = createServer((client) => {
+    clients.push(client);
     const open = (target: string, answer: string | Buffer) => {
       tunnels.push(target);
       const upstream = connect(port, '127.0.0.1');
@@ -47,6 +49,7 @@ export async function startTunnelProxy(port: number): Promise<TunnelProxy> {
     tunnels,
     async close() {
       server.close();
+      for (const client of clients) client.destroy();
       await once(server, 'close');
     },
   };

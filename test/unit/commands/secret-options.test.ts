@@ -10,7 +10,7 @@ describe('secret options', () => {
     ['--token-secret hunter2 --quiet', '--quiet'],
     ['--quiet --proxmox-pass=hunter2 --insecure', '--quiet --insecure'],
     [`--proxmox-proxy ${PROXY} --quiet`, '--quiet'],
-    [`--proxmox-proxy=${PROXY} --token-id a@pve!b`, '--token-id a@pve!b'],
+    [`--proxmox-proxy=${PROXY} --token-id cslb@pve!lab`, '--token-id cslb@pve!lab'],
     ['--proxmox-proxy http://127.0.0.1:3128 --quiet', '--proxmox-proxy http://127.0.0.1:3128 --quiet'],
     ['--token-secret-file token', '--token-secret-file token'],
   ] as const)
@@ -25,7 +25,7 @@ describe('secret options', () => {
         '--proxmox-node',
         '127.0.0.1:1',
         '--token-id',
-        'a@pve!b',
+        'cslb@pve!lab',
         '--proxmox-proxy',
         'ops:hunter2@127.0.0.1',
       ],
