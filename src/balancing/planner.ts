@@ -6,7 +6,9 @@ import { planKeepingTies, withHomeRules } from './keep-ties.ts';
 import { planCslbWithLastResort, planWithLastResort } from './last-resort.ts';
 import { withUrgentMemory } from './load/average-load.ts';
 import { accountMemory } from './load/memory-account.ts';
+import { withRunningMigrations } from './load/running-migrations.ts';
 import type { Cluster } from './model/cluster.ts';
+import { onlyRepairs } from './model/goals.ts';
 import { sortCluster } from './model/order.ts';
 import type { BalanceSettings, Plan } from './model/plan.ts';
 import { planOptimize } from './optimize/optimize.ts';
@@ -53,6 +55,8 @@ function planByStrategy(cluster: Cluster, settings: BalanceSettings, shouldStop:
   const known = sortCluster(cluster);
   if (settings.strategy === 'Cslb')
     return planCslbWithLastResort(known, settings, (each) => planCslb(known, each));
-  const loaded = withUrgentMemory(known, settings);
+  const present = withUrgentMemory(known, settings);
+  // A maintenance must not rely on a migration that may still fail.
+  const loaded = onlyRepairs(settings) ? present : withRunningMigrations(present);
   return planWithLastResort(loaded, settings, (each) => planOptimize(loaded, each, shouldStop));
 }

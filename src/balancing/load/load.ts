@@ -34,8 +34,10 @@ export function currentNodeLoad({ stats }: OnlineNode): Load {
   return { busyCpus: stats.cpuUsedShare * stats.cpuThreads, memoryBytes: stats.memoryUsedBytes };
 }
 
+/** Returns the node's load for balancing, as it will be after the running migrations. */
 export function comparedNodeLoad(node: OnlineNode): Load {
-  return node.average ?? currentNodeLoad(node);
+  const load = node.average ?? currentNodeLoad(node);
+  return node.loadShift === undefined ? load : sumOfLoads([load, node.loadShift]);
 }
 
 export function sumOfLoads(loads: readonly Load[]): Load {

@@ -28,6 +28,8 @@ export interface OnlineNode extends NodeBase {
    * that time.
    */
   readonly earlier?: Load;
+  /** How the node's load changes once the running migrations have ended. It is negative for a source. */
+  readonly loadShift?: Load;
   /**
    * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
    * undefined if they were not read.
@@ -147,6 +149,8 @@ export interface Guest {
   readonly disabledReplicationTargets?: readonly string[];
   /** The type of the Proxmox task that is running on the guest, such as a backup or a migration. */
   readonly activeTask: string | undefined;
+  /** The node on which Optimize counts the guest's load, because a running migration takes it there. */
+  readonly migratingTo?: string;
   /** Set while a backup job of several guests runs on the guest's node, and may have yet to save this one. */
   readonly mayAwaitBackup?: true;
   /** The utilisation of the guest's own CPUs. It may slightly exceed 1. */

@@ -96,7 +96,7 @@ export function buildTimeline(cluster: Cluster, history: CpuHistory, settings: B
     }
     return { day, recent, burst, surge, passingSurge };
   };
-  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
+  const byNode = Map.groupBy(cluster.guests, ({ node, migratingTo }) => migratingTo ?? node);
   const nodes = countedNodes(cluster, settings).flatMap((online, node) => {
     const { name, stats } = online;
     if (isDrained(name, settings.placement)) return [];
