@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { TIE_KINDS } from '../../balancing/model/guest-examination.ts';
+import type { Environment } from '../../lib/environment.ts';
+import { invalidInput } from '../../lib/errors.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { expiresSoon } from '../../proxmox/access/token-expiry.ts';
@@ -10,6 +12,7 @@ import {
   connectionSettings,
 } from '../connection/connection-options.ts';
 import { defaultConfigFiles } from '../files/config-directory.ts';
+import { nameOf } from '../files/manifest-file.ts';
 import { PROXLB_OPTION } from '../files/policy-file.ts';
 import {
   mergeOptions,
@@ -176,14 +179,29 @@ const RECORDED = {
 
 /**
  * Reads a configuration file, and warns if its token expires soon.
+ * @param needsFile Whether nothing else says where to connect, or as whom. An empty file is then an error. Otherwise
+ *   it is a warning, because scripts may pass one on purpose.
  * @throws OperatorError `Usage` or `InvalidInput`
  */
-export async function readConfigFile(file: string, io: CommandIo): Promise<OptionValues<typeof SETTINGS>> {
+export async function readConfigFile(
+  file: string,
+  io: CommandIo,
+  needsFile: boolean,
+): Promise<OptionValues<typeof SETTINGS>> {
   const { 'token-expires': expiry, ...settings } = await optionsInFile(
     { ...SETTINGS, ...RECORDED },
     file,
     io,
   );
+  if (Object.keys(settings).length === 0) {
+    if (needsFile)
+      throw invalidInput(
+        `${nameOf(file)} has no settings: restore it, or delete it and run \`cslb init HOST\`.`,
+      );
+    io.stderr.write(
+      `cslb: warning: ${nameOf(file)} has no settings, so it excludes no guest and asks for no dry run.\n`,
+    );
+  }
   if (expiry !== undefined && expiresSoon(Date.parse(expiry), io.clock.now())) {
     io.stderr.write(
       `cslb: warning: the token is valid only until ${formatTime(Date.parse(expiry))}: run \`cslb init HOST --replace-token --config-file ${shellQuote(file)}\`.\n`,
@@ -200,8 +218,9 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   const { values } = parseOptions(args, { ...RUN_OPTIONS, ...SETTINGS });
   const run = mergeOptions(RUN_OPTIONS, values);
   const configFile = run['config-file'] ?? (io.env.CSLB_CONFIG_FILE || undefined);
-  const file = configFile === undefined ? {} : await readConfigFile(configFile, io);
-  if (configFile === undefined) mentionUnreadFile(values, io);
+  const needsFile = !namesLogin(values, io.env);
+  const file = configFile === undefined ? {} : await readConfigFile(configFile, io, needsFile);
+  if (configFile === undefined && needsFile) mentionUnreadFile(io);
   const environment = optionsInEnvironment(BALANCE_OPTIONS, io.env);
   const sources: readonly BalanceValues[] = [file, environment, values];
   return {
@@ -216,15 +235,30 @@ export async function readBalanceOptions(args: readonly string[], io: CommandIo)
   };
 }
 
+const LOGIN_OPTIONS = [
+  'proxmox-node',
+  'proxmox-backend',
+  'token-id',
+  'proxmox-user',
+  'proxmox-pass',
+  'password-file',
+] as const;
+
+/** Whether the command line or the environment says where to connect, or as whom. */
+export function namesLogin(commandLine: ConnectionSettings, env: Environment): boolean {
+  const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
+  return LOGIN_OPTIONS.some((name) => given[name] !== undefined);
+}
+
 /**
- * Points to an existing set-up if no connection is given at all. The command never reads that file by
+ * Points to an existing set-up before the command asks for root's password. The command never reads that file by
  * itself, because an existing cron job could then start to migrate.
  */
-function mentionUnreadFile(commandLine: ConnectionSettings, { env, stderr }: CommandIo): void {
-  const given = mergeOptions(CONNECTION_OPTIONS, optionsInEnvironment(CONNECTION_OPTIONS, env), commandLine);
-  const file = Object.keys(given).length === 0 ? defaultConfigFiles(env).find(existsSync) : undefined;
+function mentionUnreadFile({ env, stderr, canPrompt }: CommandIo): void {
+  const file = defaultConfigFiles(env).find(existsSync);
   if (file === undefined) return;
   stderr.write(
-    `cslb: This connects to localhost. To use your set-up, add --config-file ${shellQuote(file)}\n`,
+    'cslb: This does not read your set-up, and connects to localhost as root@pam.\n' +
+      `To use your set-up, ${canPrompt ? 'press Ctrl-C and ' : ''}add --config-file ${shellQuote(file)}\n`,
   );
 }

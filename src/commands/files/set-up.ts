@@ -4,6 +4,7 @@ import {
   BALANCE_OPTIONS,
   type BalanceValues,
   DEFAULT_CONNECTION,
+  namesLogin,
   readConfigFile,
 } from '../balance/balance-options.ts';
 import { balancePolicy } from '../balance/balance-spec.ts';
@@ -62,7 +63,7 @@ export async function readSetUp(options: SetUpOptions, io: CommandIo): Promise<S
     (hasCluster ? undefined : io.env.CSLB_CONFIG_FILE || defaultConfigFiles(io.env).find(existsSync));
   const bare = { configFile, fileSettings: undefined, configuredPolicy: undefined };
   if (configFile === undefined) return { ...bare, connection: connectionSettings(options, io) };
-  const file = await readConfigFile(configFile, io);
+  const file = await readConfigFile(configFile, io, !hasCluster && !namesLogin(options, io.env));
   const tokenId = options['token-id'] ?? optionsInEnvironment(CONNECTION_OPTIONS, io.env)['token-id'];
   const connection = connectionSettings(options, io, DEFAULT_CONNECTION, withoutOtherSecret(file, tokenId));
   const setUp = { ...bare, connection, fileSettings: file };

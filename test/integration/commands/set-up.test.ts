@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ADMIN_PASSWORD, type InitCluster, initClusters } from '../../support/commands/init-cluster.ts';
@@ -84,6 +84,20 @@ describe('the commands after cslb init', () => {
     expect((await run(['plan', '--token-id', 'other@pve!mine'])).stderr)
       .to.include('Secret of other@pve!mine is missing')
       .and.include(`Using the connection from ${configFile()}.`);
+  });
+
+  it("point a `balance` without a cluster or a user to the file, before it asks for root's password", async () => {
+    const { stderr } = await runCslb(['balance', '--insecure'], { env: { HOME: files.folder }, typed: [''] });
+    expect(stderr).to.include(`press Ctrl-C and add --config-file ${configFile()}\nPassword of root@pam: `);
+  });
+
+  it("refuse a file that has lost its settings, instead of asking for root's password", async () => {
+    writeFileSync(configFile(), '');
+    for (const args of [['plan'], ['reboot', '--dry-run'], ['balance', '--config-file', configFile()]]) {
+      const { code, stderr } = await run(args);
+      expect(code, args[0]).to.equal(2);
+      expect(stderr, args[0]).to.include(`${configFile()} has no settings`);
+    }
   });
 
   it('leave a bare `balance` unconnected, but say how it would use the file', async () => {

@@ -207,6 +207,16 @@ const MISTAKES: readonly {
   readonly file?: string;
   readonly says: RegExp;
 }[] = [
+  ...[
+    '',
+    ' \n\n',
+    '# dry_run: true\n',
+    '\ufeff',
+    '\ufeff# cut off\r\n',
+    '---\n',
+    '{}',
+    'proxmox_node:\n',
+  ].map((file) => ({ file, says: /cslb\.yaml has no settings: restore it/ })),
   {
     args: ['--tolerance', '140'],
     says: /--tolerance must be a fraction from 0 to 1, such as 0\.2 or 20%, not '140'/,
@@ -282,6 +292,15 @@ describe('options of cslb balance', () => {
       expect(await read(sources)).to.deep.equal({ ...(await read({})), ...gives });
     });
   }
+
+  it('warn of an empty file, but accept it, if a script names the cluster itself', async () => {
+    const config = join(folder, 'cslb.yaml');
+    writeFileSync(config, '# Nothing yet.\n');
+    const io = recordedIo({ env: { CSLB_PROXMOX_NODE: 'pve1' } });
+    const { connection } = await readBalanceOptions(['-c', config], io);
+    expect(connection['proxmox-node']).to.deep.equal(['pve1']);
+    expect(io.written.stderr).to.include(`warning: ${config} has no settings`);
+  });
 
   it('change what a policy excludes', async () => {
     const policy = balancePolicy(
