@@ -194,9 +194,7 @@ function findPlan(
 function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings): Solution {
   const gain = gainInBalance(solution);
   if (gain === undefined || !isBelowMinimumGain(gain.before, gain.after, minimumGain)) return solution;
-  return {
-    ...solution,
-    found: undefined,
-    slightGain: describeSlightGain(gain.before, gain.after, minimumGain),
-  };
+  const dropped = { ...solution, found: undefined };
+  if (solution.found?.migrations.length === 0) return dropped;
+  return { ...dropped, slightGain: describeSlightGain(gain.before, gain.after, minimumGain) };
 }

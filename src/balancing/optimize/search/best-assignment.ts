@@ -90,7 +90,8 @@ function searchInRounds(problem: Problem, deadlines: Deadlines): SearchResult | 
       from = startingFrom(problem, reached);
     }
     const stricter = withoutUndrained(from);
-    if (next === undefined && stricter === from) break;
+    // The search is deterministic, so another round from the same start would only repeat this one.
+    if ((next?.migrations.length ?? 0) === 0 && stricter === from) break;
     from = stricter;
   }
   if (reached === undefined) return undefined;
