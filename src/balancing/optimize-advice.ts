@@ -61,7 +61,7 @@ export function describeOptimizePlan(plan: Plan): string {
 }
 
 function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (result.kind === 'Exhausted') return `Optimize is stuck too. ${result.reason}`;
+  if (result.kind === 'Exhausted') return `Optimize is stuck too. ${result.finding ?? result.reason}`;
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
     return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;

@@ -1,6 +1,6 @@
 import { usageError } from '../lib/errors.ts';
 import { strategyOf } from './balance/balance-spec.ts';
-import type { Command, CommandIo } from './command.ts';
+import type { Command, CommandIo, ExitCode } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type PlanInput, readPlanInput } from './files/plan-input.ts';
 import { policyCountError } from './files/policy-file.ts';
@@ -69,30 +69,36 @@ export const plan: Command = {
     ],
   },
   options: { ...OPTIONS, ...CONNECTION_OPTIONS },
-  async run(args, io) {
-    const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
-    const source = await clusterSource('plan', values, io);
-    const output = outputFormat(values.output, OUTPUT_FORMATS);
-    const { input, earlier, options } = await readRequest(values, io);
-    // Maintenances without a policy beside them leave the policy of the configuration file in force.
-    const setUp = input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
-    const preview = await withLoadedCluster({ ...source, ...setUp }, options, io, async (loaded) => {
-      const cluster = readingOnce(loaded);
-      const scope = { cluster, policy: cluster.policy, subject: input.policy };
-      const maintenances = await previewMaintenances(input.maintenances, scope);
-      const { preview, comparison } = earlier
-        ? await comparePlans(cluster, maintenances, earlier, options)
-        : { preview: await previewPlan(cluster, maintenances, 'ReadIfFew') };
-      await print(preview, comparison, output, io);
-      return preview;
-    });
-    const warnings = values.strict ? [...warningsOf(preview), ...unmatchedWarnings(input, preview)] : [];
-    for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
-      io.stderr.write(`${line}\n`);
-    if (warnings.length > 0) return 4;
-    return values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0;
-  },
+  run: async (args, io) => (await showPlan(args, io)).code,
 };
+
+/** Does what `cslb plan` does, and also returns what it has found. */
+export async function showPlan(
+  args: readonly string[],
+  io: CommandIo,
+): Promise<{ readonly code: ExitCode; readonly preview: PlanPreview }> {
+  const { values } = parseOptions(args, { ...OPTIONS, ...CONNECTION_OPTIONS });
+  const source = await clusterSource('plan', values, io);
+  const output = outputFormat(values.output, OUTPUT_FORMATS);
+  const { input, earlier, options } = await readRequest(values, io);
+  // Maintenances without a policy beside them leave the policy of the configuration file in force.
+  const setUp = input.policy === undefined ? await withConfiguredPolicy(source, io) : source;
+  const preview = await withLoadedCluster({ ...source, ...setUp }, options, io, async (loaded) => {
+    const cluster = readingOnce(loaded);
+    const scope = { cluster, policy: cluster.policy, subject: input.policy };
+    const maintenances = await previewMaintenances(input.maintenances, scope);
+    const { preview, comparison } = earlier
+      ? await comparePlans(cluster, maintenances, earlier, options)
+      : { preview: await previewPlan(cluster, maintenances, 'ReadIfFew') };
+    await print(preview, comparison, output, io);
+    return preview;
+  });
+  const warnings = values.strict ? [...warningsOf(preview), ...unmatchedWarnings(input, preview)] : [];
+  for (const line of noteLines(warnings.map((warning) => `--strict: ${warning}`)))
+    io.stderr.write(`${line}\n`);
+  if (warnings.length > 0) return { code: 4, preview };
+  return { code: values['exit-code'] && countMigrations(preview) > 0 ? 3 : 0, preview };
+}
 
 /** Names the maintenances whose `clusterRef` matches nothing, unless their preview already says so. */
 function unmatchedWarnings(input: PlanInput, preview: PlanPreview): readonly string[] {

@@ -1,7 +1,6 @@
 import type { Movability } from '../balancing/diagnostics/movability.ts';
-import { ALL_PERMISSIONS, type MovePermission, PERMISSIONS } from '../balancing/model/permissions.ts';
+import { PERMISSIONS, permissionsStoredAs } from '../balancing/model/permissions.ts';
 import type { StayGroup } from '../balancing/model/reason-row.ts';
-import { type SettingTerms, SPEC_TERMS } from '../balancing/model/setting-terms.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 
 /** What follows the number of guests, for one guest and for several. */
@@ -44,10 +43,7 @@ export interface MovabilitySummary {
  * Says how many guests can move, and for the rest which setting would free how many at what cost. An older operator
  * stores no `movability`.
  */
-export function summarizeMovability(
-  movability: Movability | undefined,
-  terms = SPEC_TERMS,
-): MovabilitySummary | undefined {
+export function summarizeMovability(movability: Movability | undefined): MovabilitySummary | undefined {
   if (movability === undefined || movability.guests === 0) return undefined;
   const { guests, movable, others } = movability;
   const only = (group: StayGroup) => others.find(({ reasons }) => reasons[0] === group)?.count ?? 0;
@@ -57,18 +53,12 @@ export function summarizeMovability(
   const isFew = wanted > 0 && movable + unknown <= wanted * FEW_MOVABLE_FRACTION;
   const phrases = others.map((group, position) => {
     const earlier = others.slice(0, position).flatMap(({ reasons }) => reasons);
-    return describeGroup(group, terms, earlier);
-  });
-  const needsPolicy = others.some(({ reasons }) => {
-    const needed = permissionsIn(reasons);
-    return needed.length > 0 && ownTermOf(needed, terms) === undefined;
+    return describeGroup(group, earlier);
   });
   return {
     isFew,
     count: `${describeCount(movable, unknown, isFew)} of ${countOf(guests, 'running guest')} can move.`,
-    others: present([phrases.length > 0 && `${phrases.join('; ')}.`, needsPolicy && terms.addPolicy]).join(
-      ' ',
-    ),
+    others: phrases.length === 0 ? '' : `${phrases.join('; ')}.`,
   };
 }
 
@@ -82,40 +72,21 @@ function describeCount(movable: number, unknown: number, isFew: boolean): string
   return isFew ? `Only ${movable}` : String(movable);
 }
 
-function permissionsIn(reasons: readonly string[]): readonly MovePermission[] {
-  return ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
-}
-
-/** Returns the one setting outside of a policy that grants all of these permissions, if there is one. */
-function ownTermOf(needed: readonly MovePermission[], terms: SettingTerms): string | undefined {
-  return needed.every((each) => each === 'RestartContainers') ? terms.restartContainers : undefined;
-}
-
 /** @param earlier The reasons of the groups before this one. A cost is stated once. */
-function describeGroup(
-  { reasons, count }: Movability['others'][number],
-  terms: SettingTerms,
-  earlier: readonly string[],
-): string {
-  const needed = permissionsIn(reasons);
+function describeGroup({ reasons, count }: Movability['others'][number], earlier: readonly string[]): string {
+  const needed = permissionsStoredAs(reasons);
   if (needed.length === 0) {
     const [one, several] = new Map(Object.entries(GROUP_PHRASES)).get(reasons[0] ?? '') ?? OTHER_PHRASES;
     return `${count} ${count === 1 ? one : several}`;
   }
-  const ownTerm = ownTermOf(needed, terms);
-  // A new policy takes all settings. If the user has one, a restart is allowed where it is forbidden now.
-  const hasPolicy = terms.addPolicy === undefined;
-  const termOf = (each: MovePermission) =>
-    (hasPolicy ? ownTermOf([each], terms) : ownTerm) ?? `\`${PERMISSIONS[each].field}\``;
   return present([
     needed.includes('RestartContainers') ? countOf(count, 'container') : countOf(count, 'guest'),
     count === 1 ? 'needs' : 'need',
     needed.length < reasons.length && 'at least',
-    !hasPolicy && ownTerm === undefined && 'a policy with',
     needed
       .map((each) => {
-        const { storedAs, costPerMove } = PERMISSIONS[each];
-        return earlier.includes(storedAs) ? termOf(each) : `${termOf(each)} (${costPerMove})`;
+        const { storedAs, field, costPerMove } = PERMISSIONS[each];
+        return earlier.includes(storedAs) ? `\`${field}\`` : `\`${field}\` (${costPerMove})`;
       })
       .join(' and '),
   ]).join(' ');

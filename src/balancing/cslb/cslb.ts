@@ -8,7 +8,8 @@ import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findViolations } from '../diagnostics/violations.ts';
 import { type Cluster, examined } from '../model/cluster.ts';
 import { byVmid } from '../model/order.ts';
-import type { BalanceSettings, NodeRole, Plan, PlanResult } from '../model/plan.ts';
+import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
+import type { PlanResult } from '../model/plan-result.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import { describeMove, describeNoMoves, describeWeights } from './messages.ts';
@@ -68,7 +69,11 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     if (undecided !== undefined) return { kind: 'Undecided', reason: undecided };
     if (!acting) return { kind: 'Balanced' };
     if (moves.length > 0) return { kind: 'Imbalanced' };
-    return { kind: 'Exhausted', reason: describeNoMoves(context, choice, skipped) };
+    const reason = describeNoMoves(context, choice, skipped);
+    // Without a source, the reason counts guests that stay.
+    if (context.sources.length > 0) return { kind: 'Exhausted', reason };
+    const finding = describeNoMoves(context, choice, []);
+    return { kind: 'Exhausted', reason, ...(finding !== reason && { finding }) };
   };
   return {
     strategy: 'Cslb',

@@ -2,6 +2,7 @@ import { maxBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { RESOURCE_NAMES } from '../load/load-messages.ts';
 import { describeSlightGain } from '../load/minimum-gain.ts';
+import { isAboutPermission } from '../model/block.ts';
 import type { SkippedGuest } from '../model/plan.ts';
 import { type CslbContext, type CslbMove, isAboveLimit, limitOf } from './moves.ts';
 import { freeOf, type Participant, type WeightImbalance } from './weight.ts';
@@ -38,7 +39,10 @@ function describeLimit({ mean, deviation }: WeightImbalance): string {
   return `mean ${Math.round(mean)} + deviation ${Math.round(deviation)}`;
 }
 
-/** Explains why CSLB moves nothing in an unbalanced cluster. The message has no final period. */
+/**
+ * Explains why CSLB moves nothing in an unbalanced cluster. The message has no final period.
+ * @param skipped The guests whose reasons the message may cite.
+ */
 export function describeNoMoves(
   { participants, sources, targets, imbalance, settings }: CslbContext,
   { slight, setbacks }: CslbChoice,
@@ -77,7 +81,9 @@ export function describeNoMoves(
 
 function describeFewGuests({ node, movable }: Participant, skipped: readonly SkippedGuest[]): string {
   const count = movable.length === 0 ? 'no guest' : `only ${movable.length} guest`;
-  const reason = mostFrequentReason(skipped.filter((guest) => guest.node === node.name));
+  const reason = mostFrequentReason(
+    skipped.filter((guest) => guest.node === node.name && !isAboutPermission(guest.block)),
+  );
   return `${node.name} has ${count} that may move${reason === undefined ? '' : ` (${reason})`}`;
 }
 

@@ -17,22 +17,19 @@ export interface Movability {
   readonly others: readonly { readonly reasons: readonly string[]; readonly count: number }[];
 }
 
-/**
- * Counts the guests that can move, and finds out for the rest which settings would free them.
- * @param hasVmPreconditions Whether Proxmox reported where VMs may go. A configuration alone shows only what holds a VM.
- */
+export interface MovabilityOptions {
+  /** Whether Proxmox reported where VMs may go. A configuration alone shows only what holds a VM. */
+  readonly hasVmPreconditions?: boolean;
+}
+
+/** Counts the guests that can move, and finds out for the rest which settings would free them. */
 export function assessMovability(
   cluster: Cluster,
   settings: BalanceSettings,
-  { hasVmPreconditions = true } = {},
+  options?: MovabilityOptions,
 ): Movability {
-  const isKnown = (guest: Guest) =>
-    examined(guest) !== undefined && (hasVmPreconditions || guest.type === 'lxc');
-  const index = indexCluster(cluster, settings);
   const all = [
-    ...cluster.guests
-      .filter(({ status, template }) => status === 'running' && !template)
-      .map((guest) => reasonsOf(guest, index, isKnown)),
+    ...classifyGuests(indexCluster(cluster, settings), options).map(({ reasons }) => reasons),
     ...cluster.unreadable.map(() => ['Unexamined']),
   ];
   const held = all.filter((reasons) => reasons.length > 0);
@@ -43,6 +40,18 @@ export function assessMovability(
       .sort(([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1))
       .map(([, group]) => ({ reasons: group[0] ?? [], count: group.length })),
   };
+}
+
+/** Returns each running guest with the `reasons` of its group in `Movability.others`. A movable guest has none. */
+export function classifyGuests(
+  index: ClusterIndex,
+  { hasVmPreconditions = true }: MovabilityOptions = {},
+): readonly { readonly guest: Guest; readonly reasons: readonly string[] }[] {
+  const isKnown = (guest: Guest) =>
+    examined(guest) !== undefined && (hasVmPreconditions || guest.type === 'lxc');
+  return index.cluster.guests
+    .filter(({ status, template }) => status === 'running' && !template)
+    .map((guest) => ({ guest, reasons: reasonsOf(guest, index, isKnown) }));
 }
 
 /** Returns what `Movability.others` says of a guest, or nothing if the guest can move. */

@@ -54,6 +54,15 @@ export function isAboutCapacity(kind: BlockKind): boolean {
   return ALL_REASONS[kind].nature === 'Capacity';
 }
 
+const PERMISSION_BLOCKS: ReadonlySet<string> = new Set(
+  Object.entries(ALL_REASONS).flatMap(([kind, { group }]) => (group === 'Permission' ? [kind] : [])),
+);
+
+/** Whether a permission ends blocks of this kind. The guest may well need further permissions. */
+export function isAboutPermission(kind: string): boolean {
+  return PERMISSION_BLOCKS.has(kind);
+}
+
 /** Whether blocks of this kind always concern a specific target. */
 export function isAboutTarget(kind: string): boolean {
   return kind in TARGET_REASONS && !(kind in GUEST_REASONS);

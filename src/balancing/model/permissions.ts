@@ -10,6 +10,8 @@ interface PermissionTraits {
   /** The fields that grant it. They are the same in `spec.migration` and in the planner's settings. */
   readonly granted: PermissionSettings;
   readonly withheld: PermissionSettings;
+  /** Why a guest needs the permission, as a phrase. */
+  readonly neededBecause: string;
   /** What the permission costs, as a phrase. */
   readonly costPerMove: string;
 }
@@ -21,6 +23,7 @@ export const PERMISSIONS = {
     field: 'migration.containers: Restart',
     granted: { containers: 'Restart' },
     withheld: { containers: 'Never' },
+    neededBecause: 'it is a container and would have to restart',
     costPerMove: 'a restart per move',
   },
   UseReplicas: {
@@ -28,6 +31,7 @@ export const PERMISSIONS = {
     field: 'migration.replicatedDisks: true',
     granted: { replicatedDisks: true },
     withheld: { replicatedDisks: false },
+    neededBecause: 'it has replicated disks on local storage',
     costPerMove: 'a sync of the replica per move',
   },
   CopyLocalDisks: {
@@ -35,6 +39,7 @@ export const PERMISSIONS = {
     field: 'migration.localDisks: true',
     granted: { localDisks: true },
     withheld: { localDisks: false },
+    neededBecause: 'it has disks on local storage',
     costPerMove: 'a copy of the disks per move',
   },
 } as const satisfies Readonly<Record<string, PermissionTraits>>;
@@ -46,6 +51,11 @@ export function isPermission(name: string): name is MovePermission {
 }
 
 export const ALL_PERMISSIONS: readonly MovePermission[] = Object.keys(PERMISSIONS).filter(isPermission);
+
+/** Returns the permissions among the `reasons` of a group in `status.movability`. */
+export function permissionsStoredAs(reasons: readonly string[]): readonly MovePermission[] {
+  return ALL_PERMISSIONS.filter((each) => reasons.includes(PERMISSIONS[each].storedAs));
+}
 
 /** Every set of permissions but the empty one. A permission costs more than all the cheaper ones together. */
 export const PERMISSION_SETS: readonly (readonly MovePermission[])[] = Array.from(

@@ -4,6 +4,7 @@ import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-ve
 import type { Goal, ReliefScope } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
+import type { PlanResult } from './plan-result.ts';
 import type { HasTerms } from './setting-terms.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
@@ -278,31 +279,6 @@ export interface NodeLoss {
  * - `Unknown`: there is not enough CPU history yet.
  */
 export type AcceptedCpuSpread = 'Burst' | 'Harmless' | 'NotWorthwhile' | 'Unknown';
-
-/** What a plan finds the cluster to be. A `reason` is a message without a final period. */
-export type PlanResult =
-  /** The plan may still have migrations, such as those that finish an earlier plan's balancing. */
-  | { readonly kind: 'Balanced' }
-  | { readonly kind: 'Imbalanced' }
-  /** The cluster is not balanced, and the strategy finds nothing to move. */
-  | {
-      readonly kind: 'Exhausted';
-      readonly reason: string;
-      /** Set if `reason` only repeats the conflict of `drainNodes` in `Plan.problems`. */
-      readonly isDrainImpossible?: true;
-    }
-  /** The cluster cannot be evaluated, for example because too few nodes have stats. Nothing moves. */
-  | {
-      readonly kind: 'Undecided';
-      readonly reason: string;
-      /** Set if only the load history is too short. That is a normal wait, which ends by itself. */
-      readonly awaitsLoadHistory?: true;
-    };
-
-/** Whether a plan is undecided because too little of the cluster could be read. */
-export function lacksData(result: PlanResult): boolean {
-  return result.kind === 'Undecided' && !result.awaitsLoadHistory;
-}
 
 export interface Plan {
   readonly strategy: StrategyName;

@@ -205,10 +205,11 @@ function describePlan(
     if (reason === undefined) return { ...plan, result: { kind: 'Balanced' } };
     return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
   }
-  const reason =
-    slightGain ??
-    describeExhaustion({ ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads }, skipped);
-  return { ...plan, result: { kind: 'Exhausted', reason } };
+  // `minimumGain` applies only to balance, so it does not explain a full node or a broken rule.
+  if (slightGain !== undefined && plan.fullNodes.length + now.unmet === 0)
+    return { ...plan, result: { kind: 'Exhausted', reason: slightGain } };
+  const situation = { ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads };
+  return { ...plan, result: describeExhaustion(situation, skipped) };
 }
 
 function fullOrRelieved(now: Assignment, relieved: readonly FullNode[]): readonly FullNode[] {

@@ -73,6 +73,7 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
   const policyOption = sources.file === undefined ? '--policy FILE' : `\`policy: FILE\` ${IN_FILE}`;
   return {
     ...{ containersNever, restartContainers, ignoreTie, kindSeparator },
+    overridesContainers: overridingPlace(sources, 'containers') !== undefined,
     chooseOptimize: termsFor(sources, 'strategy').chooseOptimize,
     honourProxlbTags: termsFor(sources, 'proxlb-tags').honourProxlbTags,
     enableMigrations: howToEndDryRun(sources),

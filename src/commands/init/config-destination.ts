@@ -7,7 +7,8 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { commandLine } from '../../proxmox/pvesh/node-shell.ts';
 import type { CommandIo } from '../command.ts';
 import { isTrueText } from '../option-table.ts';
-import { plan } from '../plan.ts';
+import { isBlockedByBoundGuests, type PlanPreview } from '../plan/plan-preview.ts';
+import { showPlan } from '../plan.ts';
 import type { ClusterAccess, ClusterName, Destination } from './destination.ts';
 import {
   fileHeader,
@@ -54,7 +55,10 @@ export async function openConfigFile(
       await write();
     },
     async finish(access) {
-      await showFirstPlan(file, access, io);
+      if (isBlockedByBoundGuests(await showFirstPlan(file, access, io))) {
+        const heading = 'Nothing was migrated. Once you have let guests move, see the new plan:';
+        return printSection(io, heading, [commandLine('cslb', 'plan', '--config-file', file)]);
+      }
       const isDryRun = isTrueText(String(document.get('dry_run')));
       const next = isDryRun ? 'Next, remove `dry_run` from the file and run:' : 'To migrate guests, run:';
       printSection(io, `Nothing was migrated. ${next}`, [
@@ -69,16 +73,21 @@ export async function openConfigFile(
  * Runs `cslb plan` with the new configuration file. `CSLB_` environment variables are ignored,
  * because they may hold the admin's credentials, which would override the token in the file.
  */
-async function showFirstPlan(file: string, { endpoints }: ClusterAccess, io: CommandIo): Promise<void> {
+async function showFirstPlan(
+  file: string,
+  { endpoints }: ClusterAccess,
+  io: CommandIo,
+): Promise<PlanPreview> {
   const env = Object.fromEntries(Object.entries(io.env).filter(([name]) => !name.startsWith('CSLB_')));
   io.stderr.write('\n');
-  await plan.run(['--config-file', file], { ...io, env }).catch((error: unknown) => {
+  const { preview } = await showPlan(['--config-file', file], { ...io, env }).catch((error: unknown) => {
     if (!isOperatorError(error, 'Unreachable')) throw error;
     throw invalidInput(
       `This machine cannot reach ${endpoints.join(', ')}: run the command again with an --endpoint that it can reach.`,
       error,
     );
   });
+  return preview;
 }
 
 /**

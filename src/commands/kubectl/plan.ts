@@ -1,6 +1,7 @@
 import { meaningOf } from '../../api/block-reasons.ts';
 import { findCondition } from '../../api/condition-updates.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
+import { isAboutPermission } from '../../balancing/model/block.ts';
 import { present } from '../../lib/text/listing.ts';
 import { type ClusterFacts, factsOfPolicy } from '../../presentation/cluster-facts.ts';
 import type { PlanView } from '../../presentation/cluster-view.ts';
@@ -59,7 +60,7 @@ function policyLines(
   policy: StoredPolicy,
   { io, style, wrap, commandFor }: PolicyCommandInput,
 ): readonly string[] {
-  const { plan, activity, conditions } = policy.status ?? {};
+  const { plan, activity, conditions, movability } = policy.status ?? {};
   if (!plan) {
     const balanced = findCondition(conditions, 'Balanced');
     const isKnown = balanced !== undefined && balanced.status !== 'Unknown';
@@ -67,13 +68,16 @@ function policyLines(
     return wrap(`${isKnown ? 'There is nothing to migrate.' : 'There is no plan.'} ${found}`);
   }
   const view = viewPlan({ policy, maintenances: [] });
+  // If few guests can move, the output opens with everything that the others need.
+  const isSummarized = summarizeMovability(movability)?.isFew === true;
+  const blocked = (plan.blocked ?? []).filter(({ reason }) => !isSummarized || !isAboutPermission(reason));
   return [
     ...wrap(headline(policy, plan, view, io.clock.now())),
     ...(view ? migrationLines(view, tableViewOf(io, style)) : []),
     ...(activity === 'AwaitingApproval'
       ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : []),
-    ...(plan.blocked ?? []).flatMap((entry, index) => [
+    ...blocked.flatMap((entry, index) => [
       ...(index === 0 ? ['', style('bold', 'Guests that may not migrate at present')] : []),
       ...blockedLines(entry, io.screenSize().columns),
     ]),

@@ -1,7 +1,10 @@
+import { type BoundGuest, findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
+import { type Remedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
-import { lacksData, type PlacementProblem, type Plan } from '../../balancing/model/plan.ts';
+import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
+import { lacksData } from '../../balancing/model/plan-result.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
@@ -9,6 +12,7 @@ import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-po
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
+import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { type Examinations, examineAll, type LoadedCluster } from './loaded-cluster.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
@@ -27,6 +31,8 @@ export interface PlanPreview {
   readonly maintenances: readonly MaintenancePreview[];
   readonly guests: ExplainedGuests;
   readonly movability: Movability;
+  readonly boundGuests: readonly BoundGuest[];
+  readonly remedy: Remedy | undefined;
   /** Everything that limits the plan. */
   readonly notes: readonly string[];
   /** The notes that neither the plan's summary nor its conditions repeat. */
@@ -62,21 +68,36 @@ export async function previewPlan(
   const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
   // The remarks come first, because what is read from here on has no bearing on the plan.
   const remarks = {
-    notes: [...notesOnInput(plan, cluster, plan.problems), ...notesOnResult(plan)],
+    notes: notesOnInput(plan, cluster, plan.problems),
     notesBesideStatus: notesOnInput(plan, cluster, besideStatus),
     doubts: doubtsAbout(cluster, examinations),
   };
   const others = earlier === 'ReadIfFew' ? await examineOthers(cluster, examinations) : [];
   const known = withExaminations(clusterWithCooldowns, new Map([...examinations, ...others]));
-  const movability = assessMovability(known, settings, { hasVmPreconditions: cluster.unseen().length === 0 });
+  const options = { hasVmPreconditions: cluster.unseen().length === 0 };
+  const movability = assessMovability(known, settings, options);
+  const boundGuests = findBoundGuests(known, settings, options);
   return {
     cluster,
     plan,
     maintenances,
     guests: explainGuests(known, plan, settings),
     movability,
+    boundGuests,
+    remedy: remedyFor(boundGuests, settings),
     ...remarks,
+    notes: [
+      ...remarks.notes,
+      ...notesOnResult(plan, boundGuests.length > 0 && boundGuests.length === movability.guests),
+    ],
   };
+}
+
+/** Whether nothing would be migrated, and the user should free guests before anything else. */
+export function isBlockedByBoundGuests({ plan, movability, remedy }: PlanPreview): boolean {
+  if (plan.migrations.length > 0) return false;
+  const lacksPermissions = plan.result.kind === 'Exhausted' && remedy?.isCertain === true;
+  return lacksPermissions || summarizeMovability(movability)?.isFew === true;
 }
 
 /** Withdraws the result `Balanced`. A node without quorum cannot tell what the other nodes are running. */
@@ -169,13 +190,15 @@ function describeProblem({ kind, subject, reason }: PlacementProblem): string {
   return `In ${fieldOf(kind)}, ${subject} ${reason}.`;
 }
 
-function notesOnResult(plan: Plan): readonly string[] {
+/** @param areAllBound Whether no guest can move, which explains an empty plan under any strategy. */
+function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
+  const { result, advice } = plan;
   return present([
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
-    plan.result.kind === 'Exhausted' && `${plan.result.reason}.`,
-    plan.advice?.message,
+    result.kind === 'Exhausted' && !areAllBound && `${result.finding ?? result.reason}.`,
+    !areAllBound && advice?.message,
   ]);
 }
 

@@ -1,44 +1,34 @@
-import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
-import { byVmid } from '../../balancing/model/order.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
-import { indexBy } from '../../lib/collections.ts';
 import { formatPercent } from '../../lib/percent.ts';
-import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { LOADS, NODE } from '../terminal/guest-columns.ts';
-import { movabilityLines, plannedLines, type TableView } from '../terminal/plan-lines.ts';
+import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
-import {
-  type ItemColumn,
-  noteLines,
-  paragraphs,
-  printable,
-  tableOf,
-  wrapText,
-  wrapWithPrefix,
-} from '../terminal/table.ts';
-import type { PlanPreview } from './plan-preview.ts';
-
-const MAX_NAMED_GUESTS = 3;
+import { type ItemColumn, noteLines, paragraphs, tableOf, wrapText } from '../terminal/table.ts';
+import { isBlockedByBoundGuests, type PlanPreview } from './plan-preview.ts';
+import { boundLines, nextStepLines, remedyLines, waitingLines } from './staying-lines.ts';
 
 /**
- * Formats a plan for the terminal, in 80 columns unless names are too long. The last sentence says whether
- * the cluster is balanced and what the migrations would change.
+ * Formats a plan for the terminal, in 80 columns unless names are too long. It ends with a sentence that says whether
+ * the cluster is balanced and what the migrations would change. If the plan is empty because guests are bound to
+ * their nodes, those guests come first, and the step that frees them comes last.
  */
 export function formatPlan(preview: PlanPreview, view: TableView): string {
-  const { cluster, plan, notes, movability } = preview;
-  const movabilitySummary = summarizeMovability(movability, cluster.terms);
-  const { style } = view;
-  const summary = movabilityLines(movabilitySummary, view);
+  const { plan, notes, movability } = preview;
+  const isBlocked = isBlockedByBoundGuests(preview);
+  const comesFirst = isBlocked || summarizeMovability(movability)?.isFew === true;
+  const bound = [...boundLines(preview, view), ...(isBlocked ? [] : remedyLines(preview))];
   return paragraphs([
-    movabilitySummary?.isFew ? summary : [],
-    nodeLines(plan.nodes, style),
+    comesFirst ? bound : [],
+    nodeLines(plan.nodes, view.style),
     plannedLines(plan.migrations, view),
-    stayingLines(preview, view),
-    movabilitySummary?.isFew ? [] : summary,
+    comesFirst ? [] : bound,
+    waitingLines(preview, view),
     noteLines(notes),
-    wrapText(verdict(plan, style)),
+    wrapText(verdict(plan, view.style)),
+    isBlocked ? nextStepLines(preview) : [],
   ]);
 }
 
@@ -61,30 +51,6 @@ export function nodeLines(nodes: readonly NodeAssessment[], style: Style): strin
     { title: 'GUESTS', align: 'right', cell: ({ guests }) => String(guests) },
   ];
   return tableOf(nodes, columns, style);
-}
-
-/** Groups the guests that stay by their reason, and names the first of each group, or all in a verbose view. */
-export function stayingLines({ plan, guests }: PlanPreview, { isVerbose }: TableView): string[] {
-  // The plan does not know about the guests that were examined after it was made.
-  const blocked = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
-    name !== undefined && detail !== undefined && reason in BLOCK_REASONS
-      ? [{ vmid, name, reason: detail }]
-      : [],
-  );
-  const skipped = [...indexBy([...plan.skipped, ...blocked], ({ vmid }) => vmid).values()].sort(byVmid);
-  if (skipped.length === 0) return [];
-  const groups = [...Map.groupBy(skipped, ({ reason }) => reason)].sort(
-    ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
-  );
-  const width = String(groups[0]?.[1].length).length;
-  return [
-    `${countOf(skipped.length, 'guest')} may not move:`,
-    ...groups.flatMap(([reason, guests]) => {
-      const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
-      const text = `${abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS)}: ${reason}`;
-      return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
-    }),
-  ];
 }
 
 export function verdict(plan: Plan, style: Style): string {

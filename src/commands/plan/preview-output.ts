@@ -1,6 +1,5 @@
 import { unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
-import { movabilityText, summarizeMovability } from '../../presentation/movability-summary.ts';
 import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { plainStyle } from '../terminal/style.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
@@ -13,7 +12,8 @@ import { formatMarkdown } from './markdown.ts';
 import { executionOf } from './plan-outcome.ts';
 import { countMigrations, type PlanPreview, warningsOf } from './plan-preview.ts';
 import { migrationReport, planReport } from './plan-report.ts';
-import { formatPlan, nodeLines, stayingLines, verdict } from './plan-table.ts';
+import { formatPlan, nodeLines, verdict } from './plan-table.ts';
+import { boundLines, remedyLines, waitingLines } from './staying-lines.ts';
 
 const PLAIN_VIEW: TableView = { columns: 80, style: plainStyle, isVerbose: false };
 
@@ -42,8 +42,7 @@ export function previewTable(
 
 /** Formats a review comment: the comparison if there is one, and then the whole plan. */
 export function previewMarkdown(preview: PlanPreview, comparison: Comparison | undefined): string {
-  const { cluster, plan, maintenances, movability, notes } = preview;
-  const summary = summarizeMovability(movability, cluster.terms);
+  const { cluster, plan, maintenances, notes } = preview;
   const warnings = warningsOf(preview);
   const leftOut = maintenances.filter(({ kind }) => kind === 'LeftOut').length;
   const headline = present([
@@ -61,9 +60,10 @@ export function previewMarkdown(preview: PlanPreview, comparison: Comparison | u
       ? comparisonSections(comparison)
       : [text('Whether the plan runs', [describeExecution(executionOf(cluster.policy))])]),
     { title: 'Drains and reboots', lines: maintenanceLines(maintenances, PLAIN_VIEW) },
-    text("The policy's plan", present([verdict(plan, plainStyle), summary && movabilityText(summary)])),
+    text("The policy's plan", [verdict(plan, plainStyle)]),
     { title: 'Its migrations', lines: plannedLines(plan.migrations, PLAIN_VIEW) },
-    { title: 'Guests that stay', lines: stayingLines(preview, PLAIN_VIEW) },
+    { title: 'What can move', lines: [...boundLines(preview, PLAIN_VIEW), ...remedyLines(preview)] },
+    { title: 'Guests that stay', lines: waitingLines(preview, PLAIN_VIEW) },
     { title: 'Nodes', lines: nodeLines(plan.nodes, plainStyle) },
     text('Notes', [
       `The cluster was read at ${readTimeOf(cluster)}.`,

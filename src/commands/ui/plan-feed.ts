@@ -1,7 +1,7 @@
 import { type ConditionUpdate, withConditions } from '../../api/condition-updates.ts';
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
-import { lacksData } from '../../balancing/model/plan.ts';
+import { lacksData } from '../../balancing/model/plan-result.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';

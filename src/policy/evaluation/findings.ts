@@ -1,8 +1,12 @@
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
+import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
+import { isAboutPermission } from '../../balancing/model/block.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { displacedCondition, outlivingEntries } from '../../migrations/record/displaced.ts';
@@ -70,6 +74,7 @@ export function withFindings(
   const messageParts = {
     warnings: host?.warnings() ?? [],
     notes: [
+      ...describeMissingPermissions(live),
       ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
       ...describeFailingTargets(cluster),
       ...(host?.notes(live) ?? []),
@@ -109,6 +114,14 @@ export function withFindings(
       movability: assessMovability(cluster, settings),
     }),
   };
+}
+
+/** Says which settings would free guests, if the plan is empty and had to leave out such guests. */
+function describeMissingPermissions({ plan, cluster, settings }: Findings['live']): readonly string[] {
+  if (plan.result.kind !== 'Exhausted' || !plan.skipped.some(({ block }) => isAboutPermission(block)))
+    return [];
+  const remedy = remedyFor(findBoundGuests(cluster, settings), settings);
+  return remedy === undefined ? [] : [describeRemedy(remedy, termsOf(settings))];
 }
 
 function storedActivity({ kind }: Activity): string {

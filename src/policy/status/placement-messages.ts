@@ -1,4 +1,5 @@
-import { lacksData, type PlacementProblem, type Plan, type Violation } from '../../balancing/model/plan.ts';
+import type { PlacementProblem, Plan, Violation } from '../../balancing/model/plan.ts';
+import { lacksData } from '../../balancing/model/plan-result.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';

@@ -114,9 +114,9 @@ describe('the advice of cslb', () => {
 
   it('names the variable or the flag that overrides the files', async () => {
     const cslb = await setUp(CONTAINERS, `policy: ${policyFile()}\n`);
-    expect(await cslb('plan', { CSLB_CONTAINERS: 'never' })).to.include('need CSLB_CONTAINERS=restart');
+    expect(await cslb('plan', { CSLB_CONTAINERS: 'never' })).to.include('set CSLB_CONTAINERS=restart');
     expect(await cslb('plan', { CSLB_CONTAINERS: 'restart' })).to.match(PLANS_MOVES);
-    expect(await cslb('balance --containers never')).to.include('(--containers never)');
+    expect(await cslb('balance --containers never')).to.include('set --containers restart');
   });
 
   it("honours ProxLB's tags once the advised key is in the configuration file", async () => {
@@ -188,7 +188,9 @@ describe('the advice of cslb', () => {
     }));
     const cslb = await setUp({ ...skewed((vmid) => vm(vmid, 'pve1', 4)), nodes: hosts }, INIT_SETTINGS);
     const advice = await cslb('plan');
-    expect(advice).to.include('4 would move to another CPU vendor').and.not.include('networks');
+    expect(advice)
+      .to.match(/ 4 \S+ \(101\).*: .*vendor/)
+      .and.not.include('networks');
     follow(advice);
     expect(await cslb('plan')).to.match(PLANS_MOVES);
   });

@@ -30,14 +30,18 @@ describe('what can move, according to cslb plan', () => {
     const large = { cpus: 1, memory: '48Gi', demand: { cpu: 0.1, memory: '44Gi' } } as const;
     const guests: Guests = [{ ...large, vmid: 100, type: 'qemu', name: 'docker', node: 'pve1', disks }];
     const stdout = await planOf(guests, '--strategy', 'Optimize');
-    expect(stdout).to.include('1 guest may not move:\n  1  docker (100): it has disks on local storage');
+    expect(stdout).to.include(
+      'None of 1 running guest can move.\n  1  docker (100): it has disks on local storage',
+    );
   });
 
   it('comes first for containers and local disks, with every setting that they need', async () => {
     const stdout = await planOf(HOME_LAB);
-    expect(stdout.replaceAll(/\s+/g, ' ')).to.match(
-      /^None of 3 running guests can move\. 2 containers need `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\); 1 guest needs `migration.localDisks: true`\. NODE /,
-    );
+    expect(stdout.replaceAll(/\s+/g, ' '))
+      .to.match(/^None of 3 running guests can move\. 2 dns \(101\), proxy \(102\): it is a container /)
+      .and.match(
+        / To let 3 guests move, set `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\)\. $/,
+      );
     expect(stdout).to.include('router (100): it has disks on local storage');
     expect(stdout.split('\n').filter((line) => line.length > 80)).to.deep.equal([]);
   });

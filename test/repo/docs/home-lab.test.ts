@@ -67,11 +67,15 @@ describe(PAGE, function () {
     const configFile = join(labs.folder, '.config/cslb/config.yaml');
     const policyFile = join(labs.folder, '.config/cslb/policy.yaml');
 
-    await type('cslb init pve1.example --maintenance', [
+    const connected = await type('cslb init pve1.example --maintenance', [
       ...['--yes', '--endpoint', simulator.url],
       ...['--password-file', labs.save('password', 'sesame')],
       ...['--ca-file', labs.save('ca.pem', simulator.caCertificate)],
     ]);
+    expect(connected)
+      .to.include('To let 7 guests move')
+      .and.include(`cslb plan --config-file ${configFile}`)
+      .and.not.match(/cslb balance|containers: restart|no room/);
     expectShown(await type('cslb plan'), stuck);
 
     writeFileSync(policyFile, policy);

@@ -26,15 +26,12 @@ pve03  Target     147  21.2%   37.8%       6
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
 
-9 guests may not move:
+Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
   7  ct-103 (103), ct-105 (105), ct-106 (106) and 4 more: it is a container and
-     would have to restart, which the policy forbids (migration.containers:
-     Never)
+     would have to restart
   1  vm-107 (107): excluded by VMID
-  1  vm-119 (119): is a template
-
-Up to 12 of 20 running guests can move. 12 were not examined; 7 containers need
-at least \`migration.containers: Restart\` (a restart per move); 1 is excluded.
+To let more guests move, set \`migration.containers: Restart\` (a restart per
+move). Containers on local disks also need \`migration.localDisks: true\`.
 
 Not in the snapshot and assumed to be harmless: /cluster/replication.
 Each guest's own configuration and preconditions were not examined and are

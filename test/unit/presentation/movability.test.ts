@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import { viewCluster } from '../../../src/presentation/view-cluster.ts';
 import { runKubectlCslb } from '../../support/commands/run-kubectl-cslb.ts';
 import { startPolicyServer } from '../../support/kubernetes/policy-server.ts';
@@ -69,6 +70,20 @@ describe('what can move, according to the operator', () => {
       expect(view.movability).to.equal(undefined);
       expect(view.headline).to.not.include('can move');
     }
+  });
+
+  it('has one count and one remedy in Ready and in kubectl cslb plan, if it keeps the cluster uneven', async () => {
+    const world = await worldWith(10);
+    world.apply('lab', {
+      spec: { strategy: 'Optimize', mode: 'DryRun', placement: { drainNodes: ['pve1'] } },
+    });
+    await world.run(MINUTE);
+    expect(findCondition(world.policy().status?.conditions, 'Ready')?.message)
+      .to.include('To let 10 guests move, set `migration.containers: Restart`')
+      .and.not.include('×');
+    expect(await outputOf(world, 'plan'))
+      .to.include(`None of 10 running guests can move. 10 containers ${RESTART}`)
+      .and.not.include('ContainerNeedsRestart');
   });
 
   for (const command of ['status', 'plan']) {

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { permissionsStoredAs, withPermissions } from '../../../balancing/model/permissions.ts';
 import { type KubernetesObject, objectKey } from '../../../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
+import { summarizeMovability } from '../../../presentation/movability-summary.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
@@ -11,6 +13,7 @@ import {
   PVE_CLUSTERS,
   SECRETS,
   type StoredCluster,
+  type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import { currentPlan } from '../../kubectl/plan.ts';
 import { type ClusterAccess, type ClusterName, type Destination, isSameCluster } from '../destination.ts';
@@ -118,6 +121,18 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         printSection(io, heading, [`kubectl cslb plan ${name} ${scope}`]);
       }
       if (stored.spec.mode !== 'DryRun') return;
+      const migration = missingSettings(stored);
+      if (migration !== undefined) {
+        const patch = JSON.stringify({ spec: { migration } });
+        return printSection(
+          io,
+          'Nothing migrates in mode DryRun. Next, let those guests move, and see the new plan:',
+          [
+            `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '${patch}'`,
+            `kubectl cslb plan ${name} ${scope}`,
+          ],
+        );
+      }
       printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
         `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
         `kubectl cslb status ${name} ${scope}`,
@@ -125,6 +140,15 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
     },
     undo: `kubectl delete balancepolicy/${name} pvecluster/${name} secret/${secretName} ${scope}`,
   };
+}
+
+/** Returns the fields of `spec.migration` that free guests, if nothing is planned for lack of them. */
+function missingSettings({ status }: StoredPolicy): object | undefined {
+  const { movability, plan, evaluation } = status ?? {};
+  const permissions = permissionsStoredAs(movability?.others.flatMap(({ reasons }) => reasons) ?? []);
+  if (permissions.length === 0 || (plan?.migrationCount ?? 0) > 0) return undefined;
+  const isBlocked = evaluation?.result === 'Exhausted' || summarizeMovability(movability)?.isFew;
+  return isBlocked ? withPermissions({}, permissions) : undefined;
 }
 
 function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boolean {

@@ -52,6 +52,33 @@ describe('a node above relieveAbove', () => {
     );
   });
 
+  describe('with a broken rule, if no other node has room', () => {
+    const guests = [
+      ...[0, 1, 2, 3, 4, 5, 6, 7].map((index) => vm(100 + index, 'pve1', 12)),
+      ...[0, 1, 2, 3, 4, 5, 6].flatMap((index) => [vm(200 + index, 'pve2', 13), vm(300 + index, 'pve3', 13)]),
+    ];
+    const relieveAbove = { memory: 0.92, cpu: 0.95 };
+    const placement = { rules: [rule('AntiAffinity', [100, 101])] };
+    const settings = optimize({ ...MARKS, relieveAbove, minimumGain: 0.01, placement });
+
+    it('is named with the lack of room, and minimumGain is not blamed', () => {
+      expect(whyExhausted(planOptimize(loaded(NODES, guests), settings)))
+        .to.include('pve1 uses 96.0% of its memory')
+        .and.include('has no room for its memory')
+        .and.not.include('minimumGain');
+    });
+
+    it('does not make the search repeat a round that has moved nothing', () => {
+      let polls = 0;
+      planOptimize(loaded(NODES, guests), settings, () => {
+        polls += 1;
+        return false;
+      });
+      // The search polls at a fixed stride. One round takes about 4,000 polls, and up to eight rounds may run.
+      expect(polls).to.be.below(8_000);
+    });
+  });
+
   it('gets no guest for the sake of balance', () => {
     // To even out the CPU load, pve2 would have to take 10 GiB more.
     const guests = [vm(101, 'pve1', 10, 8), vm(102, 'pve1', 10, 8), vm(103, 'pve2', 85)];

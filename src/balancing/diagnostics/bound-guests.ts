@@ -1,0 +1,75 @@
+import { present } from '../../lib/text/listing.ts';
+import { permissionsToMove } from '../constraints/mobility.ts';
+import { tiesAgainst } from '../constraints/node-ties.ts';
+import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
+import { TIE_KINDS } from '../model/guest-examination.ts';
+import { byVmid } from '../model/order.ts';
+import { type MovePermission, PERMISSIONS, permissionsStoredAs } from '../model/permissions.ts';
+import type { BalanceSettings } from '../model/plan.ts';
+import { ignoreTiesTerm, permissionTerm, termsOf } from '../model/setting-terms.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
+import { classifyGuests, type MovabilityOptions } from './movability.ts';
+
+/** A running guest that cannot move until somebody changes a setting, the guest or the cluster. */
+export interface BoundGuest {
+  readonly vmid: number;
+  readonly name: string;
+  /** What binds the guest, as a phrase. It never names a setting that would not free the guest. */
+  readonly reason: string;
+  /** The permissions that together free the guest. Empty if permissions are not enough. */
+  readonly needed: readonly MovePermission[];
+  /** False if the guest was not examined in full, so that more may bind it. */
+  readonly isCertain: boolean;
+}
+
+/** Names the guests that `assessMovability` counts as unable to move, sorted by VMID. */
+export function findBoundGuests(
+  cluster: Cluster,
+  settings: BalanceSettings,
+  options?: MovabilityOptions,
+): readonly BoundGuest[] {
+  const index = indexCluster(cluster, settings);
+  return classifyGuests(index, options)
+    .filter(({ reasons }) => reasons.some((each) => each !== 'Unexamined'))
+    .map(({ guest, reasons }) => {
+      const needed = permissionsStoredAs(reasons);
+      const reason =
+        needed.length === 0
+          ? describeBond(guest, index)
+          : needed.map((each) => PERMISSIONS[each].neededBecause).join(', and ');
+      return {
+        vmid: guest.vmid,
+        name: guest.name,
+        reason,
+        needed,
+        isCertain: !reasons.includes('Unexamined'),
+      };
+    })
+    .sort(byVmid);
+}
+
+/** Says what binds a guest that no permission frees. A tie names its setting, so all else that is needed follows. */
+function describeBond(guest: Guest, index: ClusterIndex): string {
+  const ask = (ignoredTies: BalanceSettings['ignoredTies'] = []) =>
+    permissionsToMove(
+      guest,
+      { ...index, settings: { ...index.settings, ignoredTies } },
+      { kind: 'InGeneral' },
+    );
+  const { settings } = index;
+  const { mobility } = ask(settings.ignoredTies);
+  if (mobility.block !== 'TiedToNode') return mobility.reason;
+  const untied = ask(TIE_KINDS);
+  if (untied.needed === undefined) return untied.mobility.reason;
+  const ties = onlineNodes(index)
+    .filter(({ name }) => name !== guest.node)
+    .flatMap(({ name }) => tiesAgainst(guest, name, index));
+  const kinds = TIE_KINDS.filter((kind) => ties.some((tie) => tie.kind === kind));
+  const further = present([
+    kinds.length > 1 && ignoreTiesTerm(settings, ...kinds),
+    ...untied.needed.map((each) => permissionTerm(each, termsOf(settings))),
+  ]);
+  return further.length === 0
+    ? mobility.reason
+    : `${mobility.reason}, but only with ${further.join(' and ')}`;
+}

@@ -1,0 +1,102 @@
+import { BLOCK_REASONS } from '../../api/block-reasons.ts';
+import { API_VERSION } from '../../api/resource.ts';
+import type { Movability } from '../../balancing/diagnostics/movability.ts';
+import { describeRemedy, type Remedy } from '../../balancing/diagnostics/remedy.ts';
+import { byVmid } from '../../balancing/model/order.ts';
+import { withPermissions } from '../../balancing/model/permissions.ts';
+import type { SkippedGuest } from '../../balancing/model/plan.ts';
+import { needsNewPolicy, termsOf } from '../../balancing/model/setting-terms.ts';
+import { indexBy } from '../../lib/collections.ts';
+import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { type MovabilitySummary, summarizeMovability } from '../../presentation/movability-summary.ts';
+import type { TableView } from '../terminal/plan-lines.ts';
+import { printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
+import type { PlanPreview } from './plan-preview.ts';
+
+/** The parts of a plan's text that are about the guests that stay. No guest is in two of them. */
+
+const MAX_NAMED_GUESTS = 3;
+
+type Staying = Pick<SkippedGuest, 'vmid' | 'name' | 'reason'>;
+
+/** Says how many guests can move, and names the others with their reasons. It stands out if few can move. */
+export function boundLines({ movability, boundGuests }: PlanPreview, view: TableView): readonly string[] {
+  const summary = summarizeMovability(movability);
+  if (summary === undefined) return [];
+  const lines = wrapText(headingOf(summary, movability, boundGuests.length));
+  return [
+    ...(summary.isFew ? lines.map((line) => view.style('yellow', line)) : lines),
+    ...groupLines(boundGuests, view),
+  ];
+}
+
+function headingOf({ count }: MovabilitySummary, { guests, movable }: Movability, bound: number): string {
+  const unknown = guests - movable - bound;
+  return present([
+    count,
+    unknown > 0 && `${unknown} ${unknown === 1 ? 'was' : 'were'} not examined.`,
+    bound > 0 && bound < guests && `${bound === 1 ? 'This one' : 'These'} cannot:`,
+  ]).join(' ');
+}
+
+/** Names the guests that are not bound to their nodes, but that the plan could not move. */
+export function waitingLines({ plan, guests, boundGuests }: PlanPreview, view: TableView): readonly string[] {
+  // The plan does not know about the guests that were examined after it was made.
+  const blocked = guests.guests.flatMap(({ vmid, name, reason, detail }) =>
+    name !== undefined && detail !== undefined && reason in BLOCK_REASONS
+      ? [{ vmid, name, block: reason, reason: detail }]
+      : [],
+  );
+  const bound = new Set(boundGuests.map(({ vmid }) => vmid));
+  const waiting = [...indexBy([...plan.skipped, ...blocked], ({ vmid }) => vmid).values()]
+    .filter(({ vmid, block }) => !bound.has(vmid) && block !== 'Template')
+    .sort(byVmid);
+  if (waiting.length === 0) return [];
+  const verb = waiting.length === 1 ? 'stays' : 'stay';
+  return [`${countOf(waiting.length, 'guest')} ${verb} for now:`, ...groupLines(waiting, view)];
+}
+
+/** Groups guests by their reason, and names the first of each group, or all in a verbose view. */
+function groupLines(staying: readonly Staying[], { isVerbose }: TableView): readonly string[] {
+  const groups = [...Map.groupBy(staying, ({ reason }) => reason)].sort(
+    ([left, some], [right, others]) => others.length - some.length || (left < right ? -1 : 1),
+  );
+  const width = String(groups[0]?.[1].length).length;
+  return groups.flatMap(([reason, guests]) => {
+    const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
+    const text = `${abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS)}: ${reason}`;
+    return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
+  });
+}
+
+/** Says which settings free bound guests, if any do. */
+export function remedyLines({ remedy, cluster }: PlanPreview): readonly string[] {
+  return remedy === undefined ? [] : wrapText(describeRemedy(remedy, termsOf(cluster)));
+}
+
+/** Like `remedyLines`, but a user who needs a first policy gets one to save. */
+export function nextStepLines(preview: PlanPreview): readonly string[] {
+  const { remedy, cluster } = preview;
+  const terms = termsOf(cluster);
+  if (remedy === undefined || !needsNewPolicy(remedy.permissions, terms) || terms.overridesContainers)
+    return remedyLines(preview);
+  return [
+    ...wrapText(`${describeRemedy(remedy, terms)} This policy is enough:`),
+    '',
+    ...firstPolicy(remedy, preview).map((line) => `  ${line}`),
+  ];
+}
+
+function firstPolicy({ permissions }: Remedy, { plan }: PlanPreview): readonly string[] {
+  return [
+    `apiVersion: ${API_VERSION}`,
+    'kind: BalancePolicy',
+    'metadata: {name: cslb}',
+    'spec:',
+    '  clusterRef: {name: cslb}',
+    `  strategy: ${plan.strategy}`,
+    '  mode: DryRun # Automatic migrates guests',
+    '  migration:',
+    ...Object.entries(withPermissions({}, permissions)).map(([key, value]) => `    ${key}: ${value}`),
+  ];
+}
