@@ -6,6 +6,7 @@ import { shellQuote } from '../lib/text/shell-quote.ts';
 import { describeRecovery, describeRestart } from '../migrations/record/harm-messages.ts';
 import { createNodeHolds } from '../proxmox/nodes/node-holds.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
+import { bind } from '../proxmox/responses/reader.ts';
 import { createRunRecord } from './balance/run-record.ts';
 import { NO_LOCK, openRunState, stateLocation, takeSharedLock } from './balance/run-state.ts';
 import type { Command, CommandIo, ExitCode, Help } from './command.ts';
@@ -15,6 +16,7 @@ import { readingTerms } from './files/advice-terms.ts';
 import { defaultPolicy, readPolicyFile } from './files/policy-file.ts';
 import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
+import { createOwnGuestFinder, identifyMachine } from './maintain/own-guest.ts';
 import { type OptionTable, type OptionValues, parseOptions, withoutSecrets } from './option-table.ts';
 import { endLocally, type LocalWish, maintainLocally } from './standalone/file-home.ts';
 import type { LocalRun } from './standalone/local-engine.ts';
@@ -170,6 +172,9 @@ async function maintain(
           logger: loggerFor(io),
           leadership: lock,
           holds: createNodeHolds(client),
+          ...(wish?.goal !== 'Export' && {
+            findOwnGuests: createOwnGuestFinder(identifyMachine(io), bind(client, signal)),
+          }),
           state: await createRunRecord({
             store,
             spec: (policy ?? defaultPolicy()).spec,

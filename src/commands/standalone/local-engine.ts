@@ -34,6 +34,8 @@ export interface LocalRun
   /** How messages name the settings of that policy. */
   readonly terms?: SettingTerms | undefined;
   readonly announceWatch: WatchAnnouncer;
+  /** Absent for an export, which an operator will run. */
+  readonly findOwnGuests?: BaseMaintenanceContext['host']['findOwnGuests'];
   /** Returns a command that can be pasted. It has the options that select this cluster and this state. */
   commandFor(words: readonly string[]): string;
 }
@@ -69,6 +71,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
         retryOptions: describeStepFlags(record.object.spec.gates),
         settings: run.terms,
       },
+      findOwnGuests: run.findOwnGuests,
       connectionId: () => undefined,
       setHolding: async () => undefined,
       releaseCluster: () => undefined,

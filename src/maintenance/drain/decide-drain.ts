@@ -5,7 +5,8 @@ import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
 import { assessObstacles, type WaitReason } from '../state/obstacles.ts';
-import { type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
+import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
+import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
@@ -34,9 +35,11 @@ const MAX_CHOICES = 3;
 /** Decides what happens to each guest of a node, and what blocks it. The maintenance and its preview call this. */
 export async function decideDrain(question: RoomQuestion, source: DrainSource): Promise<DrainDecision> {
   const { node, spec, survey } = question;
+  const { ownGuests = [] } = survey;
   const { leaving, bound, leftToHa, drain, proposed, kubernetes } = await planWithKubernetes(
-    question,
+    { ...question, settings: leavingInPlace(question.settings, ownContainers(ownGuests)) },
     source,
+    ownGuests.map(({ vmid }) => vmid),
   );
   const { cluster, plan } = drain;
   const shutDown = kubernetes.vmids.toSorted((one, other) => one - other).slice(0, MAX_SHUT_DOWN);
@@ -55,7 +58,9 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     kubernetes: kubernetes.clusters,
   });
   return {
-    guests: [...leaving, ...spared].filter(leaves).sort(ascending(({ vmid }) => vmid)),
+    guests: [...leaving.map((guest) => withOwnReason(guest, ownGuests)), ...spared]
+      .filter(leaves)
+      .sort(ascending(({ vmid }) => vmid)),
     shutDown,
     shutDownReasons: new Map(bound.map(({ guest, why }) => [guest.vmid, why.message])),
     proposed,
@@ -63,7 +68,7 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
     drain: { ...drain, plan: { ...plan, migrations: plan.migrations.filter(leaves) } },
     evictPods: kubernetes.evictPods,
     obstacles: obstacles.concat(kubernetes.obstacle ?? []),
-    notes: [...kubernetes.notes, ...notes],
+    notes: [...describeOwnGuests(ownGuests, node, cluster), ...kubernetes.notes, ...notes],
   };
 }
 
@@ -71,14 +76,15 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
 async function planWithKubernetes(
   question: RoomQuestion,
   source: DrainSource,
-  spared: readonly number[] = [],
+  spared: readonly number[],
   choicesLeft = MAX_CHOICES,
 ): Promise<PlannedGuests & { readonly kubernetes: KubernetesShutdown }> {
   const planned = await planGuests(question, source, spared);
-  const kubernetes = await source.checkShutdown(
+  const checked = await source.checkShutdown(
     planned.bound.map(({ guest }) => guest),
     planned.drain.cluster,
   );
+  const kubernetes = withoutOwnShutdown(checked, question.survey.ownGuests ?? []);
   const refused = planned.bound
     .filter(
       ({ guest: { vmid }, why }) =>

@@ -190,6 +190,7 @@ export async function surveyNode(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),
     lock: (await readForeignLock(context, inventory))?.why,
+    ownGuests: (await context.host.findOwnGuests?.(inventory.cluster.guests)) ?? [],
     seesAllGuests: await proxmox.seesAllGuests(signal),
     wouldStart: rebootsNodes(action) ? await stoppedWithOnboot(context, node, inventory) : [],
   };

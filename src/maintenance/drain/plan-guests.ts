@@ -155,7 +155,8 @@ async function planWith(
   return { drain, cluster, staying, ...sortGuests(question, cluster, { ...drain.plan, skipped }) };
 }
 
-function leavingInPlace(settings: PlanSettings, guests: readonly Guest[]): PlanSettings {
+/** Returns settings under which these guests do not move. */
+export function leavingInPlace(settings: PlanSettings, guests: readonly Guest[]): PlanSettings {
   const vmids = [...settings.exclusions.vmids, ...guests.map(({ vmid }) => vmid)];
   return { ...settings, exclusions: { ...settings.exclusions, vmids } };
 }

@@ -2,7 +2,7 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { StatusStore, StatusUpdate } from '../../api/status-store.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { OperatorError } from '../../lib/errors.ts';
 import type { MigrationContext, OtherMigrations } from '../../migrations/migration-context.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
@@ -40,6 +40,8 @@ export interface MaintenanceHost {
   setHolding(isHolding: boolean): Promise<void>;
   /** Undoes `OtherOwners.acquireCluster`. */
   releaseCluster(): void;
+  /** Picks the guests that this process runs in. Absent if the maintenance goes on when its process is stopped. */
+  readonly findOwnGuests?: ((guests: readonly Guest[]) => Promise<readonly Guest[]>) | undefined;
   /** Absent if the host has no access to Kubernetes. */
   readonly cordons?: Cordons;
 }

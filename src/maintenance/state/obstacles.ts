@@ -54,6 +54,8 @@ export interface NodeSurvey {
   readonly seesAllGuests: boolean;
   /** Stopped guests that the reboot would start. */
   readonly wouldStart: readonly Guest[];
+  /** The guests, on any node, in which the process runs that drives the maintenance. */
+  readonly ownGuests?: readonly Guest[];
   /** The program that messages recommend. */
   readonly program: MaintenanceProgram;
 }
