@@ -41,6 +41,8 @@ export const PASS_GATE = `${GROUP}/pass-gate`;
 export const FAIL_GATE = `${GROUP}/fail-gate`;
 /** The nodes of a maintenance with gates that `kubectl cslb` has created, as a JSON list. */
 export const GATED_NODES = `${GROUP}/gated-nodes`;
+/** The order of a maintenance's nodes in the preview that the user has accepted, separated by commas. */
+export const TURN_ORDER = `${GROUP}/turn-order`;
 /** The finalizer that is set on a NodeMaintenance while one of its nodes reboots. */
 export const REBOOT = `${GROUP}/reboot`;
 /** The label that links a GuestReport to its policy. Long policy names are shortened (see `policyLabel`). */

@@ -9,6 +9,7 @@ import {
   REQUESTED_AT,
   RETRY_NODES,
   STOPPED,
+  TURN_ORDER,
 } from '../../../src/api/resource.ts';
 import { SECRET_TYPE } from '../../../src/resources/secret-data.ts';
 
@@ -27,6 +28,8 @@ export const ANNOTATIONS: Readonly<Record<string, string>> = {
   [FAIL_GATE]: 'Fails the gate that has this `status.gate.id`, and with it the node. It wins over a pass.',
   [GATED_NODES]:
     'The nodes of a NodeMaintenance with gates that `kubectl cslb` has created, as a JSON list. Its `spec.nodes` is `[_none_]`, so that an operator or CRD without gates reboots nothing.',
+  [TURN_ORDER]:
+    'The order in which a NodeMaintenance takes its nodes, unless one is blocked, such as `pve3,pve1,pve2`. `kubectl cslb` sets it to the order of the preview that you accept.',
   [STOPPED]:
     '[Stops](../guides/gitops.md#emergency-stop) a BalancePolicy or NodeMaintenance, whatever `suspend` says, until it is removed. The value should be the time, such as `2026-01-08T03:00:00Z`.',
 };

@@ -37,12 +37,14 @@ export interface MaintenanceHome {
   previewOf(spec: NewSpec): Promise<PreviewStatus>;
   /** Returns the preview of the nodes that an earlier command's maintenance has left, if there is one. */
   previewRest(maintenance: StoredMaintenance, nodes: readonly string[]): Promise<PreviewStatus | undefined>;
+  /** Warns if the preview stops the guest that this command runs in. Absent if the maintenance never does that. */
+  describeOwnDowntime?(preview: PreviewStatus): string | undefined;
   /** Returns the manifest for `--export`. */
   manifestOf(name: string, spec: NewSpec): object;
-  /** Stores the maintenance, which then starts. */
-  create(name: string, spec: NewSpec): Promise<void>;
+  /** Stores the maintenance, which then starts. `order` has its nodes as the accepted preview lists them. */
+  create(name: string, spec: NewSpec, order: readonly string[]): Promise<void>;
   /** Starts a new round in the place of a suspended one, and keeps where guests belong. Returns the round's name. */
-  renew(earlier: StoredMaintenance, name: string, spec: NewSpec): Promise<string>;
+  renew(earlier: StoredMaintenance, name: string, spec: NewSpec, order: readonly string[]): Promise<string>;
   /** Like `resume`, but the maintenance starts no migration and no reboot until `renew`. */
   suspend(maintenance: StoredMaintenance): Promise<Freshness | 'Interrupted'>;
   /** Has an earlier command's maintenance checked again. From then on, `read` shows the result. */

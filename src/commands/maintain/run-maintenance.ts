@@ -132,6 +132,7 @@ async function startRound(
     settingLines(proposal, style),
     noteLines(describeSteps(order.steps)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
+    noteLines(present([goal !== 'Export' && home.describeOwnDowntime?.(preview)])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
     noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, wish)]),
     isBlocked ? noteLines([BLOCKED]) : [],
@@ -142,8 +143,9 @@ async function startRound(
   if (isBlocked) return 3;
   if (goal === 'Preview' || goal === 'Export') return 0;
   await obtainConsent(session, proposal, order);
-  if (!earlier) await home.create(newName, complete);
-  const name = earlier ? await home.renew(earlier, newName, complete) : newName;
+  const turnOrder = preview.nodes.map((node) => node.name);
+  if (!earlier) await home.create(newName, complete, turnOrder);
+  const name = earlier ? await home.renew(earlier, newName, complete, turnOrder) : newName;
   write(io.stdout, [noteLines([earlier ? home.wordingFor(name).renewed : wording.created])]);
   return finish(
     session,

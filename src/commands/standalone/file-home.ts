@@ -3,6 +3,7 @@ import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../api/node-states.ts';
 import { RETRY_NODES, STOPPED } from '../../api/resource.ts';
+import { announcedOrder } from '../../api/turn-order.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -28,6 +29,7 @@ import {
   parseMaintenance,
   plainManifest,
   withoutStop,
+  withTurnOrder,
 } from './filed-maintenance.ts';
 import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
 
@@ -159,12 +161,12 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       // The nodes are known to be due, so their clocks need not be read.
       const { bootedBefore: _, ...spec } = maintenance.spec;
       const everyNode = rebootsNodes(spec.action) ? ({ onlyIf: 'Always' } as const) : {};
-      return await previewOf(run, { ...spec, ...everyNode, nodes }, maintenance);
+      return await previewOf(run, { ...spec, ...everyNode, nodes }, maintenance, announcedOrder(maintenance));
     },
     manifestOf: plainManifest,
-    create: (name, spec) => start(newMaintenance(name, spec, clock.now())),
-    async renew(earlier, name, spec) {
-      await start(inPlaceOf(earlier, newMaintenance(name, spec, clock.now())));
+    create: (name, spec, order) => start(withTurnOrder(newMaintenance(name, spec, clock.now()), order)),
+    async renew(earlier, name, spec, order) {
+      await start(inPlaceOf(earlier, withTurnOrder(newMaintenance(name, spec, clock.now()), order)));
       return name;
     },
     resume,
@@ -206,14 +208,16 @@ function isOver(maintenance: StoredMaintenance | undefined): boolean {
  * Makes the preview that the operator makes for a draft. It stores nothing.
  *
  * @param earlier The maintenance that the work continues or replaces. The preview does not wait for what that holds.
+ * @param order The order of the nodes, if the user has accepted one.
  */
 async function previewOf(
   run: LocalRun,
   spec: NewSpec,
   earlier: StoredMaintenance | undefined,
+  order: readonly string[] = [],
 ): Promise<PreviewStatus> {
   const { proxmox, clock, signal, policy } = run;
-  const draft = newMaintenance('preview', spec, clock.now());
+  const draft = withTurnOrder(newMaintenance('preview', spec, clock.now()), order);
   const record = createFiledRecord(earlier ? inPlaceOf(earlier, draft) : draft, async () => undefined, clock);
   const { context, readMarks } = createLocalEngine(run, record);
   if (earlier) await readMarks();

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { API_VERSION, STOPPED } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import { turnOrderAnnotation } from '../../api/turn-order.ts';
 import { readStatus, validateManifest } from '../../api/validation/validate-manifest.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
@@ -56,6 +57,12 @@ export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance):
 /** Returns the maintenance without the stop that a command has set because its consent had expired. */
 export function withoutStop(maintenance: StoredMaintenance): StoredMaintenance {
   const { [STOPPED]: _, ...annotations } = maintenance.metadata.annotations ?? {};
+  return { ...maintenance, metadata: { ...maintenance.metadata, annotations } };
+}
+
+/** Returns the maintenance, which then takes its nodes in this order. */
+export function withTurnOrder(maintenance: StoredMaintenance, order: readonly string[]): StoredMaintenance {
+  const annotations = { ...maintenance.metadata.annotations, ...turnOrderAnnotation(order) };
   return { ...maintenance, metadata: { ...maintenance.metadata, annotations } };
 }
 

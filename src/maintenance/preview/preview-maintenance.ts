@@ -36,6 +36,8 @@ export interface PreviewQuestion {
   readonly inventory: Inventory;
   /** The guests that are already away from the node that they are tied to. */
   readonly displaced: readonly Displacement[];
+  /** The order of the nodes that the user has seen, if any. */
+  readonly announcedOrder?: readonly string[];
   /** The nodes that need the maintenance, by name. */
   readonly surveys: ReadonlyMap<string, Reading<NodeSurvey>>;
 }
@@ -94,7 +96,7 @@ export async function previewMaintenance(
   const blockedForGood = new Set<string>();
   const blocked = new Map<string, NodeTurn>();
   for (;;) {
-    const order = inTurnOrder(waiting, state.cluster).map(({ name }) => name);
+    const order = inTurnOrder(waiting, state.cluster, question.announcedOrder ?? []).map(({ name }) => name);
     const next = order.find((name) => !blockedForGood.has(name) && !blocked.has(name));
     if (next === undefined) {
       for (const name of order)

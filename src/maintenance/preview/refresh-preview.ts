@@ -1,4 +1,5 @@
 import type { MaintainedNode, PreviewStatus } from '../../api/generated/node-maintenance.ts';
+import { announcedOrder } from '../../api/turn-order.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { withTimeout } from '../../lib/abort.ts';
 import { isOperatorError, OperatorError } from '../../lib/errors.ts';
@@ -16,7 +17,7 @@ import { whyDefective } from '../state/node-defects.ts';
 import { previewMaintenance } from './preview-maintenance.ts';
 import { fitPreview, type PreviewSummary, summarizePreview } from './summarize-preview.ts';
 
-/** Keeps `status.preview` current. A drain only prefers the shutdowns that it announces, so a failure stops nothing. */
+/** Keeps `status.preview` current. A maintenance only prefers the order and the shutdowns that it announces, so a failure stops nothing. */
 
 /** How long a preview with blockers is kept while the maintenance may work, because a user may be removing them. */
 const BLOCKED_MAX_AGE_MS = 600_000;
@@ -105,6 +106,7 @@ async function readTurns(
       terms: context.host.terms.settings,
       inventory,
       displaced: knownDisplacements(context),
+      announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),
     },
     {

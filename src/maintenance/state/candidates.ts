@@ -1,6 +1,7 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import { announcedOrder } from '../../api/turn-order.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
@@ -20,7 +21,7 @@ import type { WaitReason } from './obstacles.ts';
 
 /** The result of checking which nodes still need maintenance. */
 export interface Candidates {
-  /** The nodes that still await maintenance, sorted by their guests' total memory, smallest first. */
+  /** The nodes that still await maintenance, in the order of their turns. */
   readonly waiting: readonly MaintainedNode[];
   /**
    * All nodes that the spec selects, sorted by name, followed by finished nodes that it no longer selects.
@@ -65,7 +66,7 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
   );
   const waiting = entries.filter((entry) => entry.state === 'Waiting' && !isSkippedAsOffline(entry));
   return {
-    waiting: inTurnOrder(waiting, inventory.cluster),
+    waiting: inTurnOrder(waiting, inventory.cluster, announcedOrder(record.object)),
     nodes: [...entries, ...deselected].slice(0, MAX_NODES),
     why:
       whyNoNode(spec.nodes, names, context.host.terms.program) ??
@@ -74,18 +75,24 @@ export async function findCandidates(context: MaintenanceContext, inventory: Inv
   };
 }
 
-/** Sorts nodes by their guests' total memory, smallest first, so that guests move as rarely as possible. */
+/**
+ * Sorts nodes as they were announced. Other nodes follow by their guests' total memory, smallest first, so that guests
+ * move as rarely as possible.
+ */
 export function inTurnOrder<T extends { readonly name: string }>(
   nodes: readonly T[],
   { guests }: Cluster,
+  announced: readonly string[],
 ): readonly T[] {
   const runningOn = Map.groupBy(
     guests.filter(({ status }) => status !== 'stopped'),
     ({ node }) => node,
   );
   const memoryOn = ({ name }: T) => sumBy(runningOn.get(name) ?? [], memoryDemandBytes);
+  const rankOf = ({ name }: T) => (announced.includes(name) ? announced.indexOf(name) : announced.length);
   return nodes.toSorted(
-    (one, other) => memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
+    (one, other) =>
+      rankOf(one) - rankOf(other) || memoryOn(one) - memoryOn(other) || compareNames(one.name, other.name),
   );
 }
 

@@ -3,6 +3,7 @@ import { gatedFields } from '../../../api/draft.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
 import { isDraft, isStopped } from '../../../api/suspension.ts';
+import { turnOrderAnnotation } from '../../../api/turn-order.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import {
   BALANCE_POLICIES,
@@ -11,6 +12,7 @@ import {
   type StoredPolicy,
 } from '../../../resources/kinds.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../../maintain/maintenance-home.ts';
+import { describeOwnDowntime, identifyMachine } from '../../maintain/own-guest.ts';
 import { inContext } from '../shared/kubernetes-options.ts';
 import { annotate, listIfPermitted, listObjects } from '../shared/objects.ts';
 import { deleteAbandonedDrafts, previewOf } from './draft-preview.ts';
@@ -43,12 +45,14 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
         nodes: status.preview.nodes.filter(({ name }) => nodes.includes(name)),
       },
     manifestOf: (name, spec) => manifestOf(session, { name }, spec),
-    create(name, spec) {
+    describeOwnDowntime: (preview) => describeOwnDowntime(preview, identifyMachine(io)),
+    create(name, spec, order) {
       const gated = spec.gates && gatedFields(spec.nodes);
-      return createMaintenance(session, { name, ...gated?.metadata }, { ...spec, ...gated?.spec });
+      const annotations = { ...gated?.metadata.annotations, ...turnOrderAnnotation(order) };
+      return createMaintenance(session, { name, annotations }, { ...spec, ...gated?.spec });
     },
-    async renew(earlier, _, spec) {
-      await renewMaintenance(session, earlier, spec);
+    async renew(earlier, _, spec, order) {
+      await renewMaintenance(session, earlier, spec, order);
       return earlier.metadata.name;
     },
     async suspend(maintenance) {

@@ -1,5 +1,6 @@
 import { gatedFields } from '../../../api/draft.ts';
 import { GATED_NODES, STOPPED } from '../../../api/resource.ts';
+import { turnOrderAnnotation } from '../../../api/turn-order.ts';
 import { mergePatch } from '../../../kubernetes/client/apply-status.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { fieldsOf } from '../../../lib/fields.ts';
@@ -15,9 +16,15 @@ export async function renewMaintenance(
   { client }: PluginSession,
   { metadata, spec: earlier }: StoredMaintenance,
   spec: NewSpec,
+  order: readonly string[],
 ): Promise<void> {
   const gated = spec.gates && gatedFields(spec.nodes);
-  const annotations = { [STOPPED]: null, [GATED_NODES]: null, ...gated?.metadata.annotations };
+  const annotations = {
+    [STOPPED]: null,
+    [GATED_NODES]: null,
+    ...gated?.metadata.annotations,
+    ...turnOrderAnnotation(order),
+  };
   // `earlier.nodes` comes from the annotation, so it does not show whether the stored field has to change.
   const changes = { ...mergePatch(fieldsOf(earlier), fieldsOf(spec)), nodes: spec.nodes, ...gated?.spec };
   await client.patch(

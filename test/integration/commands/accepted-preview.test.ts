@@ -1,0 +1,87 @@
+import { expect } from 'chai';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
+
+const ALL_FLAGS = '--restart-containers --copy-local-disks --shut-down-guests';
+const onZfs = (size: string, name: string) => ({ name, disks: [{ storage: 'zfs', size }] });
+
+describe('cslb reboot', function () {
+  this.timeout(300_000);
+  const labs = liveLabs();
+  let running: Simulator | undefined;
+  afterEach(async () => {
+    await running?.stop();
+    running = undefined;
+  });
+
+  async function open(guests: readonly GuestDocument[]) {
+    const clock = createVirtualClock();
+    const scenario = ordinaryCluster(guests, { migrationBandwidth: '110Mi' });
+    const simulator = await startSimulator({ scenario, clock });
+    running = simulator;
+    await clock.advance(60_000);
+    const tasksOf = (type: string) => simulator.cluster.tasks().filter((task) => task.type === type);
+    return { ...simulator, tasksOf, cslb: standaloneCommand(simulator, labs.folder, clock.advance) };
+  }
+
+  it('takes the nodes in the order of the accepted preview, although the load has changed since', async () => {
+    const { cslb, control, tasksOf } = await open([
+      vm(101, 'pve1', 2),
+      vm(102, 'pve2', 3),
+      vm(103, 'pve3', 8),
+    ]);
+    const first = await cslb('reboot pve1 pve2 --yes', { stopsWhen: () => true });
+    expect(first.text).to.match(/1\. pve1 .* 2\. pve2/);
+    control.setDemand(102, { memory: 100 * 2 ** 20 });
+
+    const { code, text } = await cslb('reboot pve1 pve2 --yes');
+    expect(code, text).to.equal(0);
+    expect(tasksOf('stopall').map(({ node }) => node)).to.deep.equal(['pve1', 'pve2']);
+  });
+
+  describe('in a guest of the cluster', () => {
+    const inAdmin = { env: { HOSTNAME: 'admin' } };
+
+    for (const [title, guest, cause] of [
+      [
+        'restart its container',
+        container(204, 'pve2', 1, { name: 'admin' }),
+        'a container stops when it moves',
+      ],
+      [
+        'shut down its VM',
+        vm(204, 'pve2', 2, { name: 'admin', config: { usb0: 'host=10c4:ea60' } }),
+        'it uses devices',
+      ],
+    ] as const)
+      it(`refuses to ${title}, but exports the manifest for an operator`, async () => {
+        const { cslb, cluster } = await open([guest]);
+        const { code, text } = await cslb(`reboot --yes ${ALL_FLAGS}`, inAdmin);
+        expect(text).to.include(`204 admin on pve2: this command runs in it, and ${cause}`);
+        expect(text).to.include('run the command on another machine');
+        expect(code).to.equal(3);
+        expect(cluster.tasks()).to.deep.equal([]);
+        expect((await cslb(`reboot --export ${ALL_FLAGS}`, inAdmin)).code).to.equal(0);
+      });
+
+    it('marks its VM in the preview, and lets that VM migrate live', async () => {
+      const { cslb } = await open([vm(204, 'pve2', 2, onZfs('8Gi', 'admin'))]);
+      const { code, text } = await cslb(`reboot pve2 --dry-run ${ALL_FLAGS}`, inAdmin);
+      expect(text).to.include('migrate live 204 admin').and.include('This command runs in 204 admin');
+      expect(code).to.equal(0);
+    });
+
+    it('stalls instead of restarting its container, if it continues the work of another machine', async () => {
+      const { cslb, tasksOf } = await open([container(204, 'pve2', 1, { name: 'admin' })]);
+      await cslb(`reboot pve2 --yes ${ALL_FLAGS}`, { stopsWhen: () => true });
+      const { code, text } = await cslb(`reboot pve2 --yes ${ALL_FLAGS}`, inAdmin);
+      expect(text).to.include('this command runs in it');
+      expect(code).to.equal(3);
+      expect([...tasksOf('vzmigrate'), ...tasksOf('stopall')]).to.deep.equal([]);
+    });
+  });
+});
