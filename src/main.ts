@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { pveCslbArguments } from './commands/balance/pve-cslb-arguments.ts';
 import type { ExitCode, ProcessIo } from './commands/command.ts';
 import { COMPLETE_COMMAND, runCommandLine } from './commands/command-line.ts';
@@ -16,6 +16,8 @@ import { shellResult, startShell } from './lib/run-shell.ts';
 const OUTPUTS = [process.stdout, process.stderr];
 /** How long a crashing process waits for its last output to be flushed. */
 const CRASH_FLUSH_TIMEOUT_MS = 1_000;
+/** How long the terminal is read for keys that it has buffered. */
+const DROP_KEYS_MS = 50;
 
 let stop: AbortController | undefined;
 let isShellRunning = false;
@@ -104,9 +106,13 @@ function run(name: string): Promise<ExitCode> {
  * Prompts for a line of input. The input is hidden unless `echo` is set. Returns undefined if stdin ends or
  * is not a terminal.
  */
-async function prompt(question: string, { echo = false } = {}): Promise<string | undefined> {
+async function prompt(
+  question: string,
+  { echo = false, dropsEarlierKeys = false } = {},
+): Promise<string | undefined> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return undefined;
+  if (dropsEarlierKeys) await dropTypedKeys();
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   // With `terminal: true`, readline takes over echoing and writes to `nowhere`, which hides the input. With
   // `terminal: false`, the terminal echoes the input as usual.
@@ -120,6 +126,16 @@ async function prompt(question: string, { echo = false } = {}): Promise<string |
     if (!echo) stderr.write('\n');
     terminal.close();
   }
+}
+
+/** Discards the terminal's pending input. Only raw mode also delivers a line that has not been ended. */
+async function dropTypedKeys(): Promise<void> {
+  const { stdin } = process;
+  stdin.setRawMode(true).resume();
+  await sleep(DROP_KEYS_MS);
+  // On a busy machine, the timer may fire before the terminal was polled.
+  await setImmediate();
+  stdin.pause().setRawMode(false);
 }
 
 /**

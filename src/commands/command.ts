@@ -28,9 +28,12 @@ export interface ProcessIo {
   readStdin(limit: FileLimit): Promise<string>;
   /**
    * Prompts for a line of input. The input is hidden unless `echo` is set. Returns undefined if stdin is not
-   * a terminal.
+   * a terminal. With `dropsEarlierKeys`, nothing that was typed before the question counts as its answer.
    */
-  prompt(question: string, options?: { readonly echo: boolean }): Promise<string | undefined>;
+  prompt(
+    question: string,
+    options?: { readonly echo: boolean; readonly dropsEarlierKeys?: boolean },
+  ): Promise<string | undefined>;
   /**
    * Returns a signal that SIGINT, SIGTERM or SIGHUP aborts. A later SIGINT or SIGTERM exits immediately.
    * Only long-running commands may call this method, because it replaces the default signal handlers.

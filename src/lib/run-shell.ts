@@ -8,10 +8,10 @@ export type ShellResult =
 
 /**
  * Starts a user's shell command. It stays in our process group, so that it can prompt on the terminal. Ctrl-C
- * reaches that whole group, so the shell and what it starts ignore SIGINT.
+ * and the closing of the terminal reach that whole group, so the shell and what it starts ignore SIGINT and SIGHUP.
  */
 export function startShell(command: string, env: Environment, stdio: StdioOptions): ChildProcess {
-  return spawn('/bin/sh', ['-c', `trap '' INT; ${command}`], { env, stdio });
+  return spawn('/bin/sh', ['-c', `trap '' INT HUP; ${command}`], { env, stdio });
 }
 
 /** Resolves once the shell has ended, or could not be started. */

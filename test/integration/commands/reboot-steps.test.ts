@@ -6,8 +6,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 import { checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
+import { runInTerminal } from '../../support/commands/pseudo-terminal.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
@@ -82,7 +84,18 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
     expect((await cslb('reboot --end')).text).to.include('It has not rebooted pve1.');
   });
 
-  it('lets a step read its input and finish despite two Ctrl-C, and then exits without a reboot', async () => {
+  it('does not take keys that were pressed before --confirm-each asked as its answer', async () => {
+    const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
+    const { binary, args } = checkoutProgram([]);
+    const command = [binary, ...args, 'reboot', 'pve3', '--yes', '--confirm-each'].map(shellQuote).join(' ');
+    const terminal = runInTerminal(command, { ...env, PATH: process.env.PATH }, { 'now? [y/N] ': 'n' });
+    terminal.type('y\ry');
+    const { code, screen } = await terminal.ended;
+    expect([code, rebooted()], screen).to.deep.equal([2, []]);
+    expect(screen).to.include('You have not confirmed the reboot of pve3.');
+  });
+
+  it('lets a step read its input and finish despite two Ctrl-C and a hangup, and then exits without a reboot', async () => {
     const { env } = openLiveLab(simulator, labs.folder, clock, OPERATOR_TOKEN);
     const { binary, args } = checkoutProgram([]);
     const step = `sh -c 'echo asking; read answer; echo "finished with $answer"'`;
@@ -109,6 +122,7 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
       process.kill(group, 'SIGINT');
       await printed('Your command keeps running');
       process.kill(group, 'SIGINT');
+      process.kill(group, 'SIGHUP');
       cslb.stdin.end('yes\n');
       expect((await ended)[0], output).to.equal(1);
     } finally {

@@ -23,6 +23,7 @@ export function runInTerminal(
     if (reply !== undefined) child.stdin.write(`${reply}\r`);
   });
   return {
+    type: (keys: string) => child.stdin.write(keys),
     kill: () => process.kill(Number.parseInt(output, 10), 'SIGKILL'),
     ended: once(child, 'close').then(([code]) => ({
       code: Number(code),

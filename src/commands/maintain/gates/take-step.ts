@@ -42,7 +42,10 @@ export async function takeStep(
 }
 
 async function ask(io: CommandIo, stop: AbortSignal, node: string): Promise<StepResult> {
-  const asking = io.prompt(`\n${node} is drained. Reboot it now? [y/N] `, { echo: true });
+  const asking = io.prompt(`\n${node} is drained. Reboot it now? [y/N] `, {
+    echo: true,
+    dropsEarlierKeys: true,
+  });
   const reply = await orAborted(asking, stop).catch((error: unknown) => {
     if (!stop.aborted) throw error;
   });
