@@ -2,7 +2,7 @@
 export const REMEDIES = {
   ReadAgain: 'What happens there is unknown until it can be read.',
   GrantPrivileges: 'Grant the missing privileges to the token.',
-  FixCluster: 'Fix the cluster, or accept the risk.',
+  FixCluster: 'Fix the cluster first.',
   LetHaMigrate:
     'Let HA move them during the reboot: `pvesh set /cluster/options --ha shutdown_policy=migrate`.',
   LetHaFreeze:

@@ -4,6 +4,7 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
+import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
@@ -166,6 +167,8 @@ export function standaloneContext(
 ): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;
+  /** The node on which a maintenance worked when the cluster was last read. */
+  let lockedNode: LockedNode | undefined;
   const planner: Planner = {
     async makePlan(cluster, settings, ...rest) {
       rejectMisspelledExclusions(cluster, settings.exclusions);
@@ -180,14 +183,17 @@ export function standaloneContext(
     watch: record.watch,
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), record.watch.lists());
+      lockedNode = await readLockedNode(proxmox, inventory, signal);
       return { ...inventory, cluster: withoutHeldNodes(inventory.cluster, nodesHeldByCommands(inventory)) };
     },
+    nodeInMaintenance: () => lockedNode,
     limits: () => migrationLimits(record.policy.spec),
     others: () => NO_OTHER_MIGRATIONS,
     stopReason(started) {
       const { policy } = record;
       return (
         run.checkPolicy?.() ??
+        (lockedNode && `a maintenance works on ${lockedNode.name}`) ??
         runStopReason(policy, started, { identity, specDigest: specDigest(policy.spec) }, clock.now())
       );
     },

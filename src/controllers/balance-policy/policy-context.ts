@@ -3,6 +3,7 @@ import {
   describeControlPlanesTogether,
   withKubernetesNodes,
 } from '../../kubernetes-nodes/discovery/guest-roles.ts';
+import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
 import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
@@ -45,7 +46,9 @@ export function createPolicyContext(
   const { namespace, name } = record.object.metadata;
   const clusterKey = clusterKeyOf(record.object);
   const peers = () => peersOf(record.object, cluster, clusters);
-  const activeNode = () => activeMaintenanceNode(peers().maintenances);
+  /** The node on which a `cslb` command worked when the cluster was last read. */
+  let commandNode: LockedNode | undefined;
+  const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
   const watch = reconcile.guestWatches.of(clusterKey, cluster);
   return {
     ...reconcile,
@@ -57,7 +60,9 @@ export function createPolicyContext(
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
-      const held = [...nodesHeldByCommands(inventory), ...heldNodes(peers().maintenances)];
+      const byCommands = nodesHeldByCommands(inventory);
+      commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;
+      const held = [...byCommands, ...heldNodes(peers().maintenances)];
       return { ...inventory, cluster: withoutHeldNodes(known, held) };
     },
     limits: () => migrationLimits(record.object.spec),
@@ -76,10 +81,10 @@ export function createPolicyContext(
       const node = activeNode();
       return reason ?? (node && `NodeMaintenance '${node.by}' is about to work on ${node.name}`);
     },
+    nodeInMaintenance: activeNode,
     host: {
       acquireCluster: () => clusterLocks.acquire(identity, record.object, peers().all, clock.now()),
       releaseCluster: () => clusterLocks.release(peerKey(record.object)),
-      nodeInMaintenance: activeNode,
       warnings: () => describeOwnerless(record.object.ownerlessRules ?? [], { namespace, name }),
       notes: (live) => describeControlPlanesTogether(live.cluster, live.settings),
       approveCommand: (planId) =>

@@ -11,7 +11,7 @@ import type { WaitReason } from '../state/obstacles.ts';
  * lock. The lock is a Proxmox pool whose comment field names the holder. This module does no I/O.
  */
 
-const LEASE_TIMEOUT_MS = 30 * 60_000;
+export const LEASE_TIMEOUT_MS = 30 * 60_000;
 /**
  * The age at which a lock counts as abandoned, as a multiple of this maintenance's reboot timeout. The margin
  * is generous because the lock holder's own timeout is unknown.

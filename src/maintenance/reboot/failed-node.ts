@@ -51,6 +51,9 @@ export async function recoveryOf(
   const { power, sinceRequestMs } = await readRebooting(context, failed, reboot);
   if (power === 'Up') return isRetryDue(context, failed) ? reset : undefined;
   if (power !== 'Booted') return undefined;
+  const resumed = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
+  // The failure says that the node has not booted, which is no longer true. It gets a new timeout to settle.
+  if (failed.watchTime === undefined) return (status) => withNode(status, resumed);
   const { missing, unfinished } = readSettling(context, failed, reboot, inventory);
   if (missing.length + unfinished.length > 0) return undefined;
   const guests = await ifNodeResponds(readStopped(context, reboot, inventory));
@@ -62,18 +65,14 @@ export async function recoveryOf(
     guests.toStart.length > 0 &&
     (await context.proxmox.missingPowerPrivileges(context.signal, true)).length > 0;
   if (isForbidden) return undefined;
-  // A node that has booted late resumes despite losses, so that its guests start and its message names the losses.
-  const mayHaveLosses =
-    guests.toStart.length > 0 ||
-    failed.watchTime === undefined ||
-    mayBeDegraded(context.record.object.spec, failed.name);
+  // A node resumes despite losses if its guests have yet to start.
+  const mayHaveLosses = guests.toStart.length > 0 || mayBeDegraded(context.record.object.spec, failed.name);
   if (!mayHaveLosses && (await readLosses(context, reboot, inventory.cluster)).length > 0) return undefined;
   context.logger.info(
     { node: failed.name, sinceRequestMs },
     'A failed node is back; resuming its maintenance',
   );
-  const settling = inState({ ...failed, rebootTime: formatTime(now) }, 'Settling', now);
-  return (status) => withNode(status, settling);
+  return (status) => withNode(status, resumed);
 }
 
 const DAY_MS = 86_400_000;

@@ -17,6 +17,8 @@ export interface EvaluationContext extends MigrationContext {
   readonly sharesUserWithAdmins: boolean;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
+  /** Returns the node that is being drained or rebooted, and the key of its maintenance. */
+  nodeInMaintenance(): { readonly name: string; readonly by: string } | undefined;
   /** The operator that runs the policy. It is absent in `cslb balance`. */
   readonly host?: PolicyHost;
 }
@@ -29,8 +31,6 @@ export interface PolicyHost {
    */
   acquireCluster(): string | undefined;
   releaseCluster(): void;
-  /** Returns the node that is being drained or rebooted, and the key of its NodeMaintenance. */
-  nodeInMaintenance(): { readonly name: string; readonly by: string } | undefined;
   /** Returns warnings about the stored object, for the `Ready` condition. */
   warnings(): readonly string[];
   /** Returns notes about guests that are Kubernetes nodes, for the `Ready` condition. */
