@@ -20,9 +20,13 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
     // A unit may return to its initial node even if that node was already short of memory, provided that the
     // shortage does not grow.
     const before = Math.min(0, at(problem.memoryBudget.free, target));
+    const freeBytes = at(free, target) - takenOn(problem, unit, target);
     return (
       !mustLeave(problem, unit) &&
-      at(free, target) - takenOn(problem, unit, target) >= before - SLACK_BYTES &&
+      freeBytes >= before - SLACK_BYTES &&
+      // Other units may have arrived meanwhile, and relied on the memory that this unit had freed.
+      (!problem.keepsHeadroom ||
+        leavesHeadroom(problem, { source: target, target }, freeBytes + SLACK_BYTES)) &&
       isWithinOvercommit(assignment, unit, target) &&
       keepsSeparations(assignment, unit, target)
     );
