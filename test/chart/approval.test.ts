@@ -1,6 +1,7 @@
 // @extended: It is slow.
 
 import { expect } from 'chai';
+import { draftFields } from '../../src/api/draft.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../src/api/generated/balance-policy.ts';
 import { runCommandLine } from '../../src/commands/command-line.ts';
 import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../src/commands/kubectl/kubectl-commands.ts';
@@ -10,7 +11,7 @@ import { movesOf } from '../../src/policy/evaluation/approval.ts';
 import { type ChartLab, openChartLab } from '../support/chart/chart-lab.ts';
 import { chartFolder } from '../support/chart/helm.ts';
 import { recordedIo } from '../support/commands/command-io.ts';
-import { balancePolicy, nodeMaintenance } from '../support/lab/lab-objects.ts';
+import { balancePolicy, nodeMaintenance, pveCluster } from '../support/lab/lab-objects.ts';
 import type { CommandResult } from '../support/processes/run-command.ts';
 
 const SYSTEM = 'pve-cslb-system';
@@ -140,6 +141,99 @@ describe('approval as a separate permission, on a real API server,', () => {
     expectDone(await mark('editor', 'pve-cslb.io/stopped=now'));
     expect((await mark('editor', 'pve-cslb.io/stopped-')).stderr).to.match(/needs the verb `approve`/);
     expectDone(await mark('admin', 'pve-cslb.io/stopped-'));
+  });
+
+  describe('an annotation', () => {
+    const OBJECTS = {
+      nmaint: (metadata: object) => nodeMaintenance({ name: '', namespace: NAMESPACE, ...metadata }, {}),
+      bpol: (metadata: object) => balancePolicy({ name: '', namespace: NAMESPACE, ...metadata }, {}),
+      pvecluster: (metadata: object) =>
+        pveCluster({ name: '', namespace: NAMESPACE, ...metadata }, 'https://127.0.0.1:1'),
+    };
+    /** The kind, the annotation, and whether an editor may set it and remove it. */
+    const CASES = [
+      ['nmaint', 'pve-cslb.io/gated-nodes', false, false],
+      ['nmaint', 'pve-cslb.io/pass-gate', false, true],
+      ['nmaint', 'pve-cslb.io/retry-nodes', false, true],
+      ['nmaint', 'pve-cslb.io/from-a-later-release', false, false],
+      ['nmaint', 'pve-cslb.io/draft', true, false],
+      ['nmaint', 'pve-cslb.io/stopped', true, false],
+      ['nmaint', 'pve-cslb.io/fail-gate', true, true],
+      ['nmaint', 'pve-cslb.io/requested-at', true, true],
+      ['nmaint', 'argocd.argoproj.io/tracking-id', true, true],
+      ['nmaint', 'meta.helm.sh/release-name', true, true],
+      ['nmaint', 'kustomize.toolkit.fluxcd.io/reconcile', true, true],
+      ['pvecluster', 'pve-cslb.io/accept-harm', false, true],
+      ['pvecluster', 'pve-cslb.io/from-a-later-release', false, false],
+      ['pvecluster', 'pve-cslb.io/requested-at', true, true],
+      ['pvecluster', 'pve-cslb.io/init-cluster', true, true],
+      ['bpol', 'pve-cslb.io/from-a-later-release', false, false],
+      ['bpol', 'pve-cslb.io/retry-nodes', true, true],
+      ['bpol', 'pve-cslb.io/stopped', true, true],
+    ] as const;
+
+    for (const [at, [kind, key, maySet, mayRemove]] of CASES.entries())
+      it(`${key} on a ${kind} ${maySet ? 'is open to an editor' : 'needs the verb'}, and its removal ${mayRemove ? 'is open' : 'needs the verb'}`, async () => {
+        const name = `annotated-${at}`;
+        await lab.controlPlane.api.create(OBJECTS[kind]({ name }));
+        const change = (person: Person, text: string) =>
+          as(person, 'annotate', '--overwrite', `${kind}/${name}`, text);
+        const expectEditor = async (text: string, isOpen: boolean) => {
+          const result = await change('editor', text);
+          if (isOpen) expectDone(result);
+          else expect(result.stderr).to.include(`Changing the annotation ${key} needs the verb \`approve\``);
+        };
+        await expectEditor(`${key}=first`, maySet);
+        expectDone(await change('admin', `${key}=second`));
+        await expectEditor(`${key}=`, maySet);
+        expectDone(await as('editor', 'label', `${kind}/${name}`, 'team=blue'));
+        await expectEditor(`${key}-`, mayRemove);
+      });
+
+    it('on a new object needs the verb too, but an editor can create the draft of a preview', async () => {
+      const serviceAccount = { namespace: NAMESPACE, name: 'editor' };
+      const kubeconfig = await lab.controlPlane.kubeconfigFor({ serviceAccount });
+      const createAsEditor = (object: object) =>
+        lab.controlPlane.kubectl(
+          [`--kubeconfig=${kubeconfig}`, 'create', '--filename=-'],
+          JSON.stringify(object),
+        );
+      const annotations = { 'pve-cslb.io/accept-harm': '2999-01-01T00:00:00Z' };
+      const refused = await createAsEditor(OBJECTS.pvecluster({ name: 'accepting', annotations }));
+      expect(refused.stderr).to.include('needs the verb `approve` on pveclusters.pve-cslb.io');
+      const { metadata, spec } = draftFields(['pve1']);
+      expectDone(
+        await createAsEditor(nodeMaintenance({ name: 'draft', namespace: NAMESPACE, ...metadata }, spec)),
+      );
+    });
+
+    it('pve-cslb.io/accept-harm is open to a role that has the verb only on nodemaintenances', async () => {
+      const rules = [{ apiGroups: ['pve-cslb.io'], resources: ['nodemaintenances'], verbs: ['approve'] }];
+      const metadata = { name: 'earlier', namespace: NAMESPACE };
+      const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata, rules };
+      await lab.kubectl(['create', '--filename=-'], JSON.stringify(role));
+      await lab.kubectl(['create', 'serviceaccount', 'earlier', `--namespace=${NAMESPACE}`]);
+      for (const [name, flag] of [
+        ['earlier-approver', '--role=earlier'],
+        ['earlier-editor', `--clusterrole=${SYSTEM}:pve-cslb-operator:editor`],
+      ] as const)
+        await lab.kubectl([
+          'create',
+          'rolebinding',
+          name,
+          `--namespace=${NAMESPACE}`,
+          `--serviceaccount=${NAMESPACE}:earlier`,
+          flag,
+        ]);
+      await lab.controlPlane.api.create(OBJECTS.pvecluster({ name: 'harmed' }));
+      const args = [
+        'annotate',
+        `--namespace=${NAMESPACE}`,
+        'pvecluster/harmed',
+        'pve-cslb.io/accept-harm=now',
+      ];
+      expectDone(await lab.kubectlAs(metadata, args));
+    });
   });
 
   it('is enforced for every kind of write', async () => {

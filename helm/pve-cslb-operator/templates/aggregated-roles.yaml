@@ -60,6 +60,6 @@ metadata:
   {{- end }}
 rules:
   - apiGroups: [pve-cslb.io]
-    resources: [balancepolicies, nodemaintenances]
+    resources: [balancepolicies, nodemaintenances, pveclusters]
     verbs: [approve]
 {{- end }}

@@ -59,7 +59,7 @@ export async function reconcileWatch(
       entries.filter((entry) => entry.identity === identity),
     );
     if (abandoned.get(key) === entries) abandoned.delete(key);
-    await acceptIfRequested(context, object);
+    await acceptIfRequested(context, object, services);
     const milliseconds = await watchGuests(context);
     return milliseconds === undefined ? { kind: 'Done' } : { kind: 'RequeueAfter', milliseconds };
   } catch (error) {
@@ -80,12 +80,23 @@ async function adopt(
 }
 
 /** Accepts the harm that the annotation covers. Keeping or removing the annotation afterwards changes nothing. */
-async function acceptIfRequested(context: WatchContext, { metadata }: StoredCluster): Promise<void> {
-  const until = Date.parse(metadata.annotations?.[ACCEPT_HARM] ?? '');
+async function acceptIfRequested(
+  context: WatchContext,
+  cluster: StoredCluster,
+  { events }: Services,
+): Promise<void> {
+  const until = Date.parse(cluster.metadata.annotations?.[ACCEPT_HARM] ?? '');
   const guests = openHarm(context.lists()).filter((guest) => isAcceptedBy(guest, until));
   if (guests.length === 0) return;
   const now = await context.proxmox.readTime(context.signal);
   await context.store((record) => withAcceptance(record, until, now));
+  // A time in the future accepts nothing.
+  const left = openHarm(context.lists());
+  for (const guest of guests.filter(({ vmid }) => !left.some((each) => each.vmid === vmid))) {
+    const message = `The harm to guest ${guest.vmid} (${guest.name}) on ${guest.node} was accepted with the annotation ${ACCEPT_HARM}, so it no longer stops migrations and reboots.`;
+    events.record(cluster, { type: 'Normal', reason: 'HarmAccepted', action: 'Accept', message });
+    context.logger.info({ guest }, 'Harm was accepted');
+  }
 }
 
 function createWatchAnnouncer(

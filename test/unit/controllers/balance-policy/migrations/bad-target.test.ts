@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { RETRY_NODES } from '../../../../../src/api/resource.ts';
+import { ACCEPT_HARM, RETRY_NODES } from '../../../../../src/api/resource.ts';
 import { formatTime } from '../../../../../src/lib/timestamp.ts';
 import {
   conditionOf,
@@ -86,6 +86,23 @@ describe('a node on which guests do not start', () => {
     world.apply('lab', { annotations: { [RETRY_NODES]: 'the bridge is there' } });
     await world.run(HOUR_MS);
     expect(world.proxmox.requests).to.have.lengthOf(before);
+  });
+
+  it('gets the Event HarmAccepted once for an accepted guest, and not for accept-harm with a time in the future', async () => {
+    const world = begin(['pve3']);
+    await world.run(HOUR_MS);
+    const accept = async (time: number) => {
+      const cluster = world.api.read('PveCluster', 'lab/lab') ?? expect.fail('There is no PveCluster.');
+      const annotations = { [ACCEPT_HARM]: formatTime(time) };
+      world.api.put({ ...cluster, metadata: { ...cluster.metadata, annotations } });
+      await world.run(5 * MINUTE_MS);
+      return world.events.filter(({ reason }) => reason === 'HarmAccepted').map(({ message }) => message);
+    };
+    const [guest] = downGuests(world);
+    expect(await accept(world.proxmox.now() + 24 * HOUR_MS)).to.deep.equal([]);
+    const messages = await accept(world.proxmox.now());
+    expect(messages).to.have.lengthOf(1);
+    expect(messages[0]).to.include(`guest ${guest?.vmid} `);
   });
 
   it('also stalls a policy that reaches the same Proxmox cluster through another PveCluster, even after an operator restart', async () => {
