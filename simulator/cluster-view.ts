@@ -72,6 +72,8 @@ function viewOfGuest(cluster: Cluster, guest: Guest) {
     node,
     status,
     lock,
+    /** When the guest's uptime began, in milliseconds since the epoch. A migration resets it too. */
+    ...(status !== 'stopped' && { startTime: guest.startTime }),
     /** The part of a VM that hangs, which its status does not show. */
     ...(guest.hanging && { hanging: guest.hanging }),
     /** The guest's HA state. Undefined if HA does not manage the guest. */

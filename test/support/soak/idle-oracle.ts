@@ -1,5 +1,6 @@
-import type { TaskView } from '../../../simulator/cluster-view.ts';
-import { createRefreshDetector, type Situation } from './tolerance-oracle.ts';
+import type { GuestView, TaskView } from '../../../simulator/cluster-view.ts';
+import { COOLDOWN_MS } from './soak-objects.ts';
+import { createRefreshDetector, type Situation, UPTIME_LAG_MS } from './tolerance-oracle.ts';
 
 /**
  * Checks that the operator stays idle in calm phases. If an evaluation starts nothing and nothing changes,
@@ -77,13 +78,20 @@ function isBefore(time: string): (task: TaskView) => boolean {
   return ({ startTime }) => startTime < Date.parse(time);
 }
 
+/** Says whether the cooldown after the guest's start has ended. Around its end, every evaluation differs. */
+function ageOf({ startTime = 0 }: GuestView, now: number): 'Young' | 'Old' | number {
+  const pastEndMs = now - startTime - COOLDOWN_MS;
+  if (Math.abs(pastEndMs) <= UPTIME_LAG_MS) return now;
+  return pastEndMs < 0 ? 'Young' : 'Old';
+}
+
 /** Serializes all inputs of a plan. */
 function stateOf({ now, policy, cooldowns, moment }: Situation): string {
   const resting = cooldowns.filter(({ until }) => Date.parse(until) > now);
   return JSON.stringify([
     policy.metadata.generation,
     resting.map(({ vmid }) => vmid),
-    [...moment.guests.values()],
+    [...moment.guests.values()].map((guest) => ({ ...guest, age: ageOf(guest, now) })),
     [...moment.nodes.values()].map(({ uptimeSeconds: _, loadAverage: __, ...node }) => node),
     moment.running.map(({ upid }) => upid),
   ]);

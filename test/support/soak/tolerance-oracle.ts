@@ -61,6 +61,8 @@ interface Debt {
 const BEGINS_WITHIN_MS = 60_000;
 /** The time allowed for noticing a migration's end, which is when its cooldown starts. */
 const NOTICED_WITHIN_MS = 1_800_000;
+/** How far the uptime that Proxmox reports may lag behind, which prolongs the cooldown after a start. */
+export const UPTIME_LAG_MS = 30_000;
 const MAX_COOLDOWN_MS = 86_400_000;
 
 /**
@@ -88,7 +90,13 @@ export function createToleranceOracle(lookAhead: Predictor, cooldownMs: number):
   function outlook(situation: Situation): ExpectedEvaluation {
     const { cooldowns, tasks, now } = situation;
     const resting = cooldowns.filter((entry) => Date.parse(entry.until) > now && isDeserved(entry, tasks));
-    return lookAhead(situation, new Map(resting.map(({ vmid, until }) => [vmid, until])));
+    const started = [...situation.moment.guests.values()].flatMap(
+      ({ vmid, startTime = Number.NEGATIVE_INFINITY }) => {
+        const end = startTime + cooldownMs + UPTIME_LAG_MS;
+        return end > now ? [{ vmid, until: new Date(end).toISOString() }] : [];
+      },
+    );
+    return lookAhead(situation, new Map([...started, ...resting].map(({ vmid, until }) => [vmid, until])));
   }
 
   /** Whether a cooldown follows a migration and lasts no longer than configured. */
