@@ -23,6 +23,7 @@ export const GATES: Readonly<Record<GateName, GateTraits>> = {
 /** The annotation that gives each answer. Its value is the gate's ID. */
 export const ANSWER_ANNOTATIONS: Readonly<Record<GateAnswer, string>> = { Pass: PASS_GATE, Fail: FAIL_GATE };
 
+type Annotated = { readonly annotations?: Readonly<Record<string, string>> };
 type Gated = Pick<NodeMaintenance, 'spec' | 'status'>;
 
 /** Returns the gate at which a node waits now, if any. */
@@ -31,6 +32,12 @@ export function waitingGate({ spec, status = {} }: Gated): GateStatus | undefine
   if (gate?.state !== 'Waiting' || !spec.gates?.includes(gate.name)) return undefined;
   const { state } = GATES[gate.name];
   return nodes.some((node) => node.name === gate.node && node.state === state) ? gate : undefined;
+}
+
+/** Whether a user has let the node pass the gate, which the status may not show yet. */
+export function isPassing({ metadata }: { readonly metadata: Annotated }, { id }: GateStatus): boolean {
+  const { annotations = {} } = metadata;
+  return annotations[ANSWER_ANNOTATIONS.Pass] === id && annotations[ANSWER_ANNOTATIONS.Fail] !== id;
 }
 
 /** Returns the gate at which a node has failed, until the node is retried. */

@@ -1,10 +1,11 @@
-import { type GateName, isGateAhead, waitingGate } from '../api/gates.ts';
+import { type GateName, isGateAhead, isPassing, waitingGate } from '../api/gates.ts';
 import type { GateStatus, MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { isBeforeReboot, isRebooting } from '../api/node-states.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { needsHold } from './hold/hold.ts';
+import type { TurnFinding } from './reboot/follow-turn.ts';
 import { isAllowedOffline } from './state/candidates.ts';
 import type { Maintenance } from './state/maintenance.ts';
 import { activeNode, awaitsGuests, nodeIn } from './state/node-entries.ts';
@@ -19,6 +20,8 @@ export interface Observations {
   readonly migrations: 'None' | 'Unchecked' | 'InFlight';
   /** Undefined until the cluster has been read. */
   readonly inventory?: Inventory;
+  /** Undefined until the cluster has been read. */
+  readonly turn?: TurnFinding;
   /** Undefined until the release of the lock and the cordons has been tried. */
   readonly release?: { readonly failure: WaitReason | undefined };
 }
@@ -26,7 +29,7 @@ export interface Observations {
 /** A step that adds to the observations. The state machine is then asked again. */
 type Observation =
   | { readonly kind: 'FollowMigrations'; readonly node: MaintainedNode | undefined }
-  /** Reads the inventory, and recovers a reboot that only the lock records. */
+  /** Reads the inventory, and finds a reboot that the status does not record. */
   | { readonly kind: 'ReadCluster' }
   | { readonly kind: 'ReleaseHold'; readonly inventory: Inventory };
 
@@ -34,6 +37,8 @@ type Observation =
 export type MaintenanceStep =
   | { readonly kind: 'FollowReboot'; readonly node: MaintainedNode }
   | { readonly kind: 'AwaitMigrations'; readonly node: MaintainedNode | undefined }
+  /** The node may be on its way to a boot that the maintenance has not requested. */
+  | { readonly kind: 'AwaitBoot'; readonly node: MaintainedNode; readonly why: WaitReason }
   | { readonly kind: 'AwaitRelease'; readonly why: WaitReason }
   | { readonly kind: 'AwaitRecovery'; readonly why: WaitReason | undefined }
   /** The failed node resumes if it has recovered. If not, the maintenance takes the step `otherwise`. */
@@ -66,7 +71,7 @@ export type MaintenanceStep =
 
 export function nextMaintenanceStep(
   maintenance: Maintenance,
-  { notReady, migrations, inventory, release }: Observations,
+  { notReady, migrations, inventory, turn, release }: Observations,
 ): MaintenanceStep | Observation {
   const { spec, status = {} } = maintenance;
   const node = activeNode(status);
@@ -89,14 +94,29 @@ export function nextMaintenanceStep(
   if (!inventory.quorate) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notQuorate() };
 
   const started = node ?? failed;
-  if (!started) return { kind: 'StartNextNode', inventory };
+  if (!started)
+    return turn?.kind === 'ShuttingDown'
+      ? { ...turn, kind: 'AwaitBoot' }
+      : { kind: 'StartNextNode', inventory };
   const isMember = ({ name }: MaintainedNode) => inventory.cluster.nodes.some((each) => each.name === name);
   if (isAllowedOffline(spec, started.name, inventory) && !awaitsGuests(status, started))
     return { kind: 'SkipOffline', node: started };
   if (failed && isMember(failed))
     return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
   if (!isMember(started)) return { kind: 'Forget', node: started };
-  return stepOfActiveNode(maintenance, started, inventory);
+  return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, started, inventory);
+}
+
+/** Keeps the turn of a node from going on, and above all from ending, while its guests are going down. */
+function awaitBoot(maintenance: Maintenance, turn: TurnFinding | undefined): MaintenanceStep | undefined {
+  if (turn?.kind !== 'ShuttingDown' && turn?.kind !== 'Unreadable') return undefined;
+  const gate = waitingGate(maintenance);
+  // A gate may still fail or time out, and passing the first one starts nothing by itself.
+  if (gate && (gate.name === 'BeforeReboot' || !isPassing(maintenance, gate))) return undefined;
+  // Before the reboot, the node's own checks wait for a node that does not respond.
+  const hasGuestsToStart =
+    turn.node.state === 'Returning' && Boolean(maintenance.status?.turn?.guests?.length);
+  return turn.kind === 'ShuttingDown' || hasGuestsToStart ? { ...turn, kind: 'AwaitBoot' } : undefined;
 }
 
 function stepOfActiveNode(

@@ -21,7 +21,9 @@ import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './
 import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
+import { followTurn, mayHaveBooted } from './reboot/follow-turn.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
+import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { watchRebootedNodes } from './reboot/watch-nodes.ts';
 import { findCandidates } from './state/candidates.ts';
 import { whyHarmed } from './state/harm.ts';
@@ -77,8 +79,9 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         const inventory = await migrations.readInventory(context.signal, context.ended);
         await recoverFromLock(context, inventory);
         await reportDisplacedGuests(context, inventory);
+        const turn = await followTurn(context, inventory);
         await watchRebootedNodes(context, inventory);
-        seen = { ...seen, inventory };
+        seen = { ...seen, inventory, turn };
         break;
       }
       case 'ReleaseHold': {
@@ -102,6 +105,8 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       return await followReboot(context, step.node);
     case 'AwaitMigrations':
       return await awaitMigrations(context, step.node);
+    case 'AwaitBoot':
+      return await report(context, { why: step.why, node: step.node.name, requeueMs: REBOOT_POLL_MS });
     case 'AwaitRelease':
       // BalancePolicies wait too, unless the release needs user action.
       if (step.why.stalled) return await report(context, { why: step.why, requeueMs: WAITING_POLL_MS });
@@ -166,7 +171,9 @@ async function abandonNode(
   change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
   context.host.releaseCluster();
-  await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) => change(status));
+  await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) =>
+    change(withoutTurn(status)),
+  );
   return IMMEDIATE_REQUEUE_MS;
 }
 
@@ -290,6 +297,7 @@ async function executeStep(
     }
     case 'Drain': {
       const starts = state !== 'Draining';
+      if (state === 'Waiting') await beginTurn(context, name, inventory);
       if (starts) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...reset } = node;
       // The drain timer is cleared during a backup, because guests cannot migrate then.
@@ -319,7 +327,7 @@ async function executeStep(
     case 'Fail':
       return await failNode(context, node, step.why);
     case 'Release':
-      return await release(context, node);
+      return (await mayHaveBooted(context, node, inventory)) ? REBOOT_POLL_MS : await release(context, node);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
-import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
 import { ascending, maxBy } from '../lib/collections.ts';
@@ -35,10 +35,11 @@ export function shutDownVmids({ status = {} }: Maintenance): readonly number[] {
 
 /** Names the guests of `shutDownVmids`. */
 export function shutDownGuests(maintenance: Maintenance): readonly string[] {
-  const { guests = [] } = maintenance.status?.preview ?? {};
-  return shutDownVmids(maintenance).map((vmid) =>
-    present([String(vmid), guests.find((guest) => guest.vmid === vmid)?.name]).join(' '),
-  );
+  return shutDownVmids(maintenance).map((vmid) => nameGuest(vmid, maintenance.status?.preview));
+}
+
+function nameGuest(vmid: number, preview: NodeMaintenanceStatus['preview']): string {
+  return present([String(vmid), preview?.guests.find((guest) => guest.vmid === vmid)?.name]).join(' ');
 }
 
 /** Names every guest that the maintenance has down now. A container is down for its whole migration. */
@@ -78,9 +79,21 @@ export function summarizeMaintenance(
     spec.gates !== undefined &&
       skipped.length > 0 &&
       `This maintenance has not rebooted ${abbreviateList(skipped)}, so your steps may be missing there.`,
+    ...(status.nodes ?? [])
+      .filter(({ missedGate }) => missedGate)
+      .map(({ name }) => `${name} booted before your first step had succeeded there: check its updates.`),
+    describeGuestsAtStake(status),
     describeLongestDowntime(rebooted, history),
     ...describePlaces(history),
   ]);
+}
+
+/** Names the guests of a node that is left in its turn, because its user may reboot it by hand next. */
+function describeGuestsAtStake({ turn, nodes = [], preview }: NodeMaintenanceStatus): string | undefined {
+  const node = nodes.find(({ name }) => name === turn?.node);
+  if (!node || !isInMaintenance(node) || !turn?.guests?.length) return undefined;
+  const named = turn.guests.map((vmid) => nameGuest(vmid, preview));
+  return `If ${node.name} reboots now, these guests go down with it: ${abbreviateList(named, MAX_NAMED_GUESTS)}. They are started again when the maintenance continues.`;
 }
 
 function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {

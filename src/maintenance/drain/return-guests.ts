@@ -27,7 +27,7 @@ const RETURN_POLL_MS = 5_000;
 /** How often the lock is renewed while a guest is harmed. The end of the harm triggers a reconcile. */
 const LOCK_POLL_MS = 300_000;
 /** How long the guests of an interrupted drain are remembered. After that, they are not migrated back. */
-const MAX_AWAY_MS = 2 * 86_400_000;
+export const MAX_AWAY_MS = 2 * 86_400_000;
 
 /** Notes which of the guests that are about to leave are displaced, and which return after the reboot. */
 export function withLeavingGuests(

@@ -1,5 +1,5 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
-import { ANSWER_ANNOTATIONS, failedGate, GATES } from '../../api/gates.ts';
+import { ANSWER_ANNOTATIONS, failedGate, GATES, isPassing } from '../../api/gates.ts';
 import type { GateStatus, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { specDuration } from '../../policy/settings.ts';
 import type { Maintenance } from '../state/maintenance.ts';
@@ -18,7 +18,7 @@ export function gateDeadline({ spec }: Pick<Maintenance, 'spec'>, { since }: Gat
 export function gateOutcome(maintenance: Maintenance, gate: GateStatus, now: number): GateStatus['state'] {
   const { annotations = {} } = maintenance.metadata;
   if (annotations[ANSWER_ANNOTATIONS.Fail] === gate.id) return 'Failed';
-  if (annotations[ANSWER_ANNOTATIONS.Pass] === gate.id) return 'Passed';
+  if (isPassing(maintenance, gate)) return 'Passed';
   return now > gateDeadline(maintenance, gate) ? 'TimedOut' : 'Waiting';
 }
 

@@ -51,6 +51,25 @@ export async function readBaseline(
   };
 }
 
+/** Copies the baseline out of a record that has more fields. */
+export function baselineOf({
+  storages,
+  interfaces,
+  bridges,
+  zones,
+  cephDaemons,
+  cpuFlags,
+}: Baseline): Baseline {
+  return {
+    storages,
+    ...(interfaces && { interfaces }),
+    ...(bridges && { bridges }),
+    ...(zones && { zones }),
+    ...(cephDaemons && { cephDaemons }),
+    ...(cpuFlags !== undefined && { cpuFlags }),
+  };
+}
+
 function fitting(
   names: readonly string[],
   field: Exclude<keyof Baseline, 'storages' | 'cpuFlags'>,

@@ -8,15 +8,21 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { recoverFromLock } from '../hold/reboot-lock.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
-import { type MaintenanceContext, REBOOT_POLL_MS } from '../state/maintenance-context.ts';
+import {
+  IMMEDIATE_REQUEUE_MS,
+  type MaintenanceContext,
+  REBOOT_POLL_MS,
+} from '../state/maintenance-context.ts';
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
 import { advance, failNode, report } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
+import { followTurn } from './follow-turn.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { withRunningGuests } from './running-guests.ts';
+import { turnAfter, turnBefore, withTurn } from './turn-record.ts';
 import { watchRebootedNodes } from './watch-nodes.ts';
 import { watchStartedGuests } from './watch-started-guests.ts';
 
@@ -35,6 +41,10 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
     );
   }
   const inventory = await proxmox.readInventory(signal, context.ended);
+  const turn = await followTurn(context, inventory);
+  if (turn.kind === 'Booted') return IMMEDIATE_REQUEUE_MS;
+  if (turn.kind === 'ShuttingDown')
+    return await report(context, { node: node.name, why: turn.why, requeueMs: REBOOT_POLL_MS });
   await watchRebootedNodes(context, inventory);
   return await followSettling(context, entryOf(record.status, node.name) ?? node, inventory);
 }
@@ -55,13 +65,21 @@ async function followSettling(
     await record.store((status) => ({ ...withNode(status, seen.node), reboot: seen.reboot }));
   }
   let facts = readSettling(context, node, reboot, inventory);
-  if (facts.missing.length + facts.unfinished.length === 0 && reboot) {
+  if (facts.missing.length === 0 && reboot) {
     const { toStart, unfinished, started } = await readStopped(context, reboot, inventory);
-    await watchStartedGuests(context, reboot, inventory, started);
-    const losses = await readLosses(context, reboot, inventory.cluster);
+    // Guests start as soon as the node can run them, but its daemons and networks get more time to come up.
+    const isSettled = facts.unfinished.length === 0;
+    await watchStartedGuests(context, reboot, inventory, isSettled ? started : []);
+    const losses = isSettled ? await readLosses(context, reboot, inventory.cluster) : [];
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
-    if (isAccepted || hasLostCpuFlags(reboot, inventory.cluster)) node = { ...node, isDegraded: true };
-    facts = { ...facts, toStart, unfinished, losses: isAccepted ? [] : losses };
+    if (isAccepted || (isSettled && hasLostCpuFlags(reboot, inventory.cluster)))
+      node = { ...node, isDegraded: true };
+    facts = {
+      ...facts,
+      toStart,
+      unfinished: [...facts.unfinished, ...unfinished],
+      losses: isAccepted ? [] : losses,
+    };
   } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
   const isOff = isAllowedOffline(spec, node.name, inventory);
@@ -100,6 +118,7 @@ async function executeStep(
         context,
         inState(entry, 'Drained', now),
         `${name} did not receive the request to reboot.`,
+        (status) => (status.reboot ? withTurn(status, turnBefore(status.reboot)) : status),
       );
     }
     case 'Booted': {
@@ -123,11 +142,8 @@ async function executeStep(
       const state = hasMoreSteps ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
       const finished = inState(done, state, now, { notes });
-      return await advance(
-        context,
-        finished,
-        [back, ...notes].join(' '),
-        ({ reboot: __, ...status }) => status,
+      return await advance(context, finished, [back, ...notes].join(' '), ({ reboot, ...status }) =>
+        reboot && done.watchTime ? withTurn(status, turnAfter(reboot, done.watchTime)) : status,
       );
     }
     case 'Fail':

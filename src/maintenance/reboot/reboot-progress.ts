@@ -1,5 +1,6 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -46,6 +47,11 @@ function timeSinceRequestMs(
   return Math.max(proxmoxTime - Date.parse(intentTime), clock.monotonic() - memory.following.since);
 }
 
+/** Whether the node has been up for too short a time to receive guests. It may already run its own. */
+export function hasJustBooted(node: string, { nodes }: Cluster): boolean {
+  return (nodes.find(({ name }) => name === node)?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
+}
+
 /** Checks whether a booted node is back in service. */
 export function readSettling(
   context: MaintenanceContext,
@@ -67,7 +73,6 @@ export function readSettling(
   const sinceRequestMs = reboot ? timeSinceRequestMs(context, reboot, proxmoxTime) : Number.POSITIVE_INFINITY;
   // Detect statistics that predate the reboot, because they would show stopped guests as running.
   const isStale = (node?.uptimeSeconds ?? 0) * 1_000 > sinceRequestMs + MAX_NODE_CLOCK_SKEW_MS;
-  const hasJustBooted = (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
   return {
     missing: present([
       !quorate && 'The cluster has no quorum.',
@@ -75,7 +80,7 @@ export function readSettling(
       isStale && `The cluster still reports the uptime of ${name} from before its reboot.`,
       inactive.length > 0 && `Storages are not active on ${name}: ${abbreviateList(inactive)}.`,
     ]),
-    unfinished: hasJustBooted ? ['It has been up for less than 5 minutes.'] : [],
+    unfinished: hasJustBooted(name, cluster) ? ['It has been up for less than 5 minutes.'] : [],
     toStart: [],
     losses: [],
     sinceRequestMs,

@@ -12,12 +12,13 @@ import { holdLock, WITHOUT_LOCK } from '../hold/reboot-lock.ts';
 import { whyNotProven } from '../state/harm.ts';
 import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
-import { withoutDefect, withoutWatch } from '../state/node-defects.ts';
+import { withoutLastReboot } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { storeRefusal } from '../status/report.ts';
 import { readBaseline } from './baseline.ts';
 import { nextSlot } from './reboot-slot.ts';
+import { withoutTurn } from './turn-record.ts';
 
 /** The request timeout. It is long because the node's daemon queues requests. */
 export const REQUEST_TIMEOUT_MS = 60_000;
@@ -141,13 +142,10 @@ async function withKernelsBefore(
   const reading = proxmox.readKernels(node.name, signal);
   // The kernel versions are required only if the reboot is for a new kernel.
   const kernels = onlyIf === 'KernelOutdated' ? await reading : await ifNodeResponds(reading);
-  const {
-    kernelBefore: _,
-    kernelInstalled: __,
-    kernelAfter: ___,
-    ...entry
-  } = withoutWatch(withoutDefect(node));
-  return { ...entry, ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }) };
+  return {
+    ...withoutLastReboot(node),
+    ...(kernels && { kernelBefore: kernels.running, kernelInstalled: kernels.newest }),
+  };
 }
 
 /** Sends the reboot request at most once. Returns the reason if it was not sent. */
@@ -160,12 +158,13 @@ async function send(
   const { node, shutDown, inventory, lockTime } = request;
   const { reboot, entry, deadline } = intent;
   const { name } = node;
-  const before = record.status.reboot;
+  const { reboot: before, turn } = record.status;
   const isInSlot = () => clock.monotonic() < deadline;
   let why: WaitReason | undefined;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
-    storeIntent: () => record.store((status) => ({ ...withNode(status, entry), node: name, reboot })),
+    storeIntent: () =>
+      record.store((status) => ({ ...withNode(withoutTurn(status), entry), node: name, reboot })),
     async preflight() {
       why = await preflight(context, request, reboot);
       return why === undefined;
@@ -179,7 +178,9 @@ async function send(
         // Roll back only our own intent. If this process was paused for a long time, another leader may have
         // requested a reboot in the meantime.
         isOurs = stored?.intentTime === reboot.intentTime;
-        return isOurs ? { ...withNode(rest, node), ...(before && { reboot: before }) } : status;
+        return isOurs
+          ? { ...withNode(rest, node), ...(before && { reboot: before }), ...(turn && { turn }) }
+          : status;
       });
       // Rewrite the lock without the reboot, because the request was never sent.
       if (isOurs && lockTime !== undefined) await holdLock(context, name, inventory);

@@ -10,6 +10,7 @@ import { MAX_NODE_CLOCK_SKEW_MS, type ProxmoxCluster } from '../../proxmox/proxm
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { SettlingFacts } from '../state/next-step.ts';
 import { storeRefusal } from '../status/report.ts';
+import { hasJustBooted } from './reboot-progress.ts';
 import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 
 /** Restarts the guests that a reboot shut down, unless Proxmox starts them on boot. */
@@ -24,7 +25,7 @@ type Restarts = Pick<SettlingFacts, 'unfinished' | 'toStart'>;
 
 /**
  * Returns which guests still have to start, and which are stopped although no further start is due (`started`).
- * Call it only after the node is back in service.
+ * Call it only once the node can run guests.
  */
 export async function readStopped(
   { proxmox, signal }: MaintenanceContext,
@@ -46,7 +47,8 @@ export async function readStopped(
   const inError = stopped.flatMap(({ vmid, ha }) => (ha?.state === 'error' ? [vmid] : []));
   if (own.length === 0) return { unfinished: awaited, toStart: [], started: inError };
   const since = Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS;
-  const restarts = await proxmox.readRestarts({ node, guests: own, since }, signal);
+  const mayAwaitOnboot = hasJustBooted(node, cluster);
+  const restarts = await proxmox.readRestarts({ node, guests: own, since, mayAwaitOnboot }, signal);
   const sinceRequestMs = startTime === undefined ? undefined : proxmoxTime - Date.parse(startTime);
   const { unfinished, toStart } = evaluateRestarts(restarts, sinceRequestMs);
   const isFinal = sinceRequestMs !== undefined && sinceRequestMs > REQUEST_LOST_AFTER_MS;

@@ -71,6 +71,18 @@ export function withoutDefect({ defect: _, ...node }: MaintainedNode): Maintaine
   return node;
 }
 
+/** Returns the entry without what the node's last reboot has left there. */
+export function withoutLastReboot(node: MaintainedNode): MaintainedNode {
+  const {
+    kernelBefore: _,
+    kernelInstalled: __,
+    kernelAfter: ___,
+    missedGate: ____,
+    ...entry
+  } = withoutWatch(withoutDefect(node));
+  return entry;
+}
+
 /** Ends the watch once no node is left to protect. A power failure weeks later has nothing to do with the reboot. */
 export function withoutWatch(node: MaintainedNode): MaintainedNode {
   if (node.defect) return node;

@@ -23,6 +23,7 @@ import {
   startGuests,
 } from './restart.ts';
 import { type ImpactOptions, readShutdownImpact } from './shutdown-impact.ts';
+import { readInterruptedGuests, readShutdowns, type UnseenBoot } from './shutdowns.ts';
 
 /**
  * The part of `ProxmoxCluster` that reboots nodes and starts guests. A read about a node throws `NodeUnreachable`
@@ -49,6 +50,10 @@ export function createNodePower(client: ProxmoxClient, qdeviceLookup: QDeviceLoo
     hasFailedToStart: (guest: GuestOnNode, signal: AbortSignal) => hasFailedToStart(readerOf(signal), guest),
     isShuttingDown: (node: string, since: number, signal: AbortSignal) =>
       isShuttingDown(readerOf(signal), node, since),
+    readShutdowns: (node: string, since: number, signal: AbortSignal) =>
+      readShutdowns(readerOf(signal), node, since),
+    readInterruptedGuests: (boot: UnseenBoot, signal: AbortSignal) =>
+      readInterruptedGuests(readerOf(signal), boot),
     rebootNode: (node: string, signal: AbortSignal, maySend: () => boolean) =>
       rebootNode(client, node, signal, maySend),
     mayLockReboots: async (signal: AbortSignal) => mayLockReboots(await readPermissions(readerOf(signal))),

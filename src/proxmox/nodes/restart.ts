@@ -23,6 +23,8 @@ export interface StoppedGuests {
   readonly guests: readonly GuestOnNode[];
   /** A time before the node started to shut down, by Proxmox's clock. */
   readonly since: number;
+  /** Whether the node's own start of its guests may be yet to come. `startall-onboot-delay` postpones that task. */
+  readonly mayAwaitOnboot?: boolean;
 }
 
 export interface GuestsToStart {
@@ -42,8 +44,8 @@ export type Restart =
   /** The start failed. `message` is the task's exit status. */
   | { readonly kind: 'Failed'; readonly message: string };
 
-const START_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
-const STOP_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
+export const START_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
+export const STOP_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
 
 /** Starts guests in their startup order, in one task. */
 export async function startGuests(
@@ -63,7 +65,7 @@ export async function startGuests(
 /** Returns the restart state of the guests that a reboot shut down, by VMID. */
 export async function readRestarts(
   reader: BoundReader,
-  { node, guests, since }: StoppedGuests,
+  { node, guests, since, mayAwaitOnboot = false }: StoppedGuests,
 ): Promise<ReadonlyMap<number, Restart>> {
   const read = async (type: string) => {
     const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: type });
@@ -77,7 +79,7 @@ export async function readRestarts(
     guests.map(async (guest) => {
       const { entries } = await readTaskList(reader, guest);
       const restart = restartOf(entries, shutdown?.starttime, since / 1_000);
-      const isQueued = restart.kind === 'Down' && start !== undefined && isRunning(start);
+      const isQueued = restart.kind === 'Down' && (start ? isRunning(start) : mayAwaitOnboot);
       return [guest.vmid, isQueued ? ({ kind: 'Starting' } as const) : restart] as const;
     }),
   );

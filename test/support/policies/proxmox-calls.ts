@@ -18,6 +18,8 @@ export const PROXMOX_CALLS = [
   'readUptime',
   'readInterfaces',
   'isShuttingDown',
+  'readShutdowns',
+  'readInterruptedGuests',
   'rebootNode',
   'mayLockReboots',
   'takeRebootLock',

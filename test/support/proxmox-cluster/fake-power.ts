@@ -121,15 +121,21 @@ export function createFakePower(
       throw new OperatorError('NodeUnreachable', `${node} could not be reached`);
   }
 
-  function reboot(node: string): void {
-    const running = [...guests.values()].filter((guest) => guest.node === node && guest.status !== 'stopped');
-    const wronged = running.filter(({ vmid }) => !power.mayStop.has(vmid));
-    if (wronged.length > 0)
-      violations.push(`${node} reboots with ${wronged.map(({ vmid }) => vmid).join(', ')}`);
-    for (const guest of running) {
+  const runningOn = (node: string) =>
+    [...guests.values()].filter((guest) => guest.node === node && guest.status !== 'stopped');
+
+  function interruptGuests(node: string): void {
+    for (const guest of runningOn(node)) {
       restarts.set(guest.vmid, { kind: 'Down' });
       if (power.mayStop.get(guest.vmid) === 'ByHand') guest.status = 'stopped';
     }
+  }
+
+  function reboot(node: string): void {
+    const wronged = runningOn(node).filter(({ vmid }) => !power.mayStop.has(vmid));
+    if (wronged.length > 0)
+      violations.push(`${node} reboots with ${wronged.map(({ vmid }) => vmid).join(', ')}`);
+    interruptGuests(node);
     const others = nodes.filter(
       (other) =>
         other !== node &&
@@ -175,8 +181,10 @@ export function createFakePower(
     missingPrivileges: [],
     bootMs: 120_000,
     rebootByHand(node) {
+      if (isGoingDown(node) || isOffline(node)) return;
+      interruptGuests(node);
       // A manual reboot starts immediately.
-      if (!isGoingDown(node) && !isOffline(node)) record(node, now() - BEGINS_AFTER_MS, 'Person');
+      record(node, now() - BEGINS_AFTER_MS, 'Person');
     },
     isShuttingDownGuests(node) {
       const last = lastOf(node);
@@ -227,6 +235,18 @@ export function createFakePower(
         last !== undefined && last.time + BEGINS_AFTER_MS > since && now() >= last.time + BEGINS_AFTER_MS
       );
     },
+    async readShutdowns(node, since) {
+      answering(node);
+      return reboots
+        .filter((each) => each.node === node)
+        .map(({ time }) => ({
+          startTime: time + BEGINS_AFTER_MS,
+          endTime: now() < downFrom(time) ? undefined : downFrom(time),
+        }))
+        .filter(({ startTime }) => since <= startTime && startTime <= now());
+    },
+    readInterruptedGuests: async ({ guests: asked }) =>
+      asked.map(({ vmid }) => vmid).filter((vmid) => restarts.get(vmid)?.kind === 'Down'),
     async rebootNode(node, _signal, maySend): Promise<WriteResult> {
       if (!maySend()) return { kind: 'NotSent', message: 'not any more' };
       requests.push(node);

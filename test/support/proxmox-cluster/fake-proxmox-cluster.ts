@@ -332,6 +332,14 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       await called('isShuttingDown', signal, node);
       return await power.isShuttingDown(node, since, signal);
     },
+    async readShutdowns(node, since, signal) {
+      await called('readShutdowns', signal, node);
+      return await power.readShutdowns(node, since, signal);
+    },
+    async readInterruptedGuests(boot, signal) {
+      await called('readInterruptedGuests', signal);
+      return await power.readInterruptedGuests(boot, signal);
+    },
     async rebootNode(node, signal, maySend) {
       calls.push('rebootNode');
       fake.onCall('rebootNode');

@@ -1,0 +1,227 @@
+import { isGateAhead, isPassing, waitingGate } from '../../api/gates.ts';
+import type { MaintainedNode, RebootIntent, TurnRecord } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { isBeforeReboot, isInMaintenance } from '../../api/node-states.ts';
+import { partition } from '../../lib/collections.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { dropRun } from '../../migrations/run/run.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { Shutdown } from '../../proxmox/nodes/shutdowns.ts';
+import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
+import { MAX_AWAY_MS } from '../drain/return-guests.ts';
+import { withoutGate } from '../gates/gate-outcome.ts';
+import { holdLock, readForeignLock } from '../hold/reboot-lock.ts';
+import { isOffline } from '../state/candidates.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { withoutLastReboot } from '../state/node-defects.ts';
+import { activeNode, entryOf, inState, withNode } from '../state/node-entries.ts';
+import type { WaitReason } from '../state/obstacles.ts';
+import { baselineOf } from './baseline.ts';
+import { beginTurn, turnAfter, withoutTurn, withPresentGuests, withTurn } from './turn-record.ts';
+
+/** Notices that the node whose turn it is has booted without the maintenance's request. */
+
+/** What has been found out about the node whose turn it is. */
+export type TurnFinding =
+  /** The node has not gone down, or no turn is on record. */
+  | { readonly kind: 'Unchanged' }
+  /** The node has booted, and the status now has a reboot to follow. */
+  | { readonly kind: 'Booted' }
+  | { readonly kind: 'ShuttingDown' | 'Unreadable'; readonly node: MaintainedNode; readonly why: WaitReason };
+
+const UNCHANGED: TurnFinding = { kind: 'Unchanged' };
+/** How long a node may still answer after it has stopped its guests. After that, it was a user's bulk stop. */
+const POWER_OFF_MS = 120_000;
+/** How long a reboot at the end of a user's step takes to show as a task. */
+const SHUTDOWN_VISIBLE_MS = 5_000;
+/** How far a boot's time may be off, because uptimes and the `Date` header have whole seconds. */
+const BOOT_TOLERANCE_MS = 10_000;
+
+/**
+ * Turns a boot that somebody else has caused into a reboot that the maintenance follows like its own. If the node
+ * has not gone down, it keeps `status.turn` up to date.
+ */
+export async function followTurn(context: MaintenanceContext, inventory: Inventory): Promise<TurnFinding> {
+  const { record } = context;
+  const turn = inventory.quorate ? await findTurn(context, inventory) : undefined;
+  if (!turn) return UNCHANGED;
+  const node = entryOf(record.status, turn.node);
+  // A node that was given back may be in the hands of another maintenance, which follows its own reboot.
+  if (!node || (!isInMaintenance(node) && (await readForeignLock(context, inventory)))) {
+    await record.store(withoutTurn);
+    return UNCHANGED;
+  }
+  const power = isOffline(node.name, inventory)
+    ? undefined
+    : await ifNodeResponds(readPower(context, turn, inventory));
+  if (!power) return { kind: 'Unreadable', node, why: whyDown(turn, 'does not respond', 'NodeUnavailable') };
+  if (power.kind === 'ShuttingDown')
+    return { ...power, node, why: whyDown(turn, 'is shutting down', 'Maintaining') };
+  if (power.kind === 'Booted') await adoptBoot(context, { node, turn, ...power }, inventory);
+  else if (record.status.turn) await updateTurn(context, node, turn, inventory);
+  return { kind: power.kind };
+}
+
+/** Looks again at a selected node that needs no reboot any more, because it may have booted since the last look. */
+export async function mayHaveBooted(
+  context: MaintenanceContext,
+  { name }: MaintainedNode,
+  inventory: Inventory,
+): Promise<boolean> {
+  const { spec, status } = context.record.object;
+  if (status?.turn?.node !== name || !matchesAnyGlob(spec.nodes, name)) return false;
+  return (await followTurn(context, inventory)).kind !== 'Unchanged';
+}
+
+/** Returns the record against which a boot is found. It makes one for a turn that an earlier release has begun. */
+async function findTurn(context: MaintenanceContext, inventory: Inventory): Promise<TurnRecord | undefined> {
+  const { status } = context.record;
+  if (status.turn) return status.turn;
+  const node = activeNode(status) ?? entryOf(status, status.reboot?.node);
+  if (!node) return undefined;
+  if (isBeforeReboot(node)) {
+    await ifNodeResponds(beginTurn(context, node.name, inventory));
+    return context.record.status.turn;
+  }
+  // The node may go down again before it is back in service.
+  return status.reboot && node.watchTime !== undefined ? turnAfter(status.reboot, node.watchTime) : undefined;
+}
+
+interface Boot {
+  readonly bootTime: number;
+  /** The last shutdown before the boot. Undefined if the node has crashed or lost power. */
+  readonly shutdown: Shutdown | undefined;
+  /** The VMIDs of the guests that went down with the node. */
+  readonly guests: readonly number[];
+}
+
+type Power =
+  | { readonly kind: 'Unchanged' }
+  | { readonly kind: 'ShuttingDown' }
+  | ({ readonly kind: 'Booted' } & Boot);
+
+async function readPower(
+  context: MaintenanceContext,
+  turn: TurnRecord,
+  { cluster }: Inventory,
+): Promise<Power> {
+  const { proxmox, signal, record, clock } = context;
+  const { node, guests: running = [] } = turn;
+  const since = Date.parse(turn.time);
+  const gate = waitingGate(record.object);
+  if (gate && isPassing(record.object, gate) && running.length > 0)
+    await clock.sleep(SHUTDOWN_VISIBLE_MS, signal);
+  const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(node, signal);
+  const shutdowns = await proxmox.readShutdowns(node, since, signal);
+  const bootTime = proxmoxTime - uptimeSeconds * 1_000;
+  const last = shutdowns.at(-1);
+  if (last && last.startTime >= bootTime && proxmoxTime - (last.endTime ?? proxmoxTime) < POWER_OFF_MS)
+    return { kind: 'ShuttingDown' };
+  // Just after a boot, another endpoint's clock could make that same boot look like a new one.
+  const toleranceMs = turn.hasBooted && !last ? MAX_NODE_CLOCK_SKEW_MS : BOOT_TOLERANCE_MS;
+  if (bootTime <= since + toleranceMs) return { kind: 'Unchanged' };
+  // HA stops its guests before the node's shutdown has a task, and knows by itself which of them have to run.
+  const [managed, others] = partition(
+    cluster.guests.filter((guest) => guest.node === node && !guest.template),
+    ({ ha }) => ha !== undefined,
+  );
+  const guests = [
+    ...(await proxmox.readInterruptedGuests({ guests: others, running, since, shutdowns, bootTime }, signal)),
+    ...[...managed, ...cluster.unreadable].map(({ vmid }) => vmid).filter((vmid) => running.includes(vmid)),
+  ];
+  return {
+    kind: 'Booted',
+    bootTime,
+    shutdown: shutdowns.findLast(({ startTime }) => startTime < bootTime),
+    guests: guests.sort((one, other) => one - other).slice(0, MAINTENANCE_LIMITS['reboot.guests']),
+  };
+}
+
+function whyDown({ node, guests = [] }: TurnRecord, fact: string, reason: WaitReason['reason']): WaitReason {
+  const message = present([
+    `${node} ${fact}.`,
+    guests.length > 0 && `If it reboots, the maintenance starts its guests again: ${abbreviateList(guests)}.`,
+  ]).join(' ');
+  return { reason, message };
+}
+
+/** Records the guests that run on the node, or forgets a turn that is over. */
+async function updateTurn(
+  { record, clock }: MaintenanceContext,
+  { state, since }: MaintainedNode,
+  turn: TurnRecord,
+  inventory: Inventory,
+): Promise<void> {
+  const isOver = state === 'Done' || (state === 'Waiting' && clock.now() - Date.parse(since) > MAX_AWAY_MS);
+  const current = withPresentGuests(turn, inventory);
+  if (isOver) await record.store(withoutTurn);
+  else if (current !== turn) await record.store((status) => withTurn(status, current));
+}
+
+interface ForeignBoot extends Boot {
+  readonly node: MaintainedNode;
+  readonly turn: TurnRecord;
+}
+
+async function adoptBoot(
+  context: MaintenanceContext,
+  boot: ForeignBoot,
+  inventory: Inventory,
+): Promise<void> {
+  const { record, clock, identity, announce } = context;
+  const { turn, shutdown, bootTime, guests } = boot;
+  const { node: name } = turn;
+  const reboot: RebootIntent = {
+    node: name,
+    identity,
+    intentTime: formatTime(shutdown?.startTime ?? bootTime),
+    requests: 1,
+    ...baselineOf(turn),
+    ...(guests.length > 0 && { guests }),
+  };
+  const message = `${name} has ${shutdown ? 'been rebooted' : 'reset'} without a request from this maintenance.`;
+  const booted = turn.hasBooted ? afterFurtherBoot(boot) : await afterFirstBoot(context, boot);
+  const now = clock.now();
+  const entry = inState({ ...booted, rebootTime: formatTime(now) }, 'Rebooting', now, { notes: [message] });
+  // A second step that reboots the node would otherwise run again after each of its own reboots.
+  const { gate } = record.status;
+  const keepsGate = gate?.name === 'AfterReboot' && (gate.state === 'Waiting' || gate.state === 'Passed');
+  dropRun(context.migrations, `${name} has booted`);
+  context.memory.kernels.delete(name);
+  await record.store((status) => ({
+    ...withNode(withoutTurn(keepsGate ? status : withoutGate(status)), entry),
+    node: name,
+    reboot,
+  }));
+  announce.reached(name, 'Rebooting', message);
+  // The guests have to start even if the lock cannot be taken.
+  await holdLock(context, name, inventory, reboot);
+}
+
+/** Returns the entry of a node whose first boot in this turn was not the maintenance's. */
+async function afterFirstBoot(
+  { record, proxmox, signal }: MaintenanceContext,
+  { node, turn }: ForeignBoot,
+): Promise<MaintainedNode> {
+  const gate = waitingGate(record.object);
+  const missedGate =
+    isGateAhead(record.object, 'BeforeReboot', node.name) && !(gate && isPassing(record.object, gate));
+  // A newer kernel may have been installed after the boot, so only the running kernel counts as tried.
+  const kernels = await ifNodeResponds(proxmox.readKernels(node.name, signal));
+  return {
+    ...withoutLastReboot(node),
+    ...(kernels &&
+      turn.kernel !== undefined && { kernelBefore: turn.kernel, kernelInstalled: kernels.running }),
+    ...(missedGate && { missedGate }),
+  };
+}
+
+/** Returns the entry of a node that has booted again. Without a shutdown, its new kernel may have crashed. */
+function afterFurtherBoot({ node, shutdown, bootTime }: ForeignBoot): MaintainedNode {
+  return shutdown || node.defect?.kind === 'Reset'
+    ? node
+    : { ...node, defect: { kind: 'Reset', time: formatTime(bootTime) } };
+}
