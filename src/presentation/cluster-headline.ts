@@ -2,6 +2,7 @@ import { findCondition } from '../api/condition-updates.ts';
 import { isSuspended } from '../api/suspension.ts';
 import type { StrategyFault } from '../balancing/model/plan.ts';
 import { countOf } from '../lib/text/listing.ts';
+import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';
 import { type ClusterView, type Indicator, type ProblemView, SEVERITY_INDICATORS } from './cluster-view.ts';
 import { describePosition } from './maintenance-progress.ts';
@@ -10,6 +11,7 @@ import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
 import { readyMessage, readyOf, withSuspensionNote } from './readiness.ts';
+import { isMaintaining } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
 
@@ -34,7 +36,8 @@ export function summarizeCluster(
   const described = describeActivity(facts);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
-  const summary = summarizeMovability(facts.policy?.status?.movability);
+  // A maintenance has settings of its own, so it may move the guests that the policy cannot.
+  const summary = isMaintaining(facts) ? undefined : summarizeMovability(facts.policy?.status?.movability);
   if (!worst) return { ...activity, ...withMovability(activity, summary), problems };
   const isHidden = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
   return {
@@ -56,14 +59,25 @@ function withMovability(
   return { headline: `${headline} ${summary.count}`, movability: summary.others };
 }
 
-function describeActivity({ name, policy, maintenances }: ClusterFacts): Headline {
-  const maintenance = maintenances.find(({ status }) => status?.node !== undefined);
-  if (maintenance && !policy?.status?.migrations?.length) {
+/** Returns the maintenance whose work is the cluster's current activity, if any. */
+export function leadingMaintenance({ policy, maintenances }: ClusterFacts): StoredMaintenance | undefined {
+  if (policy?.status?.migrations?.length) return undefined;
+  return maintenances.find(({ status }) => status?.node !== undefined);
+}
+
+function describeActivity(facts: ClusterFacts): Headline {
+  const { name, policy } = facts;
+  const maintenance = leadingMaintenance(facts);
+  if (maintenance) {
     const position = describePosition(maintenance);
     const headline = `${maintenance.status?.node} of ${name} is in maintenance${position ? ` (${position})` : ''}.`;
     // A maintenance's problem has the message of its Ready condition.
     const isProblem = maintenanceProblems(maintenance).length > 0;
-    return { indicator: 'Working', headline, why: isProblem ? '' : readyOf(maintenance).message };
+    return {
+      indicator: 'Working',
+      headline,
+      why: isProblem ? '' : withSuspensionNote(readyOf(maintenance).message, maintenance),
+    };
   }
   if (policy) return describePolicy(name, policy);
   return {

@@ -13,12 +13,12 @@ import {
   type StoredClusterFacts,
   type VisibleObjects,
 } from './cluster-facts.ts';
-import { summarizeCluster } from './cluster-headline.ts';
+import { leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
-import { viewMaintenance } from './view-maintenance.ts';
+import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
 import { viewHistory, viewPlan } from './view-migrations.ts';
 import { viewNodes } from './view-nodes.ts';
 
@@ -43,20 +43,26 @@ function viewStoredCluster(facts: StoredClusterFacts, now: number): ClusterView 
 /** Builds the fields of a cluster view that do not require Kubernetes, so that snapshots can be shown too. */
 export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView, 'id' | 'reportsVersion'> {
   const { name, policy, maintenances } = facts;
+  const summary = summarizeCluster(facts, now);
+  // The text below the headline has this maintenance's message already.
+  const quoted = summary.why === '' ? undefined : leadingMaintenance(facts);
   const view = {
     name,
-    ...summarizeCluster(facts, now),
+    ...summary,
     plan: withOfflineNodes(viewPlan(facts), facts),
-    maintenances: maintenances.map(viewMaintenance),
+    maintenances: maintenances.map((each) => ({
+      ...viewMaintenance(each),
+      ...(each === quoted && { message: '' }),
+    })),
     ...((policy || maintenances.length > 0) && { history: viewHistory(facts) }),
   };
   if (!policy) return { ...view, scales: [], nodes: [] };
   const { status = {} } = policy;
   return {
     ...view,
-    strategyAdvice: viewStrategyAdvice(policy),
-    // Migrations postpone evaluations.
-    next: status.activity === 'Migrating' ? undefined : status.nextEvaluationTime,
+    strategyAdvice: isMaintaining(facts) ? undefined : viewStrategyAdvice(policy),
+    // Migrations postpone evaluations, and beside a maintenance's message, a countdown would seem to be its own.
+    next: status.activity === 'Migrating' || quoted ? undefined : status.nextEvaluationTime,
     failover: viewFailover(facts, now),
     policy: viewSettings(policy, name),
     evaluated: status.lastEvaluationTime,

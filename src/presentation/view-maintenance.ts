@@ -51,6 +51,15 @@ export function isRunning({ status = {} }: StoredMaintenance): boolean {
   );
 }
 
+/** Whether a node of the cluster has its turn in any maintenance. The policy's advice is then left out. */
+export function isMaintaining({
+  maintenances,
+}: {
+  readonly maintenances: readonly StoredMaintenance[];
+}): boolean {
+  return maintenances.some(isRunning);
+}
+
 /** Whether it is a draft, or its round of reboots is over. A maintenance for new kernels starts again, and a drain keeps its node. */
 function isFinished(maintenance: StoredMaintenance): boolean {
   const { spec, status } = maintenance;

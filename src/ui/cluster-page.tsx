@@ -36,11 +36,11 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <h1>{headline}</h1>
       </div>
       <Problems problems={problems} />
-      {isMaintaining && <Maintenances maintenances={maintenances} />}
       {cluster.movability && <Message class="why" text={cluster.movability} />}
       <p class="why">
         <QuotedCode text={why} /> {next && !isStale && <Countdown to={next} />}
       </p>
+      {isMaintaining && <Maintenances maintenances={maintenances} />}
       {cluster.strategyAdvice && <StrategyAdvice {...cluster.strategyAdvice} />}
       {failover && showsFailover && (
         <p class="why">
@@ -65,7 +65,7 @@ export function ClusterPage({ cluster, source, actions, isStale }: ClusterPagePr
         <Nodes cluster={isStale ? { ...cluster, plan: undefined } : cluster} source={source} />
       )}
       {cluster.evaluated && cluster.loadSeries && (
-        <LoadHistory series={cluster.loadSeries} history={history} />
+        <LoadHistory series={cluster.loadSeries} history={history} isMaintaining={isMaintaining} />
       )}
       <div class="columns">
         <div>

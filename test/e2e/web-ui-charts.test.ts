@@ -9,7 +9,7 @@ import { pageAssets } from '../../src/commands/ui/assets.ts';
 import { savedDocument } from '../../src/commands/ui/document.ts';
 import type { SavedPage } from '../../src/presentation/ui-data.ts';
 import { accessibilityViolations, startBrowser } from '../support/browser/browser.ts';
-import { CHART_NOW_MS, chartPage, nodeName } from '../support/browser/chart-pages.ts';
+import { CHART_NOW_MS, chartPage, maintenancePage, nodeName } from '../support/browser/chart-pages.ts';
 import { startWebUi } from '../support/browser/shown-page.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { runCslb } from '../support/commands/run-cslb.ts';
@@ -96,6 +96,18 @@ describe("the web UI's charts, in a real browser,", () => {
     await open(chartPage(3), { viewport: { width: 390, height: 800 } });
     const overflowing = `[...document.querySelectorAll('html, tbody th')].filter((each) => each.scrollWidth > each.clientWidth).length`;
     expect(await page.evaluate(overflowing)).to.equal(0);
+  });
+
+  it('fit "not measured" on a phone, and credit balancing with nothing while a node is in maintenance', async () => {
+    await open(chartPage(3), { viewport: { width: 390, height: 800 } });
+    expect(await page.getByText('Did balancing help?').count()).to.equal(1);
+    await page.close();
+    await open(maintenancePage(), { viewport: { width: 390, height: 800 } });
+    expect(await page.getByRole('cell', { name: 'not measured' }).count()).to.equal(2);
+    const hiddenPx = `(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('.rows'))`;
+    expect(await page.evaluate(hiddenPx)).to.equal(0);
+    expect(await page.getByText(/Did balancing help|points apart|can move/).count()).to.equal(0);
+    expect(await page.getByText('nuc3 reboots.').count()).to.equal(1);
   });
 
   it('give each node its failover verdict', async () => {

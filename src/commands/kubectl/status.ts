@@ -14,7 +14,7 @@ import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { lastingSince, nextEvaluation } from '../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
-import { isRunning } from '../../presentation/view-maintenance.ts';
+import { isMaintaining, isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
@@ -176,7 +176,7 @@ function onePolicy(
   const now = io.clock.now();
   const { headline, why, movability, problems } = summarizeCluster(facts, now);
   const isStale = isOutdated(problems);
-  const advice = viewStrategyAdvice(facts.policy);
+  const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
   const nextEvaluationTime = policy.status?.nextEvaluationTime;
   // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
   // An overdue evaluation is still shown.

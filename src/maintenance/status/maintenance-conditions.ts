@@ -116,7 +116,7 @@ function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedN
     case 'Done':
       return `${name} is done.`;
     case 'Drained':
-      return `${name} is drained.`;
+      return `No guest has to leave ${name} any more.`;
     case 'Failed':
       return `${name} has failed.`;
     case 'Waiting':

@@ -67,6 +67,11 @@ export function samplesToCompare(
   return first && last && first !== last ? [first, last] : undefined;
 }
 
+/** Whether the policy has migrated a guest between two of these samples. Otherwise, no change of the load is its work. */
+export function showsBalancing(samples: readonly SeriesSample[]): boolean {
+  return samples.some(({ migrated }, index) => migrated > (samples[index - 1]?.migrated ?? migrated));
+}
+
 const TICK_STEPS_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440];
 const MAX_TICKS = 5;
 

@@ -1,4 +1,4 @@
-import { type LoadSeriesView, periodsOf } from '../../presentation/charts/load-chart.ts';
+import { type LoadSeriesView, periodsOf, showsBalancing } from '../../presentation/charts/load-chart.ts';
 import type { ClusterView } from '../../presentation/cluster-view.ts';
 import { shortTime, useNow } from '../components/times.tsx';
 import { LoadPlot, type MigrationMark } from './load-plot.tsx';
@@ -6,17 +6,19 @@ import { LoadPlot, type MigrationMark } from './load-plot.tsx';
 interface LoadHistoryProps {
   readonly series: LoadSeriesView;
   readonly history: ClusterView['history'];
+  /** Whether a node is in maintenance. The newest samples then leave it out, and cannot be compared with earlier ones. */
+  readonly isMaintaining: boolean;
 }
 
 /** Shows the highest, mean and lowest node load over time, with the migrations on the same axis. */
-export function LoadHistory({ series, history }: LoadHistoryProps) {
+export function LoadHistory({ series, history, isMaintaining }: LoadHistoryProps) {
   const nowMs = useNow();
   const { samples, unlisted } = series;
   const [first, last] = [samples[0], samples.at(-1)];
   if (!first || !last || first === last) {
     return (
       <p class="chart-note">
-        <b>Did balancing help?</b>{' '}
+        <b>Load over time.</b>{' '}
         {first
           ? 'The load chart appears after the next evaluation.'
           : 'No load is recorded yet. That needs an up-to-date operator and CRDs.'}
@@ -39,7 +41,7 @@ export function LoadHistory({ series, history }: LoadHistoryProps) {
     })),
   ].filter(({ timeMs }) => timeMs > first.timeMs);
   const periods = periodsOf(series, nowMs);
-  const plot = { samples, periods, marks, fromMs: first.timeMs, toMs };
+  const plot = { samples, periods, marks, fromMs: first.timeMs, toMs, isComparable: !isMaintaining };
   const legend = [
     ['line highest', 'busiest node', true],
     ['line mean', 'mean', true],
@@ -52,7 +54,8 @@ export function LoadHistory({ series, history }: LoadHistoryProps) {
   return (
     <section aria-labelledby="load-history">
       <h2 id="load-history">
-        Did balancing help? <small>The closer the lines, the more even the load.</small>
+        {showsBalancing(samples) && !isMaintaining ? 'Did balancing help?' : 'Load over time'}{' '}
+        <small>The closer the lines, the more even the load.</small>
       </h2>
       <div class="chart-card">
         <div class="figures">

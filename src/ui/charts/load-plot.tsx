@@ -26,12 +26,23 @@ interface LoadPlotProps {
   readonly marks: readonly MigrationMark[];
   readonly fromMs: number;
   readonly toMs: number;
+  /** Whether the caption may compare the newest sample with an earlier one. */
+  readonly isComparable: boolean;
 }
 
 const LINES = ['lowest', 'mean', 'highest'] as const;
 
 /** Draws one resource's load over time. Pointing at the chart shows the nearest sample's values. */
-export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toMs }: LoadPlotProps) {
+export function LoadPlot({
+  resource,
+  title,
+  samples,
+  periods,
+  marks,
+  fromMs,
+  toMs,
+  isComparable,
+}: LoadPlotProps) {
   const [pointerMs, setPointerMs] = useState<number>();
   const x = (timeMs: number) => (timeMs - fromMs) / (toMs - fromMs);
   // Memory and CPU share one scale, because they are read side by side.
@@ -42,7 +53,7 @@ export function LoadPlot({ resource, title, samples, periods, marks, fromMs, toM
     some.map((sample) => `${x(sample.timeMs) * 1_000},${end - sample[resource][line]}`).join(' ');
   // Omit ticks near the right edge, where they would overlap the "now" label.
   const ticks = timeTicks(fromMs, toMs).filter((timeMs) => x(timeMs) < 0.87);
-  const summary = describeChange(samples, resource);
+  const summary = isComparable ? describeChange(samples, resource) : 'A node in maintenance is left out.';
   const hovered = pointerMs === undefined ? undefined : sampleAt(periods, pointerMs);
   return (
     <figure class="load-plot">

@@ -39,7 +39,7 @@ export function Maintenances({ maintenances }: { readonly maintenances: readonly
                   <b class="failed">Down now:</b> {down.join(', ')}
                 </p>
               )}
-              <Message class="quiet" text={message} />
+              {message !== '' && <Message class="quiet" text={message} />}
               <FirstItems items={urgentFirst(nodes)} most={MAX_NODES}>
                 {(node) => (
                   <Node key={node.name} {...node} message={node.isMessageQuoted ? undefined : node.message} />

@@ -2,7 +2,7 @@ import type { NodeEntry } from '../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import type { SavedPage } from '../../../src/presentation/ui-data.ts';
 import { viewClusters } from '../../../src/presentation/view-cluster.ts';
-import { demoPolicy, endedEntry, runningEntry } from '../policies/demo-policy.ts';
+import { demoMaintenance, demoPolicy, endedEntry, runningEntry } from '../policies/demo-policy.ts';
 import { loadReading, loadSeriesOf, START_MS } from '../policies/load-readings.ts';
 
 /** The time at which `chartPage` is viewed: one day after its first load sample. */
@@ -58,6 +58,30 @@ export function chartPage(nodeCount: number): SavedPage {
     state: { source: 'A test', clusters, outage: null, denials: undefined },
     guests: Object.fromEntries(clusters.map(({ id }) => [id, [report]])),
   };
+}
+
+/** Three small nodes whose policy can move no guest. A maintenance reboots the third, which has no load. */
+export function maintenancePage(): SavedPage {
+  const since = timeAt(1_439);
+  const ready = (message: string) =>
+    ({ type: 'Ready', status: 'True', reason: 'Maintaining', message, lastTransitionTime: since }) as const;
+  const online = (name: string): NodeEntry => ({ ...nodeEntry(3), name });
+  const policy = demoPolicy({
+    lastEvaluationTime: since,
+    conditions: [ready('The cluster is in maintenance.')],
+    nodes: [online('nuc1'), online('nuc2'), { name: 'nuc3', guests: 0, role: 'Maintenance' }],
+    movability: { guests: 13, movable: 0, others: [] },
+    imbalance: { tolerance: '20.0%', resources: [{ name: 'memory', spread: '7.0%' }] },
+    loadSeries: dayOfLoad(),
+  });
+  const maintenance = demoMaintenance({
+    node: 'nuc3',
+    conditions: [ready('nuc3 reboots.')],
+    nodes: [{ name: 'nuc3', state: 'Rebooting', since }],
+  });
+  const objects = { policies: [policy], clusters: [], maintenances: [maintenance] };
+  const clusters = viewClusters(objects, CHART_NOW_MS);
+  return { state: { source: 'A test', clusters, outage: null, denials: undefined }, guests: {} };
 }
 
 const NO_PLACE = `If ${nodeName(0)} is lost, 1 guest has no place: 101 vm-101 (32Gi).`;

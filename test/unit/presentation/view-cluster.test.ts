@@ -134,6 +134,26 @@ describe('what the web UI reports about a cluster', () => {
     ]);
   });
 
+  it("a running maintenance's message once, and none of the policy's advice", () => {
+    const advising: BalancePolicyStatus = {
+      conditions: BALANCED,
+      observedGeneration: demoPolicy({}).metadata.generation ?? 0,
+      movability: { guests: 13, movable: 0, others: [] },
+      evaluation: { result: 'Exhausted', strategyFault: { kind: 'Stuck', message: 'It is stuck.' } },
+    };
+    const idle = view(advising);
+    expect(idle.headline).to.include('None of 13 running guests can move');
+    expect(idle.strategyAdvice).to.include({ kind: 'Stuck' });
+    const maintenance = demoMaintenance({
+      node: 'pve2',
+      conditions: [condition('Ready', 'True', 'pve2 reboots.')],
+      nodes: [{ name: 'pve2', state: 'Rebooting', since: TIME }],
+    });
+    const found = view(advising, {}, { maintenances: [maintenance] });
+    expect(found).to.include({ movability: undefined, strategyAdvice: undefined, why: 'pve2 reboots.' });
+    expect(found.maintenances[0]?.message).to.equal('');
+  });
+
   it('that no operator has reconciled a maintenance yet', () => {
     const { maintenances } = view({ conditions: BALANCED }, {}, { maintenances: [demoMaintenance({})] });
     expect(maintenances[0]?.message).to.match(/^No operator has looked at this maintenance yet\. /);

@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import type { MaintenanceProgram } from '../../../../src/maintenance/state/advice.ts';
+import { summarizeStatus } from '../../../../src/maintenance/status/maintenance-conditions.ts';
 import { examined, gib } from '../../../support/balancing/cluster-model.ts';
 import { NO_CEPH } from '../../../support/balancing/cluster-services.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+import { demoMaintenance } from '../../../support/policies/demo-policy.ts';
 
 describe("a maintenance's advice", () => {
   const nodes = ['pve1', 'pve2', 'pve3'];
@@ -36,4 +38,22 @@ describe("a maintenance's advice", () => {
       expect(first?.message.includes('set spec.qdevice to None')).to.equal(namesField);
     });
   }
+});
+
+describe("a maintenance's Ready condition", () => {
+  for (const [state, message] of [
+    ['Waiting', 'pve1 is next.'],
+    ['Drained', 'No guest has to leave pve1 any more.'],
+  ] as const)
+    it(`says "${message}" while the node in progress is ${state}`, () => {
+      const terms = { program: 'kubectl cslb', retryCommand: 'retry' } as const;
+      const status = { node: 'pve1', nodes: [{ name: 'pve1', state, since: '2026-01-01T00:00:00Z' }] };
+      const { conditions } = summarizeStatus(
+        { spec: demoMaintenance({}).spec, terms },
+        status,
+        undefined,
+        undefined,
+      );
+      expect(conditions[0]).to.include({ type: 'Ready', message });
+    });
 });

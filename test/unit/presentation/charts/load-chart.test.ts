@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { periodsOf, samplesToCompare, timeTicks } from '../../../../src/presentation/charts/load-chart.ts';
+import {
+  periodsOf,
+  samplesToCompare,
+  showsBalancing,
+  timeTicks,
+} from '../../../../src/presentation/charts/load-chart.ts';
 import { viewLoadSeries } from '../../../../src/presentation/charts/view-load-series.ts';
 import { endedEntry } from '../../../support/policies/demo-policy.ts';
 import { loadReading, loadSeriesOf, START_MS } from '../../../support/policies/load-readings.ts';
@@ -45,6 +50,11 @@ describe('the load chart', () => {
 
   it('compares the load before the first migration with the last complete sample', () => {
     expect(samplesToCompare(view.samples)?.map(({ timeMs }) => minuteOf(timeMs))).to.deep.equal([5, 60]);
+  });
+
+  it('shows balancing only if the policy has migrated a guest between two samples', () => {
+    expect(showsBalancing(view.samples)).to.equal(true);
+    expect(showsBalancing(view.samples.map((sample) => ({ ...sample, migrated: 4 })))).to.equal(false);
   });
 
   it('labels a time axis of any length with a few ticks', () => {
