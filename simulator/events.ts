@@ -24,6 +24,7 @@ function applyToNodes(control: Control, event: ScenarioEvent): void {
   if (event.nodeOffline !== undefined) control.setNodeOffline(event.nodeOffline);
   if (event.nodeOnline !== undefined) control.setNodeOnline(event.nodeOnline);
   if (event.reboot !== undefined) control.reboot(event.reboot);
+  if (event.panic !== undefined) control.panic(event.panic);
   if (event.failBoot !== undefined) control.failBoot(event.failBoot);
   if (installKernel) control.installKernel(installKernel.node, installKernel.release);
   if (event.quorum !== undefined) control.setQuorate(event.quorum ? undefined : false);
@@ -46,6 +47,7 @@ function applyToGuests(control: Control, event: ScenarioEvent): void {
   if (unlock !== undefined) control.unlockGuest(unlock);
   if (backup) control.backup(backup.vmid, backup.durationMs, backup.mode);
   if (backupJob) control.backupJob(backupJob.node, { ...backupJob, vmids: backupJob.guests });
+  if (event.snapshot) control.snapshot(event.snapshot.vmid, event.snapshot.durationMs);
   if (user) control.actAsUser(user.vmid, user.action);
   if (haServiceState) control.setHaState(haServiceState.vmid, haServiceState.state);
   if (demand) control.setDemand(demand.vmid, { cpu: demand.cpu, memory: demand.memoryBytes });

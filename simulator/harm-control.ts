@@ -1,7 +1,8 @@
 import type { ClusterAccess } from './cluster-access.ts';
 import { startBackup } from './guests/backup.ts';
 import { addHarmRule, harmGuest } from './guests/harm.ts';
-import { actAsUser } from './ha/user-actions.ts';
+import { actAsUser, takeSnapshot } from './ha/user-actions.ts';
+import { panic } from './nodes/power.ts';
 import {
   appliesTo,
   type BackupMode,
@@ -36,6 +37,8 @@ export function createHarmControl({ cluster, settle, nodeOf, guestOf }: ClusterA
     },
     /** Harms a running guest now. */
     harmGuest: (vmid: number, effect: HarmEffect) => harmGuest(cluster, guestFor(vmid, effect), effect),
+    /** Resets the node with its guests, as a kernel panic does. The node boots again by itself. */
+    panic: (name: string) => panic(cluster, nodeOf(name)),
     /** Removes all rules that harm guests. Harm that a rule has already scheduled still happens. */
     endHarm(): void {
       settle();
@@ -55,6 +58,8 @@ export function createHarmControl({ cluster, settle, nodeOf, guestOf }: ClusterA
     },
     /** Does what root@pam does to a guest in the web UI. Returns the task's UPID. */
     actAsUser: (vmid: number, action: UserAction) => actAsUser(cluster, guestFor(vmid, action), action).upid,
+    /** Starts a snapshot task, which locks the guest, and keeps a VM's QEMU from answering. Returns its UPID. */
+    snapshot: (vmid: number, durationMs: number) => takeSnapshot(cluster, guestOf(vmid), durationMs).upid,
     /** Starts a vzdump task for one guest, which it locks meanwhile. Returns the task's UPID. */
     backup(vmid: number, durationMs: number, mode: BackupMode = 'snapshot'): string {
       const guest = guestOf(vmid);

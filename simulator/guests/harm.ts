@@ -12,11 +12,21 @@ type Occasion = HarmRule['when'];
  * - `lock` leaves the lock of a migration on the guest, which keeps running.
  * - `pause` and `io-error` halt a VM in QEMU's state of that name.
  * - `freeze` hangs a VM's kernel, and `hang` its QEMU. Both VMs still read `running`.
+ * - `panic` resets the guest's node, with all its guests.
+ * - `power-off` and `self-reboot` are the guest's own doing. They look like harm, but are not recorded as harm.
  */
 export function harmGuest(cluster: Cluster, guest: Guest, effect: HarmEffect): void {
   if (guest.status === 'stopped') return;
-  cluster.harm.done.push({ vmid: guest.vmid, node: guest.node, effect, time: cluster.now() });
+  if (effect !== 'power-off' && effect !== 'self-reboot')
+    cluster.harm.done.push({ vmid: guest.vmid, node: guest.node, effect, time: cluster.now() });
   switch (effect) {
+    case 'panic':
+      cluster.harm.panic?.(cluster.node(guest.node));
+      return;
+    case 'self-reboot':
+      rebootFromInside(cluster, guest);
+      return;
+    case 'power-off':
     case 'crash':
       setStatus(cluster, guest, 'stopped');
       return;
@@ -37,6 +47,23 @@ export function harmGuest(cluster: Cluster, guest: Guest, effect: HarmEffect): v
     default:
       effect satisfies never;
   }
+}
+
+/** How long a container that reboots itself is stopped. */
+const CONTAINER_GAP_MS = 3_000;
+
+/** A VM keeps its process. A container stops, and Proxmox starts it again without a task. */
+function rebootFromInside(cluster: Cluster, guest: Guest): void {
+  if (guest.type === 'qemu') {
+    guest.bootTime = cluster.now();
+    return;
+  }
+  const { node } = guest;
+  setStatus(cluster, guest, 'stopped');
+  cluster.timeline.after(CONTAINER_GAP_MS, () => {
+    const isStillDown = guest.status === 'stopped' && guest.node === node && guest.lock === undefined;
+    if (isStillDown && cluster.node(node).online) setStatus(cluster, guest, 'running');
+  });
 }
 
 export function addHarmRule({ harm, nodes }: Cluster, rule: HarmRuleSpecification): void {

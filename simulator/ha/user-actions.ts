@@ -50,7 +50,26 @@ export function actAsUser(cluster: Cluster, guest: Guest, action: UserAction): T
         if (guest.status !== 'stopped') throw new TaskFailure(`${nameOf(guest)} is running - destroy failed`);
         removeGuest(cluster, guest);
       });
+    case 'template':
+      return command('template', () => {
+        if (guest.status !== 'stopped')
+          throw new TaskFailure(`${nameOf(guest)} is running - cannot convert it`);
+        guest.template = true;
+      });
   }
+}
+
+export function takeSnapshot(cluster: Cluster, guest: Guest, durationMs: number): Task {
+  return startTask(cluster, guest, 'snapshot', function* () {
+    guest.lock = 'snapshot';
+    guest.isInSnapshot = true;
+    try {
+      yield delay(cluster.timeline, durationMs);
+      guest.lock = undefined;
+    } finally {
+      guest.isInSnapshot = false;
+    }
+  });
 }
 
 function startTask(cluster: Cluster, guest: Guest, name: string, body: () => Process): Task {
@@ -80,6 +99,7 @@ function* reboot(cluster: Cluster, guest: Guest): Process {
 function reset(cluster: Cluster, guest: Guest): void {
   if (guest.hanging === 'kernel') guest.hanging = undefined;
   setRunState(cluster, guest, guest.status);
+  guest.bootTime = cluster.now();
 }
 
 function setRunState(cluster: Cluster, guest: Guest, status: Guest['status']): void {

@@ -99,12 +99,12 @@ function applyBootFault(cluster: Cluster, node: Node): void {
   if (fault.failStarts) node.startFaults = [{ vmid: undefined, reason: undefined }];
   if (fault.resetAfterMs === undefined) return;
   cluster.timeline.after(fault.resetAfterMs, () => {
-    if (node.online && node.boots === boots && node.bootFault === fault) reset(cluster, node);
+    if (node.online && node.boots === boots && node.bootFault === fault) panic(cluster, node);
   });
 }
 
 /** Resets the node as a kernel panic does: nothing is shut down, and the node boots again by itself. */
-function reset(cluster: Cluster, node: Node): void {
+export function panic(cluster: Cluster, node: Node): void {
   turnOff(cluster, node);
   runPowerCycle(node, bootLater(cluster, node));
 }

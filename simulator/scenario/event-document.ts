@@ -44,6 +44,8 @@ const FIELDS = record(
     nodeOffline: NAME,
     nodeOnline: NAME,
     reboot: NAME,
+    /** Resets the node with its guests. It boots again by itself. */
+    panic: NAME,
     /** Makes the node stay offline after its next reboot, until a `nodeOnline` event. */
     failBoot: NAME,
     installKernel: record({ node: NAME, release: KERNEL }, {}),
@@ -75,6 +77,8 @@ const FIELDS = record(
     backup: record({ vmid: VMID, duration: TIME }, { mode: BACKUP_MODE }),
     /** Starts a vzdump task without an ID, which saves one guest after another, each for `duration`. */
     backupJob: record({ node: NAME, duration: TIME }, { guests: list(VMID, 1), mode: BACKUP_MODE }),
+    /** Starts a snapshot task, which locks the guest, and keeps a VM's QEMU from answering. */
+    snapshot: record({ vmid: VMID, duration: TIME }, {}),
     user: record({ vmid: VMID, action: USER_ACTION }, {}),
     /** Adds a rule that harms guests some time after a migration or a start. */
     harm: unfilled(HARM_RULE),

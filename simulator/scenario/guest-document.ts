@@ -79,6 +79,10 @@ const COMMON_FIELDS = {
   hotMemory: SIZE,
   /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
+  /** How long a VM takes from its start or reset until its balloon driver reports its memory. */
+  boot: or(TIME, '15s'),
+  /** Windows' driver sends one empty report when it loads, and only the balloon service sends more. */
+  balloonDriver: or(value({ enum: ['linux', 'windows', 'windows-without-service', 'none'] }), 'linux'),
 };
 
 export const GUEST = record(

@@ -2,7 +2,9 @@ import { type Filled, or, record, value, type Written } from './field-types.ts';
 import { FLAG, KERNEL, NAME, TIME, VMID } from './values.ts';
 
 /** What happens to a harmed guest. `guests/harm.ts` describes the effects. */
-export const HARM_EFFECT = value({ enum: ['crash', 'lock', 'pause', 'io-error', 'freeze', 'hang'] });
+export const HARM_EFFECT = value({
+  enum: ['crash', 'lock', 'pause', 'io-error', 'freeze', 'hang', 'panic', 'power-off', 'self-reboot'],
+});
 export type HarmEffect = Filled<typeof HARM_EFFECT>;
 
 /** Harms guests some time after a migration or a start. A filter that is not set matches everything. */
@@ -49,7 +51,18 @@ export type BootFault = Filled<typeof BOOT_FAULT>;
 
 /** What a user does to a guest in Proxmox's web UI. */
 export const USER_ACTION = value({
-  enum: ['start', 'stop', 'shutdown', 'reboot', 'reset', 'pause', 'hibernate', 'resume', 'destroy'],
+  enum: [
+    'start',
+    'stop',
+    'shutdown',
+    'reboot',
+    'reset',
+    'pause',
+    'hibernate',
+    'resume',
+    'destroy',
+    'template',
+  ],
 });
 export type UserAction = Filled<typeof USER_ACTION>;
 
@@ -63,6 +76,9 @@ const IS_FOR_VMS_ONLY: Readonly<Record<HarmEffect | UserAction, boolean>> = {
   'io-error': true,
   freeze: true,
   hang: true,
+  panic: false,
+  'power-off': false,
+  'self-reboot': false,
   start: false,
   stop: false,
   shutdown: false,
@@ -71,6 +87,7 @@ const IS_FOR_VMS_ONLY: Readonly<Record<HarmEffect | UserAction, boolean>> = {
   hibernate: true,
   resume: true,
   destroy: false,
+  template: false,
 };
 
 /** Whether this type of guest can suffer the effect, or offers the action. */

@@ -104,6 +104,7 @@ function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string |
     event.nodeOffline ??
     event.nodeOnline ??
     event.reboot ??
+    event.panic ??
     event.failBoot ??
     event.closeListener ??
     event.openListener ??
@@ -126,7 +127,7 @@ function guestsOf(event: EventDocument): readonly number[] {
   const { failNextMigration, failStarts, lock, backup, demand, haServiceState, user, harm, harmGuest } =
     event;
   const action = failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState;
-  const vmid = event.unlock ?? (action ?? user ?? harm ?? harmGuest)?.vmid;
+  const vmid = event.unlock ?? (action ?? event.snapshot ?? user ?? harm ?? harmGuest)?.vmid;
   return event.backupJob?.guests ?? (vmid === undefined ? [] : [vmid]);
 }
 

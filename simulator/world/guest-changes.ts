@@ -27,6 +27,7 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
   updateLoadAverage(cluster, node);
   if (guest.status === 'stopped' && status !== 'stopped') {
     guest.startTime = cluster.now();
+    guest.bootTime = cluster.now();
     guest.migratedMtus = undefined;
     guest.machine = machineOf(guest.config, node);
   }

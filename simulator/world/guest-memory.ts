@@ -1,3 +1,4 @@
+import { reportsMemory } from './balloon.ts';
 import { type Guest, guestMemoryBytes, hostMemoryBytes } from './guest.ts';
 import type { Node } from './node.ts';
 
@@ -6,11 +7,6 @@ export function mergeableBytes(guest: Guest, elapsedMs: number): number {
   const { type, config } = guest;
   const isMergeable = type === 'qemu' && Number(config['allow-ksm']) !== 0 && config.hugepages === undefined;
   return isMergeable ? hostMemoryBytes(guest, elapsedMs) : 0;
-}
-
-/** Whether a VM can report its own view of its memory. `balloon: 0` removes the device. */
-export function hasBalloonDevice({ config }: Guest): boolean {
-  return Number(config.balloon) !== 0;
 }
 
 /**
@@ -25,7 +21,7 @@ export function reportedMemory(guest: Guest, node: Node, mergedFraction: number,
   const hostView = node.profile.features.has('pressure')
     ? Math.round(residentBytes - mergedFraction * mergeableBytes(guest, elapsedMs))
     : scaledToSize(guest, residentBytes);
-  return { memoryBytes: hasBalloonDevice(guest) ? insideBytes : hostView, hostMemoryBytes: hostView };
+  return { memoryBytes: reportsMemory(guest) ? insideBytes : hostView, hostMemoryBytes: hostView };
 }
 
 /**

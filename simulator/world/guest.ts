@@ -6,7 +6,7 @@ import { createService, type Service } from './service.ts';
 
 /** A guest in its present state. */
 export interface Guest
-  extends Omit<GuestSpecification, 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config'> {
+  extends Omit<GuestSpecification, 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config' | 'template'> {
   node: string;
   /** QEMU's run state for a VM. A container is only ever running or stopped. */
   status: 'running' | 'stopped' | 'paused' | 'io-error';
@@ -17,6 +17,9 @@ export interface Guest
   /** The node of the guest's latest process. */
   lastRanOn: string;
   lock: string | undefined;
+  template: boolean;
+  /** Whether a snapshot task is working on the guest. A lock alone may be left over. */
+  isInSnapshot?: boolean;
   config: Readonly<Record<string, string | number>>;
   /** The HA service. Undefined if HA does not manage the guest. */
   service: Service | undefined;
@@ -29,6 +32,8 @@ export interface Guest
   memoryDemand: Demand;
   /** When the guest's current process started. Meaningless while the guest is stopped. */
   startTime: number;
+  /** When the guest's kernel began to boot. A live migration starts a new process, but keeps this time. */
+  bootTime: number;
   /**
    * When the guest's load history (RRD) starts. The history is stored per VMID, so it survives migrations.
    */
@@ -80,11 +85,17 @@ export function createGuest(specification: GuestSpecification, node: Node, start
     lastRanOn: specification.node,
     service: ha && createService(ha, haState, specification.node),
     startTime: start - specification.uptimeMs,
+    bootTime: start - specification.uptimeMs,
     historyStartTime: start - specification.uptimeMs,
     pid: 2000 + (specification.vmid % 1_000_000),
     machine: machineOf(specification.config, node),
     statistics: undefined,
   };
+}
+
+/** Whether a VM's QEMU answers no command, because it hangs or is writing a snapshot. */
+export function isQemuSilent({ type, hanging, isInSnapshot }: Guest): boolean {
+  return type === 'qemu' && (hanging === 'qemu' || isInSnapshot === true);
 }
 
 /** Returns the guest's CPU demand in cores, before any contention. */

@@ -1,10 +1,13 @@
 import type { HarmEffect, HarmRuleSpecification } from '../scenario/harm-document.ts';
+import type { Node } from './node.ts';
 
 /** The rules that harm guests, and the harm that has been done. */
 export interface Harm {
   rules: readonly HarmRule[];
   /** The harm so far, oldest first. */
   readonly done: HarmDone[];
+  /** Resets a node. `startCluster` sets it, because the code that boots a node imports the code that harms guests. */
+  panic?: (node: Node) => void;
 }
 
 export interface HarmRule extends HarmRuleSpecification {

@@ -1,5 +1,5 @@
 import { serviceOf } from '../../ha/service.ts';
-import { configFileOf, type Guest } from '../../world/guest.ts';
+import { configFileOf, type Guest, isQemuSilent } from '../../world/guest.ts';
 import { nodeLoad } from '../../world/load.ts';
 import { liveStatistics } from '../../world/statistics.ts';
 import { serverError } from '../common/api-error.ts';
@@ -44,9 +44,9 @@ function current(call: Call, type: GuestType) {
 
 const QEMU_TIMEOUT_MS = 3_000;
 
-/** Delays a response if it has to wait for a QEMU that hangs. */
+/** Delays a response if it has to wait for a QEMU that does not answer. */
 function afterAskingQemu(guests: readonly Guest[], data: unknown): unknown {
-  return guests.some(({ hanging }) => hanging === 'qemu') ? { data, delayMs: QEMU_TIMEOUT_MS } : data;
+  return guests.some(isQemuSilent) ? { data, delayMs: QEMU_TIMEOUT_MS } : data;
 }
 
 /** Returns the guest's live statistics. `full` adds the details that QEMU reports. */

@@ -1,11 +1,11 @@
-import type { Guest, GuestStatistics } from '../../world/guest.ts';
-import { hasBalloonDevice } from '../../world/guest-memory.ts';
+import { hasBalloonDevice, lastBalloonReport } from '../../world/balloon.ts';
+import { type Guest, type GuestStatistics, isQemuSilent } from '../../world/guest.ts';
 import type { Call } from '../common/route.ts';
 
 /** Returns the statistics that QEMU reports about a VM (docs/development/proxmox-api.md §4.6). */
 export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistics) {
   if (guest.status === 'stopped') return { qmpstatus: 'stopped' };
-  if (guest.hanging === 'qemu') return { qmpstatus: 'running' };
+  if (isQemuSilent(guest)) return { qmpstatus: 'running' };
   const { netin, netout, diskread, diskwrite } = statistics.counters;
   const { qemu } = call.profile;
   return {
@@ -16,21 +16,7 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
     diskwrite,
     blockstat: { scsi0: blockStatistics(diskread, diskwrite) },
     nics: { [`tap${guest.vmid}i0`]: { netin, netout } },
-    ...(hasBalloonDevice(guest) && {
-      balloon: guest.memoryBytes,
-      freemem: guest.memoryBytes - statistics.memoryBytes,
-      ballooninfo: {
-        actual: guest.memoryBytes,
-        max_mem: guest.memoryBytes,
-        total_mem: guest.memoryBytes,
-        free_mem: guest.memoryBytes - statistics.memoryBytes,
-        last_update: lastBalloonReport(guest, call.cluster.now()),
-        major_page_faults: 900,
-        minor_page_faults: 8_800_000,
-        mem_swapped_in: 0,
-        mem_swapped_out: 0,
-      },
-    }),
+    ...(hasBalloonDevice(guest) && balloonDetails(guest, statistics, call.cluster.now())),
     'proxmox-support': {
       'backup-max-workers': true,
       'pbs-dirty-bitmap': true,
@@ -43,11 +29,29 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
   };
 }
 
-const BALLOON_POLL_SECONDS = 2;
-
-/** Returns when the VM's balloon driver last reported, in seconds. It reports only while the VM's kernel runs. */
-function lastBalloonReport({ haltedSince }: Guest, now: number): number {
-  return Math.floor((haltedSince ?? now) / 1000 / BALLOON_POLL_SECONDS) * BALLOON_POLL_SECONDS;
+function balloonDetails(guest: Guest, statistics: GuestStatistics, now: number) {
+  const { memoryBytes } = guest;
+  const report = lastBalloonReport(guest, now);
+  const info = {
+    actual: memoryBytes,
+    max_mem: memoryBytes,
+    ...(report && { last_update: report.timeSeconds }),
+  };
+  if (!report?.hasFigures) return { balloon: memoryBytes, ballooninfo: info };
+  const freeBytes = memoryBytes - statistics.memoryBytes;
+  return {
+    balloon: memoryBytes,
+    freemem: freeBytes,
+    ballooninfo: {
+      ...info,
+      total_mem: memoryBytes,
+      free_mem: freeBytes,
+      major_page_faults: 900,
+      minor_page_faults: 8_800_000,
+      mem_swapped_in: 0,
+      mem_swapped_out: 0,
+    },
+  };
 }
 
 const OPERATION_BYTES = 16_384;

@@ -33,6 +33,88 @@ describe('harm in the simulator', () => {
     await pass(30);
   }
 
+  describe("a VM's balloon driver", () => {
+    const withDriver = (traits: object) => ({
+      guests: (labScenario().guests ?? []).map((each) => (each.vmid === 100 ? { ...each, ...traits } : each)),
+    });
+    const report = async () => {
+      const { last_update: time, total_mem: bytes } = (await current(100)).ballooninfo;
+      return time === undefined ? 'none' : `${bytes ? 'full' : 'empty'}`;
+    };
+
+    for (const [traits, reports] of [
+      [{}, ['none', 'full', 'full']],
+      [{ balloonDriver: 'windows', boot: '3m' }, ['none', 'empty', 'full']],
+      [{ balloonDriver: 'windows-without-service' }, ['none', 'empty', 'empty']],
+      [{ balloonDriver: 'none' }, ['none', 'none', 'none']],
+    ] as const) {
+      it(`with ${JSON.stringify(traits)} has the reports ${reports.join(', ')} at the start, after 1 and after 4 minutes`, async () => {
+        await start([], withDriver(traits));
+        simulator.control.setGuestStatus(100, 'stopped');
+        simulator.control.setGuestStatus(100, 'running');
+        const seen = [];
+        for (const seconds of [1, 60, 180]) {
+          await pass(seconds);
+          seen.push(await report());
+        }
+        expect(seen).to.deep.equal(reports);
+      });
+    }
+
+    it('goes on reporting right after a live migration', async () => {
+      await start([], withDriver({ boot: '10m' }));
+      await migrate(100, 'pve3');
+      expect(await report()).to.equal('full');
+    });
+
+    it('is silent while the VM reboots itself, which leaves no task and is no harm', async () => {
+      await start(
+        [{ at: '0s', harmGuest: { vmid: 100, effect: 'self-reboot' } }],
+        withDriver({ boot: '1m' }),
+      );
+      const times = [];
+      for (const seconds of [10, 30, 30]) {
+        await pass(seconds);
+        times.push((await current(100)).ballooninfo.last_update);
+      }
+      expect(times[1]).to.equal(times[0]);
+      expect(times[2]).to.be.above(times[1]);
+      expect([...tasks(), ...simulator.cluster.harms()]).to.deep.equal([]);
+    });
+
+    it('cannot be read during a snapshot, although the VM reads running', async () => {
+      await start([{ at: '0s', snapshot: { vmid: 100, duration: '5m' } }]);
+      await pass(1);
+      const status = await drive(simulators.clock, current(100));
+      expect(status)
+        .to.include({ qmpstatus: 'running', lock: 'snapshot' })
+        .and.not.have.property('ballooninfo');
+      await pass(300);
+      expect([await report(), ...tasks()]).to.deep.equal(['full', 'qmsnapshot OK']);
+    });
+  });
+
+  it('turns a VM that has powered itself off into a template', async () => {
+    await start([
+      { at: '0s', harmGuest: { vmid: 100, effect: 'power-off' } },
+      { at: '5s', user: { vmid: 100, action: 'template' } },
+    ]);
+    await pass(10);
+    expect(await current(100)).to.include({ status: 'stopped', template: 1 });
+    expect(tasks()).to.deep.equal(['qmtemplate OK']);
+  });
+
+  it('resets a node with its guests for the effect panic, and boots it again', async () => {
+    await startWith({ effect: 'panic', when: 'arrival', after: '1m' });
+    const node = () => simulator.cluster.nodes().find(({ name }) => name === 'pve3');
+    await migrate(100, 'pve3');
+    await pass(60);
+    expect([node()?.online, stateOf(100)]).to.deep.equal([false, 'pve3 stopped']);
+    await pass(600);
+    expect(node()).to.include({ online: true, boots: 1 });
+    expect(tasks()).to.not.include('stopall OK');
+  });
+
   describe('a rule', () => {
     for (const [effect, state] of [
       ['crash', 'stopped'],
@@ -133,7 +215,7 @@ describe('harm in the simulator', () => {
       simulator.control.harmGuest(100, 'freeze');
       expect(await progressIn(10)).to.deep.equal(['running', 0]);
       simulator.control.actAsUser(100, 'reset');
-      await pass(2);
+      await pass(20);
       expect(await progressIn(10)).to.deep.equal(['running', 10]);
     });
 
