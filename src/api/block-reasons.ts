@@ -62,7 +62,7 @@ export const BLOCK_REASONS = {
   Overcommitted: 'Every target would exceed `spec.placement.overcommit`.',
   NoRoom: 'Every target lacks free memory, or would exceed `relieveAbove`.',
   HardToMigrate:
-    'An earlier migration did not converge or paused it too long, so it does not move for balance.',
+    'An earlier migration did not converge, paused it too long or may have harmed it, so it does not move for balance.',
   LeftLately: 'It left every suitable target within the last day.',
   StorageFull: 'No target has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',

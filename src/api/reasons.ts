@@ -33,6 +33,8 @@ export const REASONS = {
   CooldownsFull: '`status.cooldowns` is full, so nothing migrates.',
   GuestHarmed:
     'A guest is down, locked or frozen after a migration or a reboot, so nothing starts. The message has the commands.',
+  Watching:
+    'A guest may have been harmed by its migration, so balancing pauses until the other migrated guests have run for ten minutes.',
   MigrationsFailing: 'The policy is backing off after consecutive failures.',
   Migrating: 'Migrations are in flight.',
   Settling: 'The statistics do not reflect the last migrations yet.',

@@ -6,7 +6,7 @@ import { YAML_FILE } from '../lib/limited-yaml.ts';
 import { abbreviateList, countOf } from '../lib/text/listing.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import { newestHarmTime } from '../migrations/record/harm-messages.ts';
-import { openHarm, withAcceptance } from '../migrations/record/watch-record.ts';
+import { openHarm, unacceptedGuests, withAcceptance } from '../migrations/record/watch-record.ts';
 import { createReadOnlyUser } from '../proxmox/access/read-only-user.ts';
 import { createProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import {
@@ -133,10 +133,10 @@ async function acceptHarm(
   proxmoxTime: number,
   io: CommandIo,
 ): Promise<ExitCode> {
-  const before = openHarm(watch.lists()).length;
+  const before = unacceptedGuests(watch.lists()).length;
   await watch.store((lists) => withAcceptance(lists, until, proxmoxTime));
   const left = openHarm(watch.lists());
-  io.stdout.write(`Accepted ${countOf(before - left.length, 'harmed guest')}.\n`);
+  io.stdout.write(`Accepted ${countOf(before - unacceptedGuests(watch.lists()).length, 'harmed guest')}.\n`);
   if (left.length === 0) return 0;
   const vmids = abbreviateList(left.map(({ vmid }) => vmid));
   io.stderr.write(

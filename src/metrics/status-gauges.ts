@@ -6,7 +6,7 @@ import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts
 import type { PveClusterStatus } from '../api/generated/pve-cluster.ts';
 import type { BlockKind } from '../balancing/model/block.ts';
 import type { Clock } from '../lib/clock.ts';
-import { openHarm } from '../migrations/record/watch-record.ts';
+import { guestsStillDown, openHarm } from '../migrations/record/watch-record.ts';
 import type { Sample, StatusGauges } from './read-gauge.ts';
 
 const KSTATUS = ['Ready', 'Reconciling', 'Stalled'] as const;
@@ -160,6 +160,10 @@ export const clusterGauges = (detail?: 'Detailed'): StatusGauges<PveClusterStatu
   pve_cslb_cluster_harmed_guests: {
     help: 'How many guests were harmed by a migration or a reboot, and are not accepted. Absent for none.',
     read: (status) => openHarm(status).length || undefined,
+  },
+  pve_cslb_cluster_possibly_harmed_guests: {
+    help: 'How many guests stopped or froze after a policy had migrated them, perhaps by themselves, and are still down. Absent for none.',
+    read: (status) => guestsStillDown(status).length || undefined,
   },
   pve_cslb_cluster_token_remaining_seconds: {
     help: 'The seconds until the token expires; negative afterwards. Absent if it never does, or if that is unknown.',

@@ -22,6 +22,8 @@ export interface Sighting {
   readonly nextLookAt: number;
   /** The VM's last heartbeat, in Proxmox time. */
   readonly heartbeatTime: number | undefined;
+  /** When the guest's process started, in Proxmox time. Undefined unless the guest was well. */
+  readonly wellSince: number | undefined;
   /** Since when the guest has looked harmed, in Proxmox time. */
   readonly suspectSince: number | undefined;
 }

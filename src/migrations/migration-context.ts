@@ -8,7 +8,12 @@ import type { ProxmoxCluster } from '../proxmox/proxmox-cluster.ts';
 import type { GuestWatch } from './guest-watch.ts';
 import type { MigrationMemory, Run } from './migration-memory.ts';
 import type { ConcurrencyLimits } from './record/in-flight.ts';
-import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './record/migration-record.ts';
+import type {
+  MigrationEnd,
+  MigrationPurpose,
+  MigrationRecord,
+  MigrationRestrictions,
+} from './record/migration-record.ts';
 
 /**
  * The dependencies for executing plans during one reconcile. They are provided by the plan's owner, which is
@@ -16,6 +21,7 @@ import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './rec
  */
 export interface MigrationContext extends ClusterIdentity {
   readonly proxmox: ProxmoxCluster;
+  readonly purpose: MigrationPurpose;
   /**
    * Reads the cluster's nodes and guests, in the form that the owner uses for planning.
    *

@@ -48,6 +48,7 @@ const WAITING_ACTIVITIES: readonly BalancePolicyStatus['activity'][] = [
   'Stalled',
   'AwaitingApproval',
   'Stabilizing',
+  'Watching',
   'MigrationsFailing',
   'CooldownsFull',
 ];

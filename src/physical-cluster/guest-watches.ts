@@ -6,6 +6,7 @@ import type { Logger } from '../lib/logger.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../migrations/guest-watch.ts';
 import { acceptHarmCommand, describeHarm } from '../migrations/record/harm-messages.ts';
 import {
+  combinedRecord,
   openHarm,
   unprovenGuests,
   type WatchRecord,
@@ -82,7 +83,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
     const isAwaited = (guest: WatchedGuest) =>
       unprovenGuests(written).some(({ vmid }) => vmid === guest.vmid);
     const mattersToOwners =
-      !statusEquals(written.harmedGuests, before.harmedGuests) || !unprovenGuests(before).every(isAwaited);
+      !statusEquals(harmOf(written), harmOf(before)) || !unprovenGuests(before).every(isAwaited);
     for (const handler of handlers) handler(key, mattersToOwners);
   }
 
@@ -108,9 +109,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
   }
 
   function hasLists({ status = {}, metadata }: StoredCluster): boolean {
-    const { harmedGuests, watchedGuests, provenNodes } =
-      memories.get(objectKey({ metadata }))?.written ?? status;
-    return (harmedGuests ?? watchedGuests ?? provenNodes) !== undefined;
+    return !statusEquals(watchRecordOf(memories.get(objectKey({ metadata }))?.written ?? status), {});
   }
 
   return {
@@ -126,14 +125,7 @@ export function createGuestWatches(options: GuestWatchOptions) {
       const { identity } = physical;
       const keys = twinsOf(key, physical);
       return {
-        lists() {
-          const all = keys.map((each) => listsOf(each, identity));
-          return {
-            harmedGuests: all.flatMap(({ harmedGuests = [] }) => harmedGuests),
-            watchedGuests: all.flatMap(({ watchedGuests = [] }) => watchedGuests),
-            provenNodes: all.flatMap(({ provenNodes = [] }) => provenNodes),
-          };
-        },
+        lists: () => combinedRecord(keys.map((each) => listsOf(each, identity))),
         store: (change) => store(key, identity, change),
         sightingOf: (guest) =>
           keys.flatMap((each) => sightingIn(memories.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
@@ -147,6 +139,10 @@ export function createGuestWatches(options: GuestWatchOptions) {
       };
     },
   };
+}
+
+function harmOf({ watchedGuests: _, provenNodes: __, ...harm }: WatchRecord): WatchRecord {
+  return harm;
 }
 
 /** The lists of a PveCluster that has pointed to another physical cluster are about other guests. */

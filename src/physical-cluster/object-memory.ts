@@ -8,6 +8,8 @@ export interface Situation {
   /** The nodes that the last probe found offline. */
   readonly offlineNodes: readonly string[];
   readonly maintenanceSteps: readonly string[];
+  /** The VMIDs of the possibly harmed guests. */
+  readonly possiblyHarmed: readonly number[];
 }
 
 /** The in-memory state of a policy or a maintenance between reconciles. It may be lost at any moment. */

@@ -78,6 +78,7 @@ export const PROBLEM_KINDS = [
   'NodeDown',
   'MaintenanceStalled',
   'GuestsDisplaced',
+  'GuestPossiblyHarmed',
   'MigrationFailed',
   'MigrationSlow',
   'PolicyNotReady',

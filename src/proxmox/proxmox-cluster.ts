@@ -4,7 +4,7 @@ import { type ClusterProbe, probe } from './access/probe.ts';
 import { cacheTokenExpiry } from './access/token-expiry.ts';
 import type { ProxmoxClient } from './client/client.ts';
 import { createConcurrencyLimit } from './client/concurrency-limit.ts';
-import { readDownCause, readRestartCause } from './guests/down-cause.ts';
+import { readDepartureTime, readDownCause, readRestartCause } from './guests/down-cause.ts';
 import { createExaminationCache } from './guests/examination-cache.ts';
 import { examineGuest } from './guests/examine-guest.ts';
 import { type GuestToExamine, readGuest, readVirtualMachines } from './guests/guest.ts';
@@ -17,6 +17,7 @@ import { withNodeHistories } from './loads/node-history.ts';
 import { cacheFailoverFacts } from './nodes/failover-facts.ts';
 import { createNodePower } from './nodes/node-power.ts';
 import { createQDeviceLookup } from './nodes/qdevice-lookup.ts';
+import { wasShutDown } from './nodes/reboot.ts';
 import type { GuestOnNode } from './responses/guest-responses.ts';
 import { groupAccounts, MAX_CLUSTER_BYTES, type OpenAccount } from './responses/memory-budget.ts';
 import { bind, type ProxmoxReader } from './responses/reader.ts';
@@ -126,6 +127,10 @@ export function createProxmoxCluster(
       period: Parameters<typeof readRestartCause>[2],
       signal: AbortSignal,
     ) => readRestartCause(readerOf(signal), guest, period),
+    readDepartureTime: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
+      readDepartureTime(readerOf(signal), guest, since),
+    wasShutDown: (node: string, since: number, signal: AbortSignal) =>
+      wasShutDown(readerOf(signal), node, since),
     examineGuest: (guest: GuestToExamine, signal: AbortSignal) =>
       cache.readThrough(guest, () => examineGuest(client, guest, signal, targetChecks)),
     /**

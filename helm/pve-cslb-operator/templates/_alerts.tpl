@@ -67,6 +67,14 @@ last value holds until the next pod reports one. With `status=""`, they give the
   annotations:
     summary: A guest is down after a migration or a reboot.
     description: The PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} lists {{ "{{ $value }}" }} harmed guests, so no migration or reboot starts. The command kubectl cslb status names them, and says what to do.
+- alert: PveCslbGuestStaysDown
+  expr: max by (namespace, cluster) (pve_cslb_cluster_possibly_harmed_guests) > 0
+  for: 15m
+  labels:
+    severity: warning
+  annotations:
+    summary: A guest stopped or froze soon after its migration, and is still down.
+    description: The PveCluster {{ "{{ $labels.namespace }}/{{ $labels.cluster }}" }} lists {{ "{{ $value }}" }} guests that may have been harmed, or may have stopped themselves. Balancing goes on. The command kubectl cslb status names them, and says what to do.
 - alert: PveCslbPolicyStalled
   expr: max by (namespace, policy) (pve_cslb_policy_condition{status="",condition="Stalled"}) == 1
   for: 10m

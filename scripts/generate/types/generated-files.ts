@@ -23,6 +23,8 @@ const KINDS: readonly Kind[] = [
     names: {
       'spec.tls.caRef': 'CertificateAuthorityRef',
       'status.harmedGuests[]': 'HarmedGuest',
+      'status.possiblyHarmedGuests[]': 'PossiblyHarmedGuest',
+      'status.incidents[]': 'Incident',
       'status.watchedGuests[]': 'WatchedGuest',
     },
   },

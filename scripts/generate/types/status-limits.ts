@@ -75,8 +75,10 @@ const KINDS = [
     paths: [
       'harmedGuests',
       'harmedGuests[].detail',
+      'incidents',
       'kubernetes.nodes',
       'kubernetes.problem',
+      'possiblyHarmedGuests',
       'provenNodes',
       'watchedGuests',
       'watchedGuests[].name',

@@ -204,11 +204,19 @@ export interface PveClusterStatus {
    */
   readonly harmedGuests?: readonly HarmedGuest[];
   /**
+   * Guests that ran after a policy had migrated them, and then stopped, restarted or froze. They may have done that themselves, so they stall nothing. A guest that stays down is listed for a week.
+   */
+  readonly possiblyHarmedGuests?: readonly PossiblyHarmedGuest[];
+  /**
+   * The guests that came to harm after they arrived on a node, within the last day. A node with one incident receives one guest at a time, until such a guest has run for ten minutes. A node with two, or one that went down, receives none.
+   */
+  readonly incidents?: readonly Incident[];
+  /**
    * Guests that have been migrated, or started after a reboot, within the last ten minutes.
    */
   readonly watchedGuests?: readonly WatchedGuest[];
   /**
-   * Nodes on which a migrated guest has run for 90 seconds. An entry counts until the node boots again. Any other node receives one guest at a time.
+   * Nodes on which a migrated guest has run for 90 seconds. An entry counts for ten minutes, and for guests of that type. Any other node receives one guest at a time.
    *
    * Items: A node.
    */
@@ -217,6 +225,10 @@ export interface PveClusterStatus {
      * The node's name.
      */
     readonly name: string;
+    /**
+     * The guest's type. An entry without it proves nothing.
+     */
+    readonly type?: 'qemu' | 'lxc';
     /**
      * When the guest had run for that long, by Proxmox's clock.
      */
@@ -272,7 +284,80 @@ export interface HarmedGuest {
    */
   readonly since: string;
   /**
-   * What is wrong. Halted means that QEMU reports an error, and Locked that the guest runs. Restarted means that HA has restarted it after a crash.
+   * What is wrong. Halted means that QEMU reports an error, and Locked that the guest runs. Restarted means that it was started again without a stop.
+   */
+  readonly state: 'Stopped' | 'Paused' | 'IoError' | 'Halted' | 'Frozen' | 'Locked' | 'Restarted' | 'HaError';
+  /**
+   * Whether the guest still has the lock `migrate`.
+   */
+  readonly locked?: boolean;
+  /**
+   * Why the guest's start failed, if its task says so.
+   */
+  readonly detail?: string;
+  /**
+   * Whether the target node went down with the guest, without a shutdown.
+   */
+  readonly nodeWentDown?: boolean;
+  /**
+   * The VMID of the guest that came to harm before this one. Set if that makes this guest count as harmed.
+   */
+  readonly follows?: number;
+  /**
+   * When the guest was listed, by Proxmox's clock.
+   */
+  readonly harmTime: string;
+  /**
+   * When a user accepted the harm, by Proxmox's clock.
+   */
+  readonly acceptedTime?: string;
+}
+/**
+ * A guest that may have been harmed.
+ */
+export interface PossiblyHarmedGuest {
+  /**
+   * The guest's VMID.
+   */
+  readonly vmid: number;
+  /**
+   * The guest's type.
+   */
+  readonly type: 'qemu' | 'lxc';
+  /**
+   * The guest's name, cut to 32 characters.
+   */
+  readonly name: string;
+  /**
+   * The node on which the guest was last seen.
+   */
+  readonly node: string;
+  /**
+   * The migration's source node. Absent after a reboot.
+   */
+  readonly source?: string;
+  /**
+   * The migration's target node, or the node that has rebooted.
+   */
+  readonly target: string;
+  /**
+   * The migration's ID. Absent after a reboot.
+   */
+  readonly migration?: string;
+  /**
+   * The guest's tasks count from this time on, by Proxmox's clock.
+   */
+  readonly startTime: string;
+  /**
+   * Whether the VM's balloon driver has been seen to report.
+   */
+  readonly heartbeat?: boolean;
+  /**
+   * When the watch began, by Proxmox's clock.
+   */
+  readonly since: string;
+  /**
+   * What is wrong. Halted means that QEMU reports an error, and Locked that the guest runs. Restarted means that it was started again without a stop.
    */
   readonly state: 'Stopped' | 'Paused' | 'IoError' | 'Halted' | 'Frozen' | 'Locked' | 'Restarted' | 'HaError';
   /**
@@ -287,10 +372,31 @@ export interface HarmedGuest {
    * When the guest was listed, by Proxmox's clock.
    */
   readonly harmTime: string;
+}
+/**
+ * An incident.
+ */
+export interface Incident {
   /**
-   * When a user accepted the harm, by Proxmox's clock.
+   * The node that had received the guest.
    */
-  readonly acceptedTime?: string;
+  readonly node: string;
+  /**
+   * The guest's VMID.
+   */
+  readonly vmid: number;
+  /**
+   * The guest's type.
+   */
+  readonly type: 'qemu' | 'lxc';
+  /**
+   * When the guest was listed, by Proxmox's clock.
+   */
+  readonly time: string;
+  /**
+   * Whether the node went down with the guest, without a shutdown.
+   */
+  readonly nodeWentDown?: boolean;
 }
 /**
  * A watched guest.
@@ -340,6 +446,18 @@ export interface WatchedGuest {
    * Whether the guest has run for 90 seconds since.
    */
   readonly proven?: boolean;
+  /**
+   * Whether a policy or `cslb balance` has migrated the guest, and not a maintenance.
+   */
+  readonly balancing?: boolean;
+  /**
+   * Whether the guest has been seen running after its migration.
+   */
+  readonly hasRun?: boolean;
+  /**
+   * Whether the guest has been started, reset or moved since it arrived. It then proves nothing about its node.
+   */
+  readonly disturbed?: boolean;
   /**
    * Set for a container whose migration failed. Allowed means that it is started if it stops on its source, and Requested that this has been done.
    */

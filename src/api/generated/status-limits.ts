@@ -64,8 +64,10 @@ export const MAINTENANCE_LIMITS = {
 export const CLUSTER_LIMITS = {
   'harmedGuests': 64,
   'harmedGuests[].detail': 160,
+  'incidents': 64,
   'kubernetes.nodes': 300,
   'kubernetes.problem': 256,
+  'possiblyHarmedGuests': 64,
   'provenNodes': 256,
   'watchedGuests': 384,
   'watchedGuests[].name': 32,

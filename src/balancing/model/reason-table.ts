@@ -48,7 +48,7 @@ export const GUEST_REASONS = reasonTable({
     'Passing',
     'Momentary',
     ({ until }: { until: string }) =>
-      `its migration did not converge or paused a VM for too long, so it does not move for balance until ${until}`,
+      `its migration did not converge, paused a VM for too long or may have harmed it, so it does not move for balance until ${until}`,
   ),
   Settling: reason(
     'Passing',

@@ -78,6 +78,7 @@ export function createBalanceProgress(
   const announceWatch: WatchAnnouncer = {
     // The final summary names the harmed guests.
     harmed: () => undefined,
+    possiblyHarmed: () => undefined,
     recovered: (guest) => print(info, describeRecovery(guest)),
     restarted: (guest) => print(warnings, describeRestart(guest)),
   };

@@ -23,7 +23,7 @@ export function balanceResult(
     const summary = ended.length > 0 && `${succeeded} of ${countOf(ended.length, 'migration')} succeeded.`;
     return { isGood: isGood && !hasFailed, message: present([summary, detail]).join(' ') };
   };
-  const harm = watch.describeHarm();
+  const harm = watch.describeHarm() ?? watch.describeNewPossibleHarm();
   if (harm !== undefined) return result(false, harm);
   if (migrations.length > 0) {
     const isOverdue = migrations.some(({ state }) => state === 'Overdue');

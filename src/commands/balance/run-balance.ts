@@ -11,7 +11,8 @@ import { type Leadership, NO_OTHER_MIGRATIONS, SOLE_LEADERSHIP } from '../../mig
 import { createMigrationMemory } from '../../migrations/migration-memory.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { commandPlanning } from '../../migrations/plan/plan-migrations.ts';
-import { unprovenGuests, withHarmfulNodes } from '../../migrations/record/watch-record.ts';
+import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
+import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
@@ -75,8 +76,8 @@ const MAX_AWAIT_MS = 900_000;
 
 /**
  * Follows the migrations that earlier runs left in flight, evaluates the cluster once, and executes the plan.
- * It plans nothing while a guest is listed as harmed. Returns early if a migration is overdue. Transient errors are retried while migrations are in flight, and
- * all other errors are thrown.
+ * It plans nothing while a guest is listed as harmed, or once it has found one that may be. Returns early if a migration
+ * is overdue. Transient errors are retried while migrations are in flight, and all other errors are thrown.
  */
 export async function runBalance(run: BalanceRun): Promise<void> {
   const context = standaloneContext(run);
@@ -87,8 +88,10 @@ export async function runBalance(run: BalanceRun): Promise<void> {
     let delayMs = POLL_MS;
     try {
       await watchGuests(watching);
+      const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
+      if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
       await followMigrations(context);
-      const isHarmed = record.watch.describeHarm() !== undefined;
+      const isHarmed = hasFoundHarm || record.watch.describeHarm() !== undefined;
       if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else await continueRun(context, await evaluate(context, run));
@@ -130,6 +133,7 @@ function watchContextOf(context: EvaluationContext, { record, announceWatch }: B
     ...record.watch,
     announce: announceWatch,
     isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
+    isMaintaining: () => false,
     mayStartContainers: record.policy.spec.mode !== 'DryRun',
   };
 }
@@ -178,6 +182,7 @@ export function standaloneContext(
   };
   return {
     ...run,
+    purpose: 'Balancing',
     identityProven: false,
     memory: createMigrationMemory(),
     watch: record.watch,

@@ -2,7 +2,11 @@ import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
-import { describeHarm, newestHarmTime } from '../../migrations/record/harm-messages.ts';
+import {
+  describeHarm,
+  describePossiblyHarmed,
+  newestHarmTime,
+} from '../../migrations/record/harm-messages.ts';
 import { openHarm, type WatchRecord } from '../../migrations/record/watch-record.ts';
 import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
 import { withoutSecrets } from '../option-table.ts';
@@ -10,6 +14,8 @@ import { withoutSecrets } from '../option-table.ts';
 /** The watch of `cslb balance`, whose lists are in its state file. */
 export interface RunWatch extends GuestWatch {
   readonly sightings: Sightings;
+  /** Returns the message about the possibly harmed guests that this run has found, or undefined if there are none. */
+  describeNewPossibleHarm(): string | undefined;
 }
 
 /** The lists of a state file. */
@@ -21,9 +27,16 @@ export interface WatchStore {
 /** @param args The run's command line, which the command that accepts harm repeats. */
 export function createRunWatch({ lists, store }: WatchStore, args: readonly string[]): RunWatch {
   const sightings: Sightings = new Map();
+  const possiblyHarmed = () => lists().possiblyHarmedGuests ?? [];
+  const found: HarmedGuest[] = [];
   return {
     lists,
-    store,
+    async store(change) {
+      const before = new Set(possiblyHarmed().map(({ vmid }) => vmid));
+      await store(change);
+      found.push(...possiblyHarmed().filter(({ vmid }) => !before.has(vmid)));
+    },
+    describeNewPossibleHarm: () => describePossiblyHarmed(found),
     sightings,
     sightingOf: (guest) => sightingIn(sightings, guest),
     describeHarm() {

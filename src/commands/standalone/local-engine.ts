@@ -117,6 +117,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
         graceSignal: NEVER_ABORTED,
         announce: run.announceWatch,
         isMigrating: (guest) => isMigratingAgain(guest, record.status.migrations ?? []),
+        isMaintaining: () => true,
         mayStartContainers: true,
       }),
 

@@ -14,8 +14,8 @@ import type { PolicyContext } from './policy-context.ts';
 const RETRY_MS = 60_000;
 
 /**
- * Refreshes the status if a run has ended, a node has come or gone, or a maintenance has taken a step since it
- * was written. Otherwise it makes no request.
+ * Refreshes the status if a run has ended, a node has come or gone, a guest may have been harmed, or a maintenance
+ * has taken a step since it was written. Otherwise it makes no request.
  *
  * @returns The milliseconds until the refresh is possible, or undefined if the status is current.
  */
@@ -89,5 +89,5 @@ export function markCurrent({ memory }: PolicyContext, situation: Situation): vo
 /** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */
 function situationAfterRestart({ nodes = [] }: BalancePolicyStatus): Situation {
   const offlineNodes = nodes.filter(({ role }) => role === 'Offline').map(({ name }) => name);
-  return { offlineNodes: offlineNodes.toSorted(), maintenanceSteps: [] };
+  return { offlineNodes: offlineNodes.toSorted(), maintenanceSteps: [], possiblyHarmed: [] };
 }

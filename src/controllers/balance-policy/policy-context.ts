@@ -6,7 +6,7 @@ import {
 import { type LockedNode, readLockedNode } from '../../maintenance/hold/locked-node.ts';
 import { nodesHeldByCommands } from '../../maintenance/state/held-nodes.ts';
 import { operatorPlanning } from '../../migrations/plan/plan-migrations.ts';
-import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
+import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import type { FoundCluster } from '../../physical-cluster/find-cluster.ts';
 import {
   activeMaintenanceNode,
@@ -53,6 +53,7 @@ export function createPolicyContext(
   return {
     ...reconcile,
     ...cluster,
+    purpose: 'Balancing',
     ended,
     watch,
     planning: operatorPlanning({ ...reconcile, proxmox }, reconcile.planner, namespace),
@@ -72,6 +73,7 @@ export function createPolicyContext(
       return {
         offlineNodes: state?.kind === 'Ready' ? state.offlineNodes : [],
         maintenanceSteps: maintenanceSteps(peers().maintenances),
+        possiblyHarmed: (watch.lists().possiblyHarmedGuests ?? []).map(({ vmid }) => vmid),
       };
     },
     stopReason(run) {

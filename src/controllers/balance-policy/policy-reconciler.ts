@@ -6,7 +6,7 @@ import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
-import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
+import { withReopenedNodes } from '../../migrations/record/node-trust.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
@@ -90,7 +90,7 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
 async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Promise<ReconcileResult> {
   const { record, host, notReady, watch } = context;
   await backfillSpecDigest(record);
-  if (isRetryRequested(record.policy)) await watch.store(withoutAcceptedHarm);
+  if (isRetryRequested(record.policy)) await watch.store(withReopenedNodes);
   await followMigrations(context, notReady);
   const harm = watch.describeHarm();
   if (harm !== undefined) return await stallForHarm(reconcile, context, harm);

@@ -25,12 +25,16 @@ export function createGuestWatchController(services: Services): Controller {
       object.status?.conditions === undefined && change.previous.status?.conditions !== undefined;
     if (request !== previous || isWiped) queue.add(objectKey(object));
   });
-  for (const owners of [caches.policies, caches.maintenances])
+  const ownersByPurpose = [
+    ['Balancing', caches.policies],
+    ['Maintenance', caches.maintenances],
+  ] as const;
+  for (const [purpose, owners] of ownersByPurpose)
     owners.onChange(({ kind, object }) => {
       const { migrations = [] } = object.status ?? {};
       if (kind !== 'Deleted' || migrations.length === 0) return;
       const key = clusterKeyOf(object);
-      abandoned.set(key, [...(abandoned.get(key) ?? []), ...migrations]);
+      abandoned.set(key, [...(abandoned.get(key) ?? []), ...migrations.map((entry) => ({ entry, purpose }))]);
       queue.add(key);
     });
   return {

@@ -5,17 +5,30 @@ import { isOperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
 import {
   describeHarmedGuest,
+  describePossibleHarm,
   describeRecovery,
   describeRestart,
 } from '../../migrations/record/harm-messages.ts';
-import { isAcceptedBy, openHarm, withAcceptance, withWatched } from '../../migrations/record/watch-record.ts';
+import type { MigrationPurpose } from '../../migrations/record/migration-record.ts';
+import {
+  isAcceptedBy,
+  unacceptedGuests,
+  withAcceptance,
+  withWatched,
+} from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain, watchedAfter } from '../../migrations/record/watched-migrations.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
+import { activeMaintenanceNode } from '../../physical-cluster/held-nodes.ts';
 import { clusterKeyOf, type StoredCluster } from '../../resources/kinds.ts';
 import type { Services } from '../shared/services.ts';
 
 /** The migrations that were in flight when their policy or maintenance was deleted, by their PveCluster's key. */
-export type AbandonedMigrations = Map<string, readonly MigrationEntry[]>;
+export type AbandonedMigrations = Map<string, readonly AbandonedMigration[]>;
+
+interface AbandonedMigration {
+  readonly entry: MigrationEntry;
+  readonly purpose: MigrationPurpose;
+}
 
 /** The longest delay after a failed look. */
 const RETRY_MS = 10_000;
@@ -49,6 +62,9 @@ export async function reconcileWatch(
     store: (change) => guestWatches.store(key, identity, change),
     sightings: guestWatches.sightingsOf(key, identity),
     isMigrating: (guest) => isMigratingAgain(guest, inFlight),
+    isMaintaining: () =>
+      activeMaintenanceNode(clusters.maintenances().filter((each) => clusterKeyOf(each) === key)) !==
+      undefined,
     mayStartContainers: true,
     announce: createWatchAnnouncer(key, object, services, logger),
   };
@@ -56,7 +72,7 @@ export async function reconcileWatch(
     const entries = abandoned.get(key) ?? [];
     await adopt(
       context,
-      entries.filter((entry) => entry.identity === identity),
+      entries.filter(({ entry }) => entry.identity === identity),
     );
     if (abandoned.get(key) === entries) abandoned.delete(key);
     await acceptIfRequested(context, object, services);
@@ -71,11 +87,13 @@ export async function reconcileWatch(
 /** Watches the guests of migrations whose end nobody will record. */
 async function adopt(
   { proxmox, signal, store }: WatchContext,
-  entries: readonly MigrationEntry[],
+  entries: readonly AbandonedMigration[],
 ): Promise<void> {
   if (entries.length === 0) return;
   const endTime = await proxmox.readTime(signal);
-  const guests = entries.flatMap((entry) => watchedAfter(entry, { outcome: 'Unknown', endTime }));
+  const guests = entries.flatMap(({ entry, purpose }) =>
+    watchedAfter(entry, { outcome: 'Unknown', endTime }, purpose),
+  );
   await store((record) => withWatched(record, guests));
 }
 
@@ -86,14 +104,14 @@ async function acceptIfRequested(
   { events }: Services,
 ): Promise<void> {
   const until = Date.parse(cluster.metadata.annotations?.[ACCEPT_HARM] ?? '');
-  const guests = openHarm(context.lists()).filter((guest) => isAcceptedBy(guest, until));
+  const guests = unacceptedGuests(context.lists()).filter((guest) => isAcceptedBy(guest, until));
   if (guests.length === 0) return;
   const now = await context.proxmox.readTime(context.signal);
   await context.store((record) => withAcceptance(record, until, now));
   // A time in the future accepts nothing.
-  const left = openHarm(context.lists());
+  const left = unacceptedGuests(context.lists());
   for (const guest of guests.filter(({ vmid }) => !left.some((each) => each.vmid === vmid))) {
-    const message = `The harm to guest ${guest.vmid} (${guest.name}) on ${guest.node} was accepted with the annotation ${ACCEPT_HARM}, so it no longer stops migrations and reboots.`;
+    const message = `The harm to guest ${guest.vmid} (${guest.name}) on ${guest.node} was accepted with the annotation ${ACCEPT_HARM} and is no longer reported.`;
     events.record(cluster, { type: 'Normal', reason: 'HarmAccepted', action: 'Accept', message });
     context.logger.info({ guest }, 'Harm was accepted');
   }
@@ -106,7 +124,7 @@ function createWatchAnnouncer(
   logger: Logger,
 ): WatchAnnouncer {
   const action = 'Watch';
-  /** Events about a container go to the object that migrated it, if its history still says which. */
+  /** Returns the object that migrated a guest, if its history still says which. */
   const ownerOf = (migration: string | undefined) =>
     [...clusters.policies(), ...clusters.maintenances()].find(
       (owner) => clusterKeyOf(owner) === key && owner.status?.history?.some(({ id }) => id === migration),
@@ -123,6 +141,12 @@ function createWatchAnnouncer(
           message,
         });
       logger.warn({ guest, detail: message }, 'Guest was harmed');
+    },
+    possiblyHarmed(guest) {
+      const message = describePossibleHarm(guest);
+      for (const object of new Set([cluster, ownerOf(guest.migration)]))
+        events.record(object, { type: 'Warning', reason: 'GuestPossiblyHarmed', action, message });
+      logger.warn({ guest, detail: message }, 'Guest may have been harmed');
     },
     recovered(guest) {
       const message = describeRecovery(guest);

@@ -12,7 +12,7 @@ import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.
 import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
 import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
-import { withHarmfulNodes } from '../../migrations/record/watch-record.ts';
+import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { planId, startRun } from '../../migrations/run/run.ts';
 import { migrationLimits } from '../../policy/settings.ts';
@@ -56,6 +56,7 @@ export function createMaintenanceContext(
   const context = { ...base, ...cluster, ended };
   const migrations: MigrationContext = {
     ...context,
+    purpose: 'Maintenance',
     async readInventory(signal, until) {
       const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
       return { ...inventory, cluster: workloads?.identify(inventory.cluster) ?? inventory.cluster };

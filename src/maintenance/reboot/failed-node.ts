@@ -5,7 +5,7 @@ import { RETRY_NODES } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { withoutAcceptedHarm } from '../../migrations/record/watch-record.ts';
+import { withReopenedNodes } from '../../migrations/record/node-trust.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
@@ -98,7 +98,7 @@ export async function retryIfRequested({ record, clock, migrations }: Maintenanc
   // The retry of a gate accepts no defect, because the user has only been told of the gate.
   const retried = withGateRetried(record.status, now);
   if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
-  await migrations.watch.store(withoutAcceptedHarm);
+  await migrations.watch.store(withReopenedNodes);
   await record.store((status) => {
     const failed = nodeIn(status, 'Failed');
     const handled = {

@@ -8,7 +8,7 @@ export type PresentGuest = GuestReading & { readonly kind: 'Present' };
 /** What one reading says about a guest that ran before we touched it. */
 export type GuestState =
   | { readonly kind: 'Running' }
-  /** A user has stopped or paused the guest, or it sleeps by its own choice. */
+  /** A user has stopped or paused the guest, or made it a template, or it sleeps by its own choice. */
   | { readonly kind: 'Intended' }
   /** A backup, a snapshot or HA is working on the guest, so its state says nothing. */
   | { readonly kind: 'Busy' }
@@ -22,7 +22,14 @@ const PAUSED_STATES = ['paused', 'prelaunch', 'postmigrate'];
 const HA_STOPPED_STATES = ['request_stop', 'stopped', 'disabled'];
 
 /** Returns the guest's state, or undefined if the guest is down and only its tasks can say why. */
-export function evidentState({ status, lock, haManaged, haState }: PresentGuest): GuestState | undefined {
+export function evidentState({
+  status,
+  lock,
+  template,
+  haManaged,
+  haState,
+}: PresentGuest): GuestState | undefined {
+  if (template) return { kind: 'Intended' };
   if (status === 'running') return { kind: 'Running' };
   if (status === 'suspended' || lock === 'suspended') return { kind: 'Intended' };
   if (lock !== undefined && lock !== 'migrate') return { kind: 'Busy' };

@@ -74,13 +74,13 @@ function withProgress(entry: MigrationEntry, change: Progress): MigrationEntry {
  * failure count. Only then is the in-memory state cleared and the outcome reported.
  */
 export async function recordEnd(
-  { record, memory, announce, clock, limits, watch }: MigrationContext,
+  { record, memory, announce, clock, limits, watch, purpose }: MigrationContext,
   entry: MigrationEntry,
   end: MigrationEnd,
 ): Promise<void> {
   const { historyLimit, cooldownMs } = limits();
   // The watch is stored first, because a crash after the outcome's write would otherwise lose it.
-  const watched = watchedAfter(entry, end, memory.entries.get(entry.id)?.arrivals);
+  const watched = watchedAfter(entry, end, purpose, memory.entries.get(entry.id)?.arrivals);
   if (watched.length > 0) await watch.store((lists) => withWatched(lists, watched));
   await record.storeWithRetry((status) => {
     const ended = withEnd(status, entry.id, end, historyLimit);

@@ -21,7 +21,7 @@ const FAILURE_THRESHOLD = 2;
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 21_600_000;
 /** How long a failure counts towards the threshold. */
-const FAILURE_RETENTION_MS = 86_400_000;
+export const FAILURE_RETENTION_MS = 86_400_000;
 
 /** Whether so many migrations to the node have failed in a row that the node is the likely cause. */
 export function isFailingRepeatedly({ failures }: Pick<FailingTarget, 'failures'>): boolean {

@@ -5,7 +5,7 @@ import { latestPastTime, type MigrationRecord } from './migration-record.ts';
  * After this many consecutive failed migrations, a policy pauses all its migrations. The failures must
  * involve at least two target nodes, which suggests a cluster-wide cause.
  */
-const FAILURE_THRESHOLD = 3;
+export const FAILURE_THRESHOLD = 3;
 const BACKOFF_BASE_MS = 600_000;
 const MAX_BACKOFF_MS = 21_600_000;
 

@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
@@ -9,8 +10,8 @@ import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './migration-record.ts';
 
 /**
- * Maintains `status.hardToMigrate`, which lists the VMs that load balancing must not move. A VM is listed if
- * an earlier migration did not converge, or caused a long downtime. The list cannot be derived from
+ * Maintains `status.hardToMigrate`, which lists the guests that load balancing must not move. A guest is listed if
+ * an earlier migration did not converge, caused a long downtime, or harmed it. The list cannot be derived from
  * `status.history`, because `historyLimit` may be 0. Times use the operator's clock.
  */
 
@@ -34,12 +35,29 @@ export function withHardToMigrateGuests<S extends MigrationRecord>(
   return mergeHardToMigrate(status, added, now);
 }
 
+/** Adds the guests that came to harm after a migration. A lock, or a node that went down, is not the guest's weakness. */
+export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
+  status: S,
+  harmed: readonly HarmedGuest[],
+  now: number,
+): S {
+  const added = harmed
+    .filter(
+      ({ migration, state, nodeWentDown }) => migration !== undefined && state !== 'Locked' && !nodeWentDown,
+    )
+    .map(({ vmid, harmTime }) => ({
+      vmid,
+      until: formatTime(Date.parse(harmTime) + HARD_TO_MIGRATE_DAYS * DAY_MS),
+    }));
+  return added.length === 0 ? status : mergeHardToMigrate(status, added, now);
+}
+
 export function mergeHardToMigrate<S extends MigrationRecord>(status: S, added: Entries, now: number): S {
   const hardToMigrate = liveEntries([...(status.hardToMigrate ?? []), ...added], now);
   return hardToMigrate.length === 0 && !status.hardToMigrate ? status : { ...status, hardToMigrate };
 }
 
-/** Keeps each VM's latest entry, and drops expired entries. */
+/** Keeps each guest's latest entry, and drops expired entries. */
 function liveEntries(entries: Entries, now: number): Entries {
   const live = entries
     .filter(({ until }) => Date.parse(until) > now)
@@ -48,12 +66,12 @@ function liveEntries(entries: Entries, now: number): Entries {
   return latest.slice(0, POLICY_LIMITS.hardToMigrate);
 }
 
-/** Marks the listed VMs for the planner. A stopped VM has no memory to copy, so it is not marked. */
+/** Marks the listed guests for the planner. A stopped guest moves without a pause and without harm, so it is not marked. */
 export function markHardToMigrate(cluster: Cluster, entries: Entries, now: number): Cluster {
   const ends = new Map(liveEntries(entries, now).map(({ vmid, until }) => [vmid, until]));
   if (ends.size === 0) return cluster;
   const guests = cluster.guests.map((guest) => {
-    const until = guest.type === 'qemu' && guest.status !== 'stopped' ? ends.get(guest.vmid) : undefined;
+    const until = guest.status !== 'stopped' ? ends.get(guest.vmid) : undefined;
     return until === undefined ? guest : { ...guest, hardToMigrateUntil: until };
   });
   return { ...cluster, guests };

@@ -40,7 +40,7 @@ const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
       'Its balloon driver has stopped reporting, so look at its console first. If QEMU itself hangs, stop and start the VM instead of resetting it.',
   },
   Locked: { phrase: 'runs, but is left locked', subcommands: [] },
-  Restarted: { phrase: 'has crashed and was restarted by HA', subcommands: [], doubt: POWER_OFF_DOUBT },
+  Restarted: { phrase: 'has crashed and was started again', subcommands: [], doubt: POWER_OFF_DOUBT },
   HaError: { phrase: "is in HA's error state", subcommands: [] },
 };
 
@@ -79,17 +79,46 @@ export function describeOutcome(guest: HarmOnNode): string {
   ]).join(' ');
 }
 
-/** Says what has happened to a guest, and what to do about it. */
-export function describeHarmedGuest(guest: HarmedGuest): string {
-  const { vmid, name, node, source, target, migration, state, detail } = guest;
+/** Returns the sentence that says what has happened to a guest. */
+function describeFate(guest: HarmedGuest): string {
+  const { vmid, name, source, target, migration } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
   const cause = migration === undefined ? `the reboot of ${target}` : `its migration${from} to ${target}`;
+  return `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`;
+}
+
+/** Says what has happened to a guest, and what to do about it. */
+export function describeHarmedGuest(guest: HarmedGuest): string {
+  const { node, target, state, detail, nodeWentDown, follows } = guest;
   const command = repairCommand(guest);
+  const doubt = nodeWentDown
+    ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
+    : HARM_KINDS[state].doubt;
   return present([
-    `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`,
-    detail === undefined ? HARM_KINDS[state].doubt : `It did not start (${detail}).`,
-    command ? `Repair the cause, then run \`${command}\` on ${node}.` : `Look for the cause on ${node}.`,
+    describeFate(guest),
+    detail === undefined ? doubt : `It did not start (${detail}).`,
+    follows !== undefined && `Guest ${follows} came to harm before it, which points to a common cause.`,
+    command ? `Repair the cause, then run \`${command}\` on ${node}.` : `Look for the cause on ${target}.`,
   ]).join(' ');
+}
+
+/** Says what has happened to a guest that may have done it itself. */
+export function describePossibleHarm(guest: HarmedGuest): string {
+  const command = repairCommand(guest);
+  const check = guest.state === 'Frozen' ? 'If its console shows that it hangs' : 'If it should run';
+  return present([
+    describeFate(guest),
+    'It may have done that itself, so balancing goes on, with one guest first.',
+    command && `${check}, run \`${command}\` on ${guest.node}.`,
+  ]).join(' ');
+}
+
+/** Describes the newest of the possibly harmed guests, and names the others. Undefined if there is none. */
+export function describePossiblyHarmed(guests: readonly HarmedGuest[]): string | undefined {
+  const newest = guests.at(-1);
+  const others = guests.slice(0, -1).map(({ vmid }) => vmid);
+  const also = others.length > 0 && `Also possibly harmed: ${abbreviateList(others)}.`;
+  return newest && present([describePossibleHarm(newest), also]).join(' ');
 }
 
 /** Says that a container has been started again after its migration had shut it down. */
@@ -98,7 +127,7 @@ export function describeRestart({ vmid, name, node, target }: WatchedGuest): str
 }
 
 export function describeRecovery({ vmid, name }: HarmedGuest): string {
-  return `Guest ${vmid} (${name}) is no longer listed as harmed: it runs, or a user has stopped or deleted it.`;
+  return `Guest ${vmid} (${name}) is no longer listed as harmed: it runs, a user has stopped or deleted it, or its entry has expired.`;
 }
 
 /** How many characters describe guests in full. With more, the last command would not fit into a condition. */

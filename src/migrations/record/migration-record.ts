@@ -221,3 +221,6 @@ export function latestPastTime(times: readonly number[], proxmoxTime: number): n
   const past = times.filter((time) => time <= proxmoxTime + MAX_NODE_CLOCK_SKEW_MS);
   return past.length === 0 ? undefined : Math.max(...past);
 }
+
+/** Why an owner migrates guests. Balancing goes on after one guest that may have stopped itself, and a maintenance does not. */
+export type MigrationPurpose = 'Balancing' | 'Maintenance';

@@ -7,6 +7,7 @@ import { movedGuests } from './companions.ts';
 import { describeOutcome } from './harm-messages.ts';
 import {
   type MigrationEnd,
+  type MigrationPurpose,
   type MigrationRecord,
   migrationStartTime,
   wasRunning,
@@ -22,6 +23,7 @@ import {
 export function watchedAfter(
   entry: MigrationEntry,
   { outcome, endTime, arrived = [] }: Pick<MigrationEnd, 'outcome' | 'endTime' | 'arrived'>,
+  purpose: MigrationPurpose,
   arrivals: ReadonlyMap<number, number> = new Map(),
 ): readonly WatchedGuest[] {
   if (!wasRunning(entry) || outcome === 'Refused' || outcome === 'NotStarted') return [];
@@ -41,6 +43,9 @@ export function watchedAfter(
         (guest.type === 'qemu' && hasArrived(guest.vmid) && arrivals.get(guest.vmid)) || endTime,
       ),
     ),
+    ...(purpose === 'Balancing' && { balancing: true }),
+    // A migration succeeds only once its guests have been seen running on the target.
+    ...(purpose === 'Balancing' && outcome === 'Succeeded' && { hasRun: true }),
     ...(entry.heartbeat && guest.vmid === entry.vmid && { heartbeat: true }),
     ...(outcome === 'Failed' &&
       guest.type === 'lxc' &&

@@ -3,6 +3,7 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
 import { openHarm } from '../record/watch-record.ts';
+import { balancingPausedUntil } from '../watch/awaited-guests.ts';
 
 /**
  * A run is a plan that is being executed. A run is kept only in memory, so its BalancePolicy or
@@ -41,11 +42,17 @@ export function dropRun(
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
-  const reason =
-    run && (openHarm(context.watch.lists()).length > 0 ? 'a guest was harmed' : context.stopReason(run));
+  const reason = run && (stopReasonOfWatch(context) ?? context.stopReason(run));
   if (reason === undefined) return false;
   dropRun(context, reason);
   return true;
+}
+
+function stopReasonOfWatch({ watch, purpose }: MigrationContext): string | undefined {
+  const lists = watch.lists();
+  if (openHarm(lists).length > 0) return 'a guest was harmed';
+  const isPaused = purpose === 'Balancing' && balancingPausedUntil(lists) !== undefined;
+  return isPaused ? 'a guest may have been harmed' : undefined;
 }
 
 /**

@@ -9,9 +9,10 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { Sighting } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
 import { evidentState } from '../outcome/guest-state.ts';
-import { movedBytes } from '../record/companions.ts';
+import { movedBytes, movedGuests } from '../record/companions.ts';
 import { wasRunning } from '../record/migration-record.ts';
-import { isProvenNode, PROOF_MS, unprovenGuests, type WatchRecord } from '../record/watch-record.ts';
+import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
+import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from '../record/watch-record.ts';
 import { isMigratingAgain } from '../record/watched-migrations.ts';
 
 /** Decides which watched guests a migration or a reboot has to wait for. */
@@ -60,28 +61,62 @@ async function readsAsDown(
   }
 }
 
-/**
- * Returns the VMID of the guest that has to prove a node before the node receives another running guest. A node
- * that kills what it receives then costs one guest.
- */
+/** The guest that has to run on a node before the node receives another running guest. */
+export interface FirstGuest {
+  readonly vmid: number;
+  /** Whether the node is suspect, so that the guest has to pass its whole watch. */
+  readonly isOnTrial: boolean;
+}
+
+/** Returns the guest that a migration waits for. A node that kills what it receives then costs one guest at a time. */
 export function firstGuestBefore(
   migration: PlannedMigration,
   lists: WatchRecord,
   inFlight: readonly MigrationEntry[],
   { cluster, proxmoxTime }: Inventory,
-): number | undefined {
+): FirstGuest | undefined {
   const node = cluster.nodes.find(({ name }) => name === migration.target);
   // A stopped guest neither proves a node nor comes to harm there.
-  if (!node || movedBytes(migration) === 0 || isProvenNode(lists, node, proxmoxTime)) return undefined;
-  const arriving = inFlight.find((entry) => entry.target === node.name && wasRunning(entry));
-  const arrived = unprovenGuests(lists).find(
+  if (!node || movedBytes(migration) === 0) return undefined;
+  const trustFor = ({ type }: Pick<WatchedGuest, 'type'>) => trustIn(lists, node, type, proxmoxTime);
+  if (movedGuests(migration).every((guest) => trustFor(guest) === 'Proven')) return undefined;
+  const types = movedGuests(migration).map(({ type }) => type);
+  const isOnTrial = (guest: Pick<WatchedGuest, 'type'>) =>
+    types.includes(guest.type) && trustFor(guest) === 'Suspect';
+  const arriving = inFlight
+    .filter((entry) => entry.target === node.name && wasRunning(entry))
+    .flatMap(movedGuests);
+  const arrived = (lists.watchedGuests ?? []).filter(
     (guest) => guest.migration !== undefined && guest.node === node.name && guest.target === node.name,
   );
-  return (arriving ?? arrived)?.vmid;
+  const onTrial = [...arriving, ...arrived.filter(isUndisturbedArrival)].find(isOnTrial);
+  if (onTrial) return { vmid: onTrial.vmid, isOnTrial: true };
+  const first = [...arriving, ...arrived.filter(({ proven }) => !proven)].find(
+    (guest) => trustFor(guest) !== 'Proven',
+  );
+  return first && { vmid: first.vmid, isOnTrial: false };
 }
 
-export function describeFirstGuest(vmid: number, node: string): string {
-  return `guest ${vmid} has to run on ${node} for ${PROOF} first`;
+export function describeFirstGuest({ vmid, isOnTrial }: FirstGuest, node: string): string {
+  return isOnTrial
+    ? `guest ${vmid} has to run on ${node} for ${WATCH_MS / 60_000} minutes first, because the last guest there came to harm`
+    : `guest ${vmid} has to run on ${node} for ${PROOF} first`;
+}
+
+/**
+ * Returns until when balancing pauses, in Proxmox time, or undefined if it does not. After a guest has come to harm,
+ * the guests that were migrated before that show whether it was the only one.
+ */
+export function balancingPausedUntil(lists: WatchRecord): number | undefined {
+  const { incidents = [], possiblyHarmedGuests = [], watchedGuests = [] } = lists;
+  const times = [
+    ...incidents.map(({ time }) => time),
+    ...possiblyHarmedGuests.map(({ harmTime }) => harmTime),
+  ];
+  const lastHarm = Math.max(...times.map(Date.parse));
+  const awaited = watchedGuests.filter(({ startTime }) => Date.parse(startTime) < lastHarm);
+  if (awaited.length === 0) return undefined;
+  return Math.max(...awaited.map(({ since }) => Date.parse(since))) + WATCH_MS;
 }
 
 /**
@@ -106,7 +141,9 @@ export async function describeAwaited(
   guests: readonly WatchedGuest[],
 ): Promise<string | undefined> {
   const named = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
-  if (guests.length > 0) return `Waiting until guests have run for ${PROOF}: ${named}.`;
+  const isBooting = guests.some(({ migration, heartbeat }) => migration === undefined && heartbeat);
+  const booted = isBooting ? ', and their balloon drivers report' : '';
+  if (guests.length > 0) return `Waiting until guests have run for ${PROOF}${booted}: ${named}.`;
   const doubt = await readDoubt(context);
   return doubt && `Waiting, because ${doubt}.`;
 }

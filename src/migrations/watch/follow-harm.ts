@@ -1,16 +1,23 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { MigrationContext } from '../migration-context.ts';
+import type { MigrationContext, RecordChange } from '../migration-context.ts';
+import { withHarmedAsHardToMigrate } from '../record/hard-to-migrate.ts';
 import { withWatched } from '../record/watch-record.ts';
 import { withHarmInHistory } from '../record/watched-migrations.ts';
 
 /** Brings an owner's record in line with the watch of its cluster. It makes no request if nothing is harmed. */
 export async function followHarm(context: MigrationContext): Promise<void> {
-  const { record, watch } = context;
+  const { record, watch, clock } = context;
   await adoptDownGuests(context);
-  const { harmedGuests = [] } = watch.lists();
-  if (withHarmInHistory(record.status, harmedGuests) === record.status) return;
-  await record.store((status) => withHarmInHistory(status, harmedGuests));
+  const { harmedGuests = [], possiblyHarmedGuests = [] } = watch.lists();
+  const change: RecordChange = (status) =>
+    withHarmedAsHardToMigrate(
+      withHarmInHistory(status, harmedGuests),
+      [...harmedGuests, ...possiblyHarmedGuests],
+      clock.now(),
+    );
+  if (!isDeepStrictEqual(change(record.status), record.status)) await record.store(change);
 }
 
 /** Hands the guests that an earlier release stored in `failingTargets[].downGuest` over to the watch. */

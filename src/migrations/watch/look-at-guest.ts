@@ -1,60 +1,25 @@
-import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { isRecent } from '../../lib/clock.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
-import type { DownCause } from '../../proxmox/guests/down-cause.ts';
-import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RestartCause } from '../../proxmox/guests/down-cause.ts';
 import { isMigrateTask } from '../../proxmox/responses/upid.ts';
 import type { Sighting } from '../guest-watch.ts';
-import type { MigrationContext } from '../migration-context.ts';
 import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
 import { harmOf, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
+import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
+import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
+import { locateGuest, readNodeFate } from './locate-guest.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
-export interface LookContext extends Pick<MigrationContext, 'proxmox' | 'signal'> {
-  /** Reads the cluster, at most once for all guests. Only a guest that is absent or looks harmed needs it. */
-  inventory(): Promise<Inventory>;
-}
-
-export type GuestFinding =
-  /** `hasHeartbeat` says that the VM's balloon driver reports. */
-  | { readonly kind: 'Well'; readonly hasHeartbeat: boolean }
-  /** The guest is deleted, or a user has taken it down. */
-  | { readonly kind: 'Released' }
-  /** `wasDown` says that the guest had run on the node that it has left, and then failed to start there. */
-  | { readonly kind: 'Moved'; readonly node: string; readonly wasDown: boolean }
-  /** Another task or HA is working on the guest. */
-  | { readonly kind: 'Busy' }
-  | { readonly kind: 'Unreadable' }
-  /** It is harm once the guest has looked like this for `confirmMs`. */
-  | {
-      readonly kind: 'Suspect';
-      readonly harm: GuestHarm;
-      readonly confirmMs: number;
-      readonly isHaManaged: boolean;
-    };
-
-export interface Look {
-  readonly finding: GuestFinding;
-  readonly heartbeatTime: number | undefined;
-  readonly proxmoxTime: number;
-}
-
-/** How long a guest has to look harmed. Each time outlasts what looks the same without being harm. */
-const CONFIRM_MS = {
-  /** A user's reboot stops a guest between two tasks. */
-  usual: 20_000,
-  /** HA starts a stopped guest within a few of its rounds, and its tasks then show whether that was a crash. */
-  awaitsHa: 60_000,
-  /** A VM that reboots itself has no heartbeat until its balloon driver is loaded again. */
-  frozen: 120_000,
-  /** A backup in stop mode removes its lock before it starts the guest again. */
-  backup: 300_000,
-} as const;
-
 /** Proxmox asks for a heartbeat every two seconds. The rest allows for the difference between the nodes' clocks. */
 const MAX_HEARTBEAT_AGE_MS = 30_000;
+/** How long a VM may boot before its silence looks like harm. Windows may install updates first. */
+const MAX_BOOT_MS = 480_000;
+/** A guest's arrival is a start task on the target, whose clock may be ahead of the source's. */
+const ARRIVAL_MARGIN_MS = 15_000;
+/** Uptimes and the time of a response have whole seconds, and a response may be slow. */
+const SAME_PROCESS_MS = 4_000;
 
 /** Whether a single reading shows that the VM's balloon driver reports. */
 export function hasFreshHeartbeat({ heartbeatTime, proxmoxTime }: PresentGuest): boolean {
@@ -64,70 +29,36 @@ export function hasFreshHeartbeat({ heartbeatTime, proxmoxTime }: PresentGuest):
 /** Reads a guest, wherever it is. Throws if the guest or its tasks cannot be read. */
 export async function lookAtGuest(
   context: LookContext,
-  guest: WatchedGuest | HarmedGuest,
+  guest: ListedGuest,
   last: Sighting | undefined,
 ): Promise<Look> {
   const reading = await ifNodeResponds(context.proxmox.readGuest(guest, context.signal));
   if (reading?.kind !== 'Present') {
     const { proxmoxTime } = await context.inventory();
-    const finding = await locate(context, guest, reading?.kind === 'Absent');
+    const finding = await locateGuest(context, guest, reading?.kind === 'Absent');
     return { finding, heartbeatTime: last?.heartbeatTime, proxmoxTime };
   }
-  const { heartbeatTime, proxmoxTime } = reading;
-  const finding = await judge(context, guest, reading, last);
-  return { finding: await withOtherTasks(context, guest, finding), heartbeatTime, proxmoxTime };
+  const { heartbeatTime, startTime, proxmoxTime } = reading;
+  const finding = await withOtherCauses(context, guest, await judge(context, guest, reading, last));
+  return { finding, heartbeatTime, wellSince: finding.kind === 'Well' ? startTime : undefined, proxmoxTime };
 }
 
-/** Finds a guest that its node does not have, or whose node does not respond. */
-async function locate(
-  { proxmox, signal, inventory }: LookContext,
-  guest: WatchedGuest | HarmedGuest,
-  isAbsent: boolean,
-): Promise<GuestFinding> {
-  const { guests, unreadable } = (await inventory()).cluster;
-  const node = [...guests, ...unreadable].find(({ vmid }) => vmid === guest.vmid)?.node;
-  if (node === undefined) return { kind: isAbsent ? 'Released' : 'Unreadable' };
-  if (node === guest.node || node === '') return { kind: 'Unreadable' };
-  // A user's stop before an offline migration shows only on the node that the guest has left.
-  const cause = isAbsent
-    ? await proxmox.readDownCause(guest, Date.parse(guest.startTime), signal)
-    : undefined;
-  if (isStopRequested(cause)) return { kind: 'Released' };
-  // A user may have stopped the guest on its new node before this look. Our own migration's tasks are older.
-  const later = await proxmox.readDownCause({ ...guest, node }, Date.parse(guest.since), signal);
-  if (isStopRequested(later)) return { kind: 'Released' };
-  // A container's failed start may be its arrival, but a VM arrives running.
-  const hasRun = guest.type === 'qemu' || ('proven' in guest && guest.proven === true);
-  const wasDown = hasRun && guest.node === guest.target && cause?.kind === 'StartFailed';
-  return { kind: 'Moved', node, wasDown };
-}
-
-function isStopRequested(cause: DownCause | undefined): boolean {
-  return cause?.kind === 'Intended' || cause?.kind === 'ShutdownTimedOut';
+function suspect({ haManaged }: PresentGuest, harm: GuestHarm, confirmMs: number): GuestFinding {
+  return { kind: 'Suspect', harm, confirmMs, isHaManaged: haManaged };
 }
 
 /** Whether HA has shut a container down for a migration that failed, and has yet to start it again. */
-function awaitsHaOnSource(
-  { type, node, source }: WatchedGuest | HarmedGuest,
-  reading: PresentGuest,
-): boolean {
+function awaitsHaOnSource({ type, node, source }: ListedGuest, reading: PresentGuest): boolean {
   return type === 'lxc' && node === source && reading.haState === 'started';
 }
 
 async function judge(
   context: LookContext,
-  guest: WatchedGuest | HarmedGuest,
+  guest: ListedGuest,
   reading: PresentGuest,
   last: Sighting | undefined,
 ): Promise<GuestFinding> {
-  const suspect = (harm: GuestHarm, confirmMs: number): GuestFinding => ({
-    kind: 'Suspect',
-    harm,
-    confirmMs,
-    isHaManaged: reading.haManaged,
-  });
-  const since = Date.parse(guest.startTime);
-  const state = await readGuestState(context, guest, reading, since);
+  const state = await readGuestState(context, guest, reading, Date.parse(guest.startTime));
   switch (state.kind) {
     case 'Intended':
       return { kind: awaitsHaOnSource(guest, reading) ? 'Busy' : 'Released' };
@@ -135,32 +66,76 @@ async function judge(
       return state;
     case 'Changing':
       // A listed guest keeps its state while a user starts it.
-      return 'state' in guest ? { kind: 'Busy' } : suspect(harmOf(reading), STARTUP_TIMEOUT_MS);
-    case 'Down':
-      return suspect(state.harm, awaitsHa(reading, state.harm) ? CONFIRM_MS.awaitsHa : CONFIRM_MS.usual);
+      return isHarmed(guest) ? { kind: 'Busy' } : suspect(reading, harmOf(reading), STARTUP_TIMEOUT_MS);
+    case 'Down': {
+      const confirmMs = awaitsHa(reading, state.harm) ? CONFIRM_MS.awaitsHa : CONFIRM_MS.usual;
+      return suspect(reading, state.harm, confirmMs);
+    }
     case 'Running':
-      break;
+      return await judgeRunning(context, guest, reading, last);
   }
+}
+
+async function judgeRunning(
+  context: LookContext,
+  guest: ListedGuest,
+  reading: PresentGuest,
+  last: Sighting | undefined,
+): Promise<GuestFinding> {
   const locked = reading.lock === 'migrate';
   const hasHeartbeat = last ? hasAdvanced(reading, last) : hasFreshHeartbeat(reading);
   // A listed guest that a user starts is well at once, although its balloon driver is not loaded yet.
-  const listedAs = 'state' in guest ? guest.state : undefined;
+  const listedAs = isHarmed(guest) ? guest.state : undefined;
   const isSilent = guest.heartbeat === true && !hasHeartbeat && (listedAs ?? 'Frozen') === 'Frozen';
-  // Only a user ends HA's error state, so the starts that led to it have been seen.
-  const mayHaveCrashed = reading.haManaged && listedAs !== 'HaError';
-  // A guest that has stayed on its source was never meant to start there.
-  const upSince = guest.node === guest.target ? Date.parse(guest.since) : since;
   const restart =
-    mayHaveCrashed || isSilent
-      ? await context.proxmox.readRestartCause(guest, { since, upSince }, context.signal)
-      : 'None';
-  if (restart === 'Crash' && mayHaveCrashed) return suspect({ state: 'Restarted', locked }, 0);
-  if (isSilent && restart !== 'None' && listedAs === undefined) return { kind: 'Released' };
+    !isSilent && isSameProcess(reading, last) ? 'None' : await readRestart(context, guest, reading);
+  if (hasCrashed(guest, reading, restart)) return suspect(reading, { state: 'Restarted', locked }, 0);
+  const wasRestarted = restart !== 'None';
+  if (isSilent && !(wasRestarted && listedAs === undefined)) {
+    const isFrozen = !isSilenceExplained(guest, reading, last);
+    return isFrozen ? suspect(reading, { state: 'Frozen', locked }, CONFIRM_MS.frozen) : { kind: 'Busy' };
+  }
+  return locked
+    ? suspect(reading, { state: 'Locked', locked }, CONFIRM_MS.usual)
+    : { kind: 'Well', hasHeartbeat, wasRestarted };
+}
+
+/** Whether the guest still has the process with which it was last found well. Its tasks then show no new start. */
+function isSameProcess({ startTime }: PresentGuest, last: Sighting | undefined): boolean {
+  if (startTime === undefined || last?.wellSince === undefined) return false;
+  return Math.abs(startTime - last.wellSince) <= SAME_PROCESS_MS;
+}
+
+function readRestart(
+  { proxmox, signal }: LookContext,
+  guest: ListedGuest,
+  { haManaged }: PresentGuest,
+): Promise<RestartCause> {
+  const since = Date.parse(guest.startTime);
+  // A guest that has stayed on its source was never meant to start there.
+  const arrival = guest.node === guest.target ? Date.parse(guest.since) : since;
+  // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
+  const upSince = haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
+  return proxmox.readRestartCause(guest, { since, upSince }, signal);
+}
+
+/** Whether a running guest has crashed, and no user has dealt with it since. */
+function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
+  // A container that its failed migration has shut down has to be started, and no task shows that shutdown.
+  if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
+  if (guest.state === 'Restarted') return restart !== 'User';
+  // Starting a listed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
+  return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';
+}
+
+/** Whether a VM that has reported before has a harmless reason to be silent. */
+function isSilenceExplained(guest: ListedGuest, reading: PresentGuest, last: Sighting | undefined): boolean {
+  // QEMU answers nothing while it works on a large snapshot.
+  if (reading.lock !== undefined && reading.lock !== 'migrate') return true;
+  const ageMs = reading.proxmoxTime - Date.parse(guest.since);
+  if (guest.migration === undefined && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
   // The first heartbeat on a target takes a few seconds.
-  const isNew = reading.proxmoxTime - Date.parse(guest.since) < MAX_HEARTBEAT_AGE_MS;
-  if (isSilent)
-    return isNew && !last ? { kind: 'Busy' } : suspect({ state: 'Frozen', locked }, CONFIRM_MS.frozen);
-  return locked ? suspect({ state: 'Locked', locked }, CONFIRM_MS.usual) : { kind: 'Well', hasHeartbeat };
+  return !last && ageMs < MAX_HEARTBEAT_AGE_MS;
 }
 
 /** Compares two readings, because a single value may date from the guest's arrival. */
@@ -169,16 +144,24 @@ function hasAdvanced(reading: PresentGuest, { heartbeatTime }: Sighting): boolea
   return reading.heartbeatTime !== undefined && reading.heartbeatTime !== heartbeatTime;
 }
 
-/** Allows for the tasks that stop or lock a guest without a task of the guest's own on its node. */
-async function withOtherTasks(
-  { inventory }: LookContext,
-  { vmid }: WatchedGuest | HarmedGuest,
+/**
+ * Allows for what stops or locks a watched guest without a task of the guest's own: its node's end, a backup job, and
+ * a migration to that node. A harmed guest is spared these reads, because it may stay listed for days.
+ */
+async function withOtherCauses(
+  context: LookContext,
+  guest: ListedGuest,
   finding: GuestFinding,
 ): Promise<GuestFinding> {
-  if (finding.kind !== 'Suspect' || finding.harm.state === 'Restarted') return finding;
+  if (finding.kind !== 'Suspect' || isHarmed(guest)) return finding;
+  const { state } = finding.harm;
+  const fate = state === 'Stopped' || state === 'Restarted' ? await readNodeFate(context, guest) : 'Up';
+  if (fate === 'ShutDown') return { kind: 'Released' };
+  if (fate === 'WentDown') return { ...finding, nodeWentDown: true };
+  if (state === 'Restarted') return finding;
   const { activeTask, mayAwaitBackup } =
-    (await inventory()).cluster.guests.find((each) => each.vmid === vmid) ?? {};
+    (await context.inventory()).cluster.guests.find(({ vmid }) => vmid === guest.vmid) ?? {};
   if (activeTask !== undefined && isMigrateTask(activeTask)) return { kind: 'Busy' };
-  const isInBackup = finding.harm.state === 'Stopped' && (mayAwaitBackup === true || activeTask === 'vzdump');
+  const isInBackup = state === 'Stopped' && (mayAwaitBackup === true || activeTask === 'vzdump');
   return isInBackup ? { ...finding, confirmMs: Math.max(finding.confirmMs, CONFIRM_MS.backup) } : finding;
 }

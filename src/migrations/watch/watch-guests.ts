@@ -5,10 +5,19 @@ import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type Sightings, sightingIn } from '../guest-watch.ts';
 import type { MigrationContext } from '../migration-context.ts';
-import { openHarm, type WatchRecord, withWatched } from '../record/watch-record.ts';
+import {
+  isHarmed,
+  type ListedGuest,
+  listedGuests,
+  openHarm,
+  unacceptedGuests,
+  type WatchRecord,
+  withWatched,
+} from '../record/watch-record.ts';
 import { sendOnce } from '../send-once.ts';
-import { afterLook, mayRestart, suspicionAfter } from './judge-look.ts';
-import { type Look, type LookContext, lookAtGuest } from './look-at-guest.ts';
+import type { Look, LookContext } from './guest-finding.ts';
+import { afterLook, type JudgedLook, mayRestart, suspicionAfter } from './judge-look.ts';
+import { lookAtGuest } from './look-at-guest.ts';
 
 /** Looks after the guests of one watch record. The operator does so for each PveCluster, and `cslb balance` itself. */
 
@@ -20,7 +29,9 @@ export interface WatchContext
   store(change: StatusUpdate<WatchRecord>): Promise<void>;
   readonly sightings: Sightings;
   /** Whether another migration of ours moves the guest now. The guest is watched anew when that one ends. */
-  isMigrating(guest: WatchedGuest | HarmedGuest): boolean;
+  isMigrating(guest: ListedGuest): boolean;
+  /** Whether a maintenance is working on a node of the cluster. */
+  isMaintaining(): boolean;
   /** False in a dry run, which sends no request that changes anything. */
   readonly mayStartContainers: boolean;
   readonly announce: WatchAnnouncer;
@@ -28,6 +39,7 @@ export interface WatchContext
 
 export interface WatchAnnouncer {
   harmed(guest: HarmedGuest): void;
+  possiblyHarmed(guest: HarmedGuest): void;
   /** Reports a guest whose entry has ended, because it runs, is deleted or was stopped by a user. */
   recovered(guest: HarmedGuest): void;
   /** Reports the start of a container that its failed migration had shut down. */
@@ -35,7 +47,15 @@ export interface WatchAnnouncer {
 }
 
 /** How often a guest is read while work waits for it, and otherwise. */
-const POLL_MS = { awaited: 5_000, harmed: 15_000, proven: 30_000, accepted: 300_000 } as const;
+const POLL_MS = {
+  awaited: 5_000,
+  newHarm: 15_000,
+  proven: 30_000,
+  eachHarmed: 45_000,
+  rare: 300_000,
+} as const;
+/** Harm often ends by itself in its first minutes, as when a VM has only rebooted. */
+const NEW_HARM_MS = 180_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 
 /**
@@ -44,7 +64,7 @@ const REQUEST_TIMEOUT_MS = 60_000;
  */
 export async function watchGuests(context: WatchContext): Promise<number | undefined> {
   const { proxmox, signal, sightings, clock, isMigrating } = context;
-  const dueInMs = (guest: WatchedGuest | HarmedGuest) =>
+  const dueInMs = (guest: ListedGuest) =>
     isMigrating(guest)
       ? POLL_MS.awaited
       : Math.max(0, (sightingIn(sightings, guest)?.nextLookAt ?? 0) - clock.monotonic());
@@ -70,15 +90,11 @@ export async function watchGuests(context: WatchContext): Promise<number | undef
   return listed.length === 0 ? undefined : Math.min(...listed.map(dueInMs));
 }
 
-function listedGuests({ harmedGuests = [], watchedGuests = [] }: WatchRecord) {
-  return [...harmedGuests, ...watchedGuests];
-}
-
 /** An error that concerns one guest or node says nothing about the guest. Any other error is thrown. */
 async function tryLook(
   looking: LookContext,
   { proxmox, signal, sightings, logger }: WatchContext,
-  guest: WatchedGuest | HarmedGuest,
+  guest: ListedGuest,
 ): Promise<Look> {
   const last = sightingIn(sightings, guest);
   try {
@@ -93,35 +109,52 @@ async function tryLook(
 
 async function storeLooks(
   context: WatchContext,
-  looks: readonly { readonly guest: WatchedGuest | HarmedGuest; readonly look: Look }[],
+  looks: readonly { readonly guest: ListedGuest; readonly look: Look }[],
 ): Promise<void> {
-  const { sightings, clock, announce } = context;
+  const { sightings, clock } = context;
+  const before = context.lists();
   const changes: StatusUpdate<WatchRecord>[] = [];
   for (const { guest, look } of looks) {
     const suspectSince = suspicionAfter(look, sightingIn(sightings, guest)?.suspectSince);
-    const isRestarted =
-      !('state' in guest) && mayRestart(guest, look, suspectSince) && (await restart(context, guest));
+    const judged = { ...look, suspectSince, isMaintaining: context.isMaintaining() };
+    const isRestarted = !isHarmed(guest) && mayRestart(guest, judged) && (await restart(context, guest));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
-      nextLookAt: clock.monotonic() + pollMsOf(guest, suspectSince),
+      nextLookAt: clock.monotonic() + pollMsOf(before, guest, judged),
       heartbeatTime: look.heartbeatTime,
+      wellSince: look.wellSince,
       // The container gets the usual time to show that its start has worked.
       suspectSince: isRestarted ? look.proxmoxTime : suspectSince,
     });
-    if (!isRestarted) changes.push((record) => afterLook(record, guest, look, suspectSince));
+    if (!isRestarted) changes.push((record) => afterLook(record, guest, judged));
   }
-  const before = openHarm(context.lists());
   await context.store((record) => changes.reduce((changed, change) => change(changed), record));
-  const after = openHarm(context.lists());
-  const lacks = (list: readonly HarmedGuest[]) => (guest: HarmedGuest) =>
-    !list.some(({ vmid }) => vmid === guest.vmid);
-  for (const guest of after.filter(lacks(before))) announce.harmed(guest);
-  for (const guest of before.filter(lacks(after))) announce.recovered(guest);
+  announceChanges(context.announce, before, context.lists());
 }
 
-function pollMsOf(guest: WatchedGuest | HarmedGuest, suspectSince: number | undefined): number {
-  if ('state' in guest) return guest.acceptedTime === undefined ? POLL_MS.harmed : POLL_MS.accepted;
-  return guest.proven && suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
+function announceChanges(announce: WatchAnnouncer, before: WatchRecord, after: WatchRecord): void {
+  const missingFrom =
+    (list: readonly HarmedGuest[] = []) =>
+    (guest: HarmedGuest) =>
+      !list.some(({ vmid }) => vmid === guest.vmid);
+  for (const guest of openHarm(after).filter(missingFrom(openHarm(before)))) announce.harmed(guest);
+  for (const guest of (after.possiblyHarmedGuests ?? []).filter(missingFrom(before.possiblyHarmedGuests)))
+    announce.possiblyHarmed(guest);
+  for (const guest of unacceptedGuests(before).filter(missingFrom(unacceptedGuests(after))))
+    announce.recovered(guest);
+}
+
+/** Returns the time until the next look. Old harm is read rarely, so that a long stall costs few requests. */
+function pollMsOf(record: WatchRecord, guest: ListedGuest, look: JudgedLook): number {
+  if (!isHarmed(guest))
+    return guest.proven && look.suspectSince === undefined ? POLL_MS.proven : POLL_MS.awaited;
+  if (guest.acceptedTime !== undefined) return POLL_MS.rare;
+  const ageMs = look.proxmoxTime - Date.parse(guest.harmTime);
+  if (ageMs < NEW_HARM_MS) return POLL_MS.newHarm;
+  const open = openHarm(record);
+  // Looking for a guest on a node that does not respond takes a whole inventory.
+  const isStalling = open.some(({ vmid }) => vmid === guest.vmid) && look.finding.kind !== 'Unreadable';
+  return isStalling ? Math.min(POLL_MS.rare, open.length * POLL_MS.eachHarmed) : POLL_MS.rare;
 }
 
 /** Starts a container once, if the credentials may. Returns whether a request was made. */

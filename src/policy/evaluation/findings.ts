@@ -7,10 +7,12 @@ import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { displacedCondition, outlivingEntries } from '../../migrations/record/displaced.ts';
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
+import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
 import type { Policy } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
@@ -64,7 +66,7 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
 export function withFindings(
   { plan: _, imbalance: __, ...status }: BalancePolicyStatus,
   findings: Findings,
-  { record, host, others }: EvaluationContext,
+  { record, host, others, watch }: EvaluationContext,
   now: number,
 ): BalancePolicyStatus {
   const { proposal, live, activity, evaluation, seesAllGuests } = findings;
@@ -76,6 +78,7 @@ export function withFindings(
     notes: [
       ...describeMissingPermissions(live),
       ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
+      ...present([describePossiblyHarmed(watch.lists().possiblyHarmedGuests ?? [])]),
       ...describeFailingTargets(cluster),
       ...(host?.notes(live) ?? []),
     ],

@@ -10,6 +10,8 @@ export type Activity =
   | { readonly kind: 'DryRun' }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
   | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
+  /** A guest may have been harmed, and others are still watched. `until` is Proxmox time. */
+  | { readonly kind: 'Watching'; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
   | { readonly kind: 'DailyLimitReached'; readonly limit: number; readonly until: number }
   /** `closes` is set if a window is still open, but leaves too little time for the plan's exchange. */
@@ -64,6 +66,8 @@ function describe(activity: Idle, terms: SettingTerms): string {
       return `This is a dry run: nothing migrates. To migrate guests, ${terms.enableMigrations}.`;
     case 'MigrationsFailing':
       return `The last ${activity.failures} migrations failed, see ${terms.history}. The policy pauses until ${formatTime(activity.until)}.`;
+    case 'Watching':
+      return `A guest may have been harmed, so balancing pauses until the other migrated guests have been watched, at ${formatTime(activity.until)}.`;
     case 'CooldownsFull':
       return `${terms.cooldowns} is full, so nothing migrates: shorten spec.stabilization.guestCooldown, or wait.`;
     case 'DailyLimitReached':

@@ -1,7 +1,11 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
-import { acceptHarmCommand, describeHarm } from '../../migrations/record/harm-messages.ts';
+import {
+  acceptHarmCommand,
+  describeHarm,
+  describePossiblyHarmed,
+} from '../../migrations/record/harm-messages.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
@@ -16,6 +20,7 @@ const RECENT_FAILURE_MS = 3_600_000;
 export function migrationProblems(facts: ClusterFacts, now: number): readonly ProblemView[] {
   return [
     ...harmedGuests(facts),
+    ...possiblyHarmedGuests(facts),
     ...downGuests(facts),
     ...recentFailures(facts, now),
     ...slowMigrations(facts),
@@ -30,6 +35,16 @@ function harmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
     guests.length === 1 ? `Guest ${guestLabel(first)} was harmed` : `${guests.length} guests were harmed`;
   const message = describeHarm(guests, acceptHarmCommand(cluster.metadata, guests));
   return [{ kind: 'GuestHarmed', severity: 'Critical', title, message, since: first.harmTime }];
+}
+
+function possiblyHarmedGuests({ cluster }: ClusterFacts): readonly ProblemView[] {
+  const guests = cluster?.status?.possiblyHarmedGuests ?? [];
+  const newest = guests.at(-1);
+  if (!cluster || !newest) return [];
+  const subject = guests.length === 1 ? `Guest ${guestLabel(newest)}` : `${guests.length} guests`;
+  const message = `${describePossiblyHarmed(guests)} To dismiss this: \`${acceptHarmCommand(cluster.metadata, guests)}\`.`;
+  const title = `${subject} may have been harmed`;
+  return [{ kind: 'GuestPossiblyHarmed', severity: 'Warning', title, message, since: newest.harmTime }];
 }
 
 /** Only the operator of an earlier release stores a guest in `failingTargets`. */

@@ -64,6 +64,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   OutsideWindow: 'None',
   AwaitingApproval: 'None',
   Stabilizing: 'None',
+  Watching: 'None',
   DailyLimitReached: 'None',
   CoolingDown: 'None',
   Migrating: 'None',

@@ -1,8 +1,8 @@
 import { ascending, maxBy } from '../../lib/collections.ts';
-import { isRunning } from '../responses/cluster.ts';
+import { isRunning, type TaskEntry } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
-import { parseUpid } from '../responses/upid.ts';
+import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
 import { readLogTail } from '../tasks/task-log.ts';
 import { readTaskList, succeeded } from '../tasks/tasks.ts';
@@ -37,8 +37,6 @@ const STOP_TASK_TYPES = [
   'qmdestroy',
   'vzdestroy',
 ];
-/** The tasks with which a user takes a guest down for a moment. */
-const REBOOT_TASK_TYPES = ['qmreboot', 'vzreboot', 'qmreset'];
 /** The tasks that start a guest's process. */
 const BOOT_TASK_TYPES = ['qmstart', 'vzstart'];
 /** The exit statuses of a shutdown task that gave up waiting, for a VM and for a container. */
@@ -91,22 +89,47 @@ export async function readRestartCause(
   // Proxmox lists the newest task first, which decides between tasks of the same second.
   const tasks = (await readTasksSince(reader, guest, since)).toReversed();
   let cause: RestartCause = 'None';
-  let last: 'Start' | 'Stop' | undefined;
-  for (const { type, status, starttime } of tasks.sort(ascending((task) => task.starttime))) {
-    const wasUp = last === undefined ? starttime * 1_000 > upSince : last === 'Start';
-    // A start may fail because the guest already runs. A stop that has timed out may still have worked.
-    if (BOOT_TASK_TYPES.includes(type) && !hasFailed(status)) {
-      if (wasUp) cause = 'Crash';
-      last = 'Start';
-    } else if (STOP_TASK_TYPES.includes(type) || REBOOT_TASK_TYPES.includes(type)) {
-      if (wasUp) cause = 'User';
-      last = 'Stop';
-    } else if (type === 'qmigrate' && !hasFailed(status)) {
-      // The VM has left the node, so its next start is its return.
-      last = 'Stop';
-    }
+  let isUp: boolean | undefined;
+  let rebootEnd = Number.NEGATIVE_INFINITY;
+  for (const task of tasks.sort(ascending(({ starttime }) => starttime))) {
+    const wasUp = isUp ?? task.starttime * 1_000 > upSince;
+    const effect = effectOf(task);
+    // HA may start a container while its reboot has it stopped.
+    if (effect === 'Boot' && wasUp && task.starttime > rebootEnd) cause = 'Crash';
+    if ((effect === 'Stop' || effect === 'Reboot') && wasUp) cause = 'User';
+    if (effect === 'Reboot') rebootEnd = task.endtime ?? Number.POSITIVE_INFINITY;
+    if (effect !== undefined) isUp = effect !== 'Stop' && effect !== 'Leave';
   }
   return cause;
+}
+
+/**
+ * Returns what a task does to its guest. `Reboot` ends with the guest running, so it explains no later start. After
+ * `Leave`, the next start is the guest's return.
+ */
+function effectOf({ type, status }: TaskEntry): 'Boot' | 'Stop' | 'Reboot' | 'Resume' | 'Leave' | undefined {
+  // A VM's reboot is a stop, which a start task follows. A stop that has timed out may still have worked.
+  if (STOP_TASK_TYPES.includes(type) || type === 'qmreboot') return 'Stop';
+  if (hasFailed(status)) return type === 'vzreboot' ? 'Stop' : undefined;
+  if (type === 'vzreboot' || type === 'qmreset') return 'Reboot';
+  if (type === 'qmresume' || type === 'vzresume') return 'Resume';
+  if (isMigrateTask(type)) return type === 'hamigrate' ? undefined : 'Leave';
+  return BOOT_TASK_TYPES.includes(type) ? 'Boot' : undefined;
+}
+
+/**
+ * Returns when the last migration that took the guest off its node ended, in Proxmox time. That is infinite while the
+ * task runs, and undefined if the guest left without one, as it does when HA recovers it.
+ */
+export async function readDepartureTime(
+  reader: BoundReader,
+  guest: GuestOnNode,
+  since: number,
+): Promise<number | undefined> {
+  const ends = (await readTasksSince(reader, guest, since))
+    .filter(({ type }) => isMigrateTask(type))
+    .map(({ endtime = Number.POSITIVE_INFINITY }) => endtime * 1_000);
+  return ends.length === 0 ? undefined : Math.max(...ends);
 }
 
 async function readTasksSince(reader: BoundReader, guest: GuestOnNode, since: number) {

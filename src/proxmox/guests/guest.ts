@@ -33,6 +33,7 @@ const guestStatus = object(
     lock: textOrNull(),
     template: oneOf(0, 1, true, false, ''),
     mem: BYTES,
+    uptime: ANYTHING,
     ballooninfo: ANYTHING,
   },
 );
@@ -44,8 +45,10 @@ const guestStatus = object(
 export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
   try {
     const { data, proxmoxTime } = await reader.read(guestStatus, guestPath(guest, 'status', 'current'));
-    const { name, status, qmpstatus, lock, template, mem, ha, ballooninfo } = data;
-    const { last_update: heartbeat } = fieldsOf(ballooninfo);
+    const { name, status, qmpstatus, lock, template, mem, ha, uptime, ballooninfo } = data;
+    const { last_update: lastReport, total_mem: reportedBytes } = fieldsOf(ballooninfo);
+    // Without the balloon service, Windows' driver sends one empty report when it loads, and no other.
+    const heartbeat = reportedBytes === undefined ? undefined : lastReport;
     return {
       kind: 'Present',
       name: name || String(guest.vmid),
@@ -56,6 +59,8 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
       haManaged: Boolean(ha.managed) && ha.state !== 'ignored',
       haState: ha.managed ? (ha.state ?? undefined) : undefined,
       memoryBytes: mem ?? 0,
+      /** When the guest's process started. A live migration starts a new process. */
+      ...(typeof uptime === 'number' && uptime > 0 && { startTime: proxmoxTime - uptime * 1_000 }),
       /** When the VM's balloon driver last reported, on its node's clock. Only a running kernel reports. */
       ...(typeof heartbeat === 'number' && heartbeat > 0 && { heartbeatTime: heartbeat * 1_000 }),
       proxmoxTime,

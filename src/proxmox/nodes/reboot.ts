@@ -5,6 +5,7 @@ import {
   UNEXPECTED_RESPONSE_TEXT,
   type WriteResult,
 } from '../client/client.ts';
+import { type TaskEntry, taskList } from '../responses/cluster.ts';
 import { compareVersions, isSet } from '../responses/lenient.ts';
 import { readNodeStatus } from '../responses/node-status.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
@@ -49,7 +50,22 @@ export async function readInterfaces(reader: BoundReader, node: string) {
  * without guests (docs/development/proxmox-api.md §14.2).
  */
 export async function isShuttingDown(reader: BoundReader, node: string, since: number): Promise<boolean> {
-  const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: 'stopall' });
+  return hasStopAll(await readNodeTasks(reader, node, { source: 'all', typefilter: 'stopall' }), since);
+}
+
+/**
+ * Like `isShuttingDown`, for a node that is offline. The other nodes keep the last list of tasks that it has sent
+ * (docs/development/proxmox-api.md §4.13).
+ */
+export async function wasShutDown(reader: BoundReader, node: string, since: number): Promise<boolean> {
+  const { data } = await reader.read(taskList, '/cluster/tasks');
+  return hasStopAll(
+    data.filter((task) => task.node === node),
+    since,
+  );
+}
+
+function hasStopAll(tasks: readonly TaskEntry[], since: number): boolean {
   return tasks.some(({ type, starttime }) => type === 'stopall' && starttime * 1_000 >= since);
 }
 

@@ -1,30 +1,20 @@
 import { expect } from 'chai';
 import { RETRY_NODES } from '../../../src/api/resource.ts';
-import { guestsOn, harmWorlds } from '../../support/maintenance/harm-world.ts';
-import { outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
+import { guestsOn } from '../../support/maintenance/harm-world.ts';
 import { container, HA, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 const RESTART = { migration: { containers: 'Restart' } };
 
 describe('a policy that fills an empty node', () => {
-  const openWorld = harmWorlds();
-
-  async function open(guests = guestsOn(vm, [12, 12]), spec: object = {}) {
-    const world = await openWorld(outdatedCluster(guests), { suspend: true });
-    world.removeMaintenance();
-    world.balance(spec);
-    return world;
-  }
+  const open = balancingWorlds();
 
   for (const [effect, state, command] of [
-    ['crash', 'Stopped', 'qm start'],
     ['pause', 'Paused', 'qm resume'],
     ['io-error', 'IoError', 'qm resume'],
     ['lock', 'Locked', 'qm unlock'],
-    ['freeze', 'Frozen', 'qm reset'],
-    ['hang', 'Frozen', 'qm reset'],
   ] as const) {
-    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\`${effect === 'crash' ? '' : ' @extended'}`, async () => {
+    it(`stalls after the simulated fault '${effect}' has harmed one VM, and suggests \`${command}\`${effect === 'pause' ? '' : ' @extended'}`, async () => {
       const world = await open();
       world.control.addHarm({ effect, node: 'pve3', after: '1m' });
       await world.minutes(20);
@@ -45,36 +35,34 @@ describe('a policy that fills an empty node', () => {
     });
   }
 
-  it('lists a VM as harmed if it crashes nine minutes after its migration, but not after eleven', async () => {
+  it('lists a VM as possibly harmed if it crashes nine minutes after its migration, but not after eleven', async () => {
     const world = await open(guestsOn(vm, [12, 12]), { maxMigrations: 2, maxMigrationsPerDay: 2 });
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '11m', times: 1 });
     await world.untilMigrated();
     world.control.addHarm({ effect: 'crash', node: 'pve3', after: '9m', times: 1 });
     await world.minutes(16);
     expect(world.down()).to.have.lengthOf(2);
-    expect(world.harmed().map(({ vmid }) => vmid)).to.deep.equal([world.migrations()[1]?.vmid]);
+    expect(world.possiblyHarmed().map(({ vmid }) => vmid)).to.deep.equal([world.migrations()[1]?.vmid]);
   });
 
-  it('keeps a VM listed as harmed after HA has restarted it, until a user reboots the VM', async () => {
+  it('keeps two VMs listed as harmed after HA has restarted them, until a user reboots them', async () => {
     const world = await open(guestsOn(vm, [12, 12], HA));
     world.control.addHarm({ effect: 'crash', node: 'pve3', when: 'arrival', after: '1m' });
     await world.minutes(25);
-    const [guest] = world.harmed();
-    expect(guest).to.include({ state: 'Restarted' });
+    expect(world.harmed().map(({ state }) => state)).to.deep.equal(['Restarted', 'Restarted']);
     expect(world.policyStalled()?.message).to.contain('A guest that powers itself off looks the same');
     expect(world.down()).to.deep.equal([]);
-    expect(world.migrations()).to.have.lengthOf(1);
+    expect(world.migrations()).to.have.lengthOf(2);
 
-    world.control.endHarm();
-    world.control.actAsUser(guest?.vmid ?? 0, 'reboot');
-    expect(await world.minutes(15, () => world.migrations().length > 1)).to.equal(true);
+    for (const { vmid } of world.harmed()) world.control.actAsUser(vmid, 'reboot');
+    expect(await world.minutes(5, () => world.policyStalled() === undefined)).to.equal(true);
     expect(world.harmed()).to.deep.equal([]);
   });
 
-  for (const action of ['start', 'stop', 'destroy'] as const) {
+  for (const action of ['resume', 'stop'] as const) {
     it(`continues once a user has run the action '${action}' on the harmed VM`, async () => {
       const world = await open();
-      world.control.addHarm({ effect: action === 'stop' ? 'pause' : 'crash', after: '1m', times: 1 });
+      world.control.addHarm({ effect: 'pause', after: '1m', times: 1 });
       await world.untilHarmed();
       world.control.actAsUser(world.harmed()[0]?.vmid ?? 0, action);
       expect(await world.minutes(15, () => world.migrations().length > 1)).to.equal(true);
@@ -93,7 +81,7 @@ describe('a policy that fills an empty node', () => {
       await world.minutes(30, () => world.watched().length > 0);
       const vmid = world.watched()[0]?.vmid ?? 0;
       world.control.actAsUser(vmid, 'shutdown');
-      expect(await world.untilHarmed(4)).to.equal(false);
+      expect(await world.untilListed(4)).to.equal(false);
       expect(world.guest(vmid)).to.include({ status: 'stopped' });
     });
   }
@@ -107,11 +95,14 @@ describe('a policy that fills an empty node', () => {
     expect(world.harmed().map(({ state }) => state)).to.deep.equal(['IoError']);
   });
 
-  it('sends no second VM there if the first VM crashes again after a user has started it', async () => {
+  it('sends no second VM there if the first VM is paused again after a user has resumed it', async () => {
     const world = await open();
-    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
+    world.control.addHarm({ effect: 'pause', node: 'pve3', after: '1m' });
     await world.untilHarmed();
-    world.control.actAsUser(world.harmed()[0]?.vmid ?? 0, 'start');
+    const [{ vmid } = { vmid: 0 }] = world.harmed();
+    world.control.actAsUser(vmid, 'resume');
+    await world.minutes(1);
+    world.control.harmGuest(vmid, 'pause');
     await world.minutes(15);
     expect(world.harmed()).to.have.lengthOf(1);
     expect(world.migrations()).to.have.lengthOf(1);
@@ -119,7 +110,7 @@ describe('a policy that fills an empty node', () => {
 
   it('sends no more guests to a node that harmed one, even after the harm is accepted, until a user sets retry-nodes', async () => {
     const world = await open(guestsOn(vm, [14, 6]));
-    world.control.addHarm({ effect: 'crash', node: 'pve3', after: '1m' });
+    world.control.addHarm({ effect: 'pause', node: 'pve3', after: '1m' });
     await world.minutes(30, () => world.policyStalled() !== undefined);
     const toBrokenNode = () => world.migrations().filter(({ target }) => target === 'pve3');
     world.accept(world.policyStalled()?.message);
@@ -137,7 +128,7 @@ describe('a policy that fills an empty node', () => {
 
   it('stays stalled if the annotation accept-harm gives a time in the future', async () => {
     const world = await open();
-    world.control.addHarm({ effect: 'crash', after: '1m' });
+    world.control.addHarm({ effect: 'pause', after: '1m' });
     await world.untilHarmed();
     world.accept('pvecluster soak pve-cslb.io/accept-harm=2999-01-01T00:00:00Z`');
     await world.minutes(2);
@@ -153,7 +144,7 @@ describe('a policy that fills an empty node', () => {
     expect(world.harmed()[0]).to.include({ state: 'Frozen' });
     await world.minutes(1, () => world.policyStalled() !== undefined);
     expect(world.policyStalled()?.message).to.contain('If QEMU itself hangs, stop and start the VM');
-    expect(world.migrations()).to.have.lengthOf(1);
+    expect(world.migrations()).to.have.lengthOf(2);
   });
 
   it('sends the second guest 90 seconds after the first has arrived, and the third at once', async () => {
@@ -213,7 +204,7 @@ describe('a policy that fills an empty node', () => {
         await world.minutes(30, () => world.watched().length > 0);
         await world.minutes(0.5);
         act(world, world.watched()[0]?.vmid ?? 0);
-        expect(await world.untilHarmed(8)).to.equal(false);
+        expect(await world.untilListed(8)).to.equal(false);
         expect(world.migrations().length).to.be.above(1);
       });
     }
@@ -224,7 +215,7 @@ describe('a policy that fills an empty node', () => {
       const path = new RegExp(`/${world.watched()[0]?.vmid}/status/current$`);
       const effect = { kind: 'answer', status: 500, reason: 'got timeout', body: '{"data":null}' } as const;
       world.control.addFault({ matches: { method: 'GET', path }, times: 1_000_000, effect });
-      expect(await world.untilHarmed(12)).to.equal(false);
+      expect(await world.untilListed(12)).to.equal(false);
       expect(world.migrations()).to.have.lengthOf(1);
     });
   });

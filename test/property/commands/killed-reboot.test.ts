@@ -77,7 +77,12 @@ async function rebootWithCrash(at?: number, flags: MaintenanceValues = {}) {
         logger: silentLogger,
         signal: NEVER_ABORTED,
         leadership: SOLE_LEADERSHIP,
-        announceWatch: { harmed: () => undefined, recovered: () => undefined, restarted: () => undefined },
+        announceWatch: {
+          harmed: () => undefined,
+          possiblyHarmed: () => undefined,
+          recovered: () => undefined,
+          restarted: () => undefined,
+        },
         commandFor: (words) => words.join(' '),
       },
       { ...wish, retries: false },

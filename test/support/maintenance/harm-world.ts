@@ -2,6 +2,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
 import { API_VERSION } from '../../../src/api/resource.ts';
+import { unacceptedGuests } from '../../../src/migrations/record/watch-record.ts';
 import { groupByCluster } from '../../../src/presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../src/presentation/cluster-headline.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
@@ -38,6 +39,10 @@ function withHarmViews(world: HostWorld) {
     ...{ cluster, harmed, policy, migrations },
     control: simulator.control,
     watched: () => cluster().status?.watchedGuests ?? [],
+    possiblyHarmed: () => cluster().status?.possiblyHarmedGuests ?? [],
+    policyReady: () => findCondition(policy().conditions, 'Ready'),
+    /** The guests that the simulator has harmed. */
+    victims: () => [...new Set(simulator.cluster.harms().map(({ vmid }) => vmid))],
     policyStalled: () => findCondition(policy().conditions, 'Stalled'),
     guest: (vmid: number) => simulator.cluster.guests().find((each) => each.vmid === vmid),
     down: () => simulator.cluster.guests().filter(({ status }) => status !== 'running'),
@@ -47,6 +52,9 @@ function withHarmViews(world: HostWorld) {
         .filter((event) => event.reason === reason),
     minutes: (count: number, done?: () => boolean) => world.pass(count * MINUTE_MS, done),
     untilHarmed: (minutes = 30) => world.pass(minutes * MINUTE_MS, () => harmed().length > 0),
+    /** Lets time pass until a guest is harmed or possibly harmed. */
+    untilListed: (minutes: number) =>
+      world.pass(minutes * MINUTE_MS, () => unacceptedGuests(cluster().status ?? {}).length > 0),
     /** Lets time pass until a migration has ended. */
     untilMigrated: () => world.pass(30 * MINUTE_MS, () => migrations().some(({ endTime }) => endTime)),
     balance(spec: object = {}) {

@@ -241,6 +241,9 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       await called('readRestartCause', signal, guest.node);
       return 'None';
     },
+    readDepartureTime: async () => now(),
+    wasShutDown: async (node, since) =>
+      power.reboots.some((each) => each.node === node && each.time >= since),
     async mayStartGuest(vmid, signal) {
       await called('mayStartGuest', signal);
       return await power.mayStartGuest(vmid, signal);

@@ -465,7 +465,111 @@ spec:
                       state:
                         description: >-
                           What is wrong. Halted means that QEMU reports an error, and Locked that the
-                          guest runs. Restarted means that HA has restarted it after a crash.
+                          guest runs. Restarted means that it was started again without a stop.
+                        type: string
+                        enum: [Stopped, Paused, IoError, Halted, Frozen, Locked, Restarted, HaError]
+                        maxLength: 9
+                      locked:
+                        description: >-
+                          Whether the guest still has the lock `migrate`.
+                        type: boolean
+                      detail:
+                        description: >-
+                          Why the guest's start failed, if its task says so.
+                        type: string
+                        maxLength: 160
+                      nodeWentDown:
+                        description: >-
+                          Whether the target node went down with the guest, without a shutdown.
+                        type: boolean
+                      follows:
+                        description: >-
+                          The VMID of the guest that came to harm before this one. Set if that makes
+                          this guest count as harmed.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      harmTime:
+                        description: >-
+                          When the guest was listed, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      acceptedTime:
+                        description: >-
+                          When a user accepted the harm, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                possiblyHarmedGuests:
+                  description: >-
+                    Guests that ran after a policy had migrated them, and then stopped, restarted or
+                    froze. They may have done that themselves, so they stall nothing. A guest that
+                    stays down is listed for a week.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A guest that may have been harmed.
+                    type: object
+                    required: [vmid, type, name, node, target, startTime, since, state, harmTime]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      type:
+                        description: >-
+                          The guest's type.
+                        type: string
+                        enum: [qemu, lxc]
+                        maxLength: 4
+                      name:
+                        description: >-
+                          The guest's name, cut to 32 characters.
+                        type: string
+                        maxLength: 32
+                      node:
+                        description: >-
+                          The node on which the guest was last seen.
+                        type: string
+                        maxLength: 63
+                      source:
+                        description: >-
+                          The migration's source node. Absent after a reboot.
+                        type: string
+                        maxLength: 63
+                      target:
+                        description: >-
+                          The migration's target node, or the node that has rebooted.
+                        type: string
+                        maxLength: 63
+                      migration:
+                        description: >-
+                          The migration's ID. Absent after a reboot.
+                        type: string
+                        maxLength: 48
+                      startTime:
+                        description: >-
+                          The guest's tasks count from this time on, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      heartbeat:
+                        description: >-
+                          Whether the VM's balloon driver has been seen to report.
+                        type: boolean
+                      since:
+                        description: >-
+                          When the watch began, by Proxmox's clock.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      state:
+                        description: >-
+                          What is wrong. Halted means that QEMU reports an error, and Locked that the
+                          guest runs. Restarted means that it was started again without a stop.
                         type: string
                         enum: [Stopped, Paused, IoError, Halted, Frozen, Locked, Restarted, HaError]
                         maxLength: 9
@@ -484,12 +588,41 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
-                      acceptedTime:
-                        description: >-
-                          When a user accepted the harm, by Proxmox's clock.
+                incidents:
+                  description: >-
+                    The guests that came to harm after they arrived on a node, within the last day.
+                    A node with one incident receives one guest at a time, until such a guest has
+                    run for ten minutes. A node with two, or one that went down, receives none.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: An incident.
+                    type: object
+                    required: [node, vmid, type, time]
+                    properties:
+                      node:
+                        description: The node that had received the guest.
+                        type: string
+                        maxLength: 63
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      type:
+                        description: The guest's type.
+                        type: string
+                        enum: [qemu, lxc]
+                        maxLength: 4
+                      time:
+                        description: When the guest was listed, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
+                      nodeWentDown:
+                        description: Whether the node went down with the guest, without a shutdown.
+                        type: boolean
                 watchedGuests:
                   description: >-
                     Guests that have been migrated, or started after a reboot, within the last ten
@@ -558,6 +691,20 @@ spec:
                         description: >-
                           Whether the guest has run for 90 seconds since.
                         type: boolean
+                      balancing:
+                        description: >-
+                          Whether a policy or `cslb balance` has migrated the guest, and not a
+                          maintenance.
+                        type: boolean
+                      hasRun:
+                        description: >-
+                          Whether the guest has been seen running after its migration.
+                        type: boolean
+                      disturbed:
+                        description: >-
+                          Whether the guest has been started, reset or moved since it arrived. It then
+                          proves nothing about its node.
+                        type: boolean
                       restart:
                         description: >-
                           Set for a container whose migration failed. Allowed means that it is started
@@ -567,8 +714,8 @@ spec:
                         maxLength: 9
                 provenNodes:
                   description: >-
-                    Nodes on which a migrated guest has run for 90 seconds. An entry counts until
-                    the node boots again. Any other node receives one guest at a time.
+                    Nodes on which a migrated guest has run for 90 seconds. An entry counts for ten
+                    minutes, and for guests of that type. Any other node receives one guest at a time.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic
@@ -582,6 +729,11 @@ spec:
                           The node's name.
                         type: string
                         maxLength: 63
+                      type:
+                        description: The guest's type. An entry without it proves nothing.
+                        type: string
+                        enum: [qemu, lxc]
+                        maxLength: 4
                       time:
                         description: >-
                           When the guest had run for that long, by Proxmox's clock.

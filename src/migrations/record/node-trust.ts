@@ -1,0 +1,140 @@
+import type { Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
+import type { ClusterNode } from '../../balancing/model/cluster.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { FAILURE_RETENTION_MS, isFailingRepeatedly } from './failing-targets.ts';
+import { openHarm, suspectedNode, WATCH_MS, type WatchRecord } from './watch-record.ts';
+
+/**
+ * Decides how many guests a node may receive, from what has become of the guests that it has received. The
+ * threshold and the retention are those of failed migrations (`failing-targets.ts`). This file does no I/O, and all
+ * its times are on the Proxmox clock.
+ */
+
+/**
+ * - `Proven`: a guest has just run there, so others may follow at once.
+ * - `Unproven`: one guest goes first, and has to run for `PROOF_MS`.
+ * - `Suspect`: the last guest came to harm, so one guest goes first, and has to run for `WATCH_MS`.
+ */
+export type NodeTrust = 'Proven' | 'Unproven' | 'Suspect';
+
+type BootedNode = Pick<ClusterNode, 'name' | 'uptimeSeconds'>;
+type GuestType = WatchedGuest['type'];
+
+/** A node that went down boots again by itself within this time. Only a later boot may follow a repair. */
+const OWN_BOOT_WITHIN_MS = 1_800_000;
+
+/** Returns what is known about a node for guests of one type. VMs and containers use different parts of a kernel. */
+export function trustIn(record: WatchRecord, node: BootedNode, type: GuestType, now: number): NodeTrust {
+  if (incidentsSinceRepair(record, node, now).some((incident) => incident.type === type)) return 'Suspect';
+  const isProven = (record.provenNodes ?? []).some(
+    (proof) =>
+      proof.name === node.name &&
+      proof.type === type &&
+      isWithin(proof.time, WATCH_MS, now) &&
+      !hasBootedSince(node, Date.parse(proof.time), now),
+  );
+  return isProven ? 'Proven' : 'Unproven';
+}
+
+/** Whether the guest has come to its node by our migration, and nobody has started, reset or moved it since. */
+export function isUndisturbedArrival({ migration, node, target, disturbed }: WatchedGuest): boolean {
+  return migration !== undefined && node === target && !disturbed;
+}
+
+/** Notes that a guest had run for `PROOF_MS` at this time, which proves its node if it is an undisturbed arrival. */
+export function withProof(record: WatchRecord, guest: WatchedGuest, time: number): WatchRecord {
+  if (!isUndisturbedArrival(guest)) return record;
+  const { node: name, type } = guest;
+  const others = (record.provenNodes ?? []).filter(
+    (proof) => !(proof.name === name && proof.type === type) && isWithin(proof.time, WATCH_MS, time),
+  );
+  const provenNodes = [...others, { name, type, time: formatTime(time) }].slice(-CLUSTER_LIMITS.provenNodes);
+  return { ...record, provenNodes };
+}
+
+/** Notes that a guest is well at the end of its watch. That ends the incidents on its node from before it arrived. */
+export function withPassedWatch(record: WatchRecord, guest: WatchedGuest): WatchRecord {
+  if (!isUndisturbedArrival(guest)) return record;
+  const { incidents = [] } = record;
+  const kept = incidents.filter(
+    ({ node, type, time }) =>
+      node !== guest.node || type !== guest.type || Date.parse(time) >= Date.parse(guest.since),
+  );
+  if (kept.length === incidents.length) return record;
+  // The guests that have waited for this one may follow at once.
+  return withProof({ ...record, incidents: kept }, guest, Date.parse(guest.since) + WATCH_MS);
+}
+
+/** Returns the incidents that still count. */
+export function liveIncidents({ incidents = [] }: WatchRecord, now: number): readonly Incident[] {
+  return incidents.filter(({ time }) => isWithin(time, FAILURE_RETENTION_MS, now));
+}
+
+/** Adds an incident. A guest counts once for each node, because one that keeps failing says nothing about the node. */
+export function withIncident(record: WatchRecord, incident: Incident): WatchRecord {
+  const others = liveIncidents(record, Date.parse(incident.time)).filter(
+    ({ node, vmid }) => node !== incident.node || vmid !== incident.vmid,
+  );
+  return { ...record, incidents: [...others, incident].slice(-CLUSTER_LIMITS.incidents) };
+}
+
+export function withoutProof(record: WatchRecord, node: string): WatchRecord {
+  return { ...record, provenNodes: (record.provenNodes ?? []).filter(({ name }) => name !== node) };
+}
+
+/** Opens the nodes that harm has closed. Each keeps its last incident, so that its next guest goes alone. */
+export function withReopenedNodes(record: WatchRecord): WatchRecord {
+  const last = new Map((record.incidents ?? []).map(({ nodeWentDown: _, ...rest }) => [rest.node, rest]));
+  return { ...record, harmedGuests: openHarm(record), incidents: [...last.values()] };
+}
+
+/** Returns the inventory in which a node that is known to harm guests receives none. */
+export function withHarmfulNodes(inventory: Inventory, record: WatchRecord): Inventory {
+  const { cluster, proxmoxTime } = inventory;
+  if (!record.harmedGuests?.length && !record.incidents?.length) return inventory;
+  const nodes = cluster.nodes.map((node) => {
+    const cause = whyClosed(record, node, proxmoxTime);
+    return cause === undefined
+      ? node
+      : { ...node, closedReason: `receives no guests for up to a day, because ${cause}` };
+  });
+  return { ...inventory, cluster: { ...cluster, nodes } };
+}
+
+function whyClosed(record: WatchRecord, node: BootedNode, now: number): string | undefined {
+  const incidents = incidentsSinceRepair(record, node, now);
+  const vmids = abbreviateList(incidents.map(({ vmid }) => vmid));
+  const remedy = 'rebooting the node after its repair, or the annotation retry-nodes, ends that';
+  if (incidents.some(({ nodeWentDown }) => nodeWentDown))
+    return `it went down with guests that had just arrived (${vmids}); ${remedy}`;
+  if (isFailingRepeatedly({ failures: incidents.length }))
+    return `guests were harmed there in a row (${vmids}); ${remedy}`;
+  const guest = record.harmedGuests?.find(
+    (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
+  );
+  return (
+    guest &&
+    `guest ${guest.vmid} was harmed there; starting or stopping that guest, or rebooting the node, ends that`
+  );
+}
+
+function incidentsSinceRepair(record: WatchRecord, node: BootedNode, now: number): readonly Incident[] {
+  return liveIncidents(record, now).filter(
+    ({ node: name, time, nodeWentDown }) =>
+      name === node.name &&
+      !hasBootedSince(node, Date.parse(time) + (nodeWentDown ? OWN_BOOT_WITHIN_MS : 0), now),
+  );
+}
+
+/** The uptime of a node that is offline or has no statistics is 0, which is no boot. */
+function hasBootedSince({ uptimeSeconds }: BootedNode, time: number, now: number): boolean {
+  return uptimeSeconds > 0 && now - uptimeSeconds * 1_000 > time;
+}
+
+/** A time far in the future does not count either, because the cluster's clock may have been set back. */
+function isWithin(time: string, spanMs: number, now: number): boolean {
+  return Math.abs(now - Date.parse(time)) <= spanMs;
+}

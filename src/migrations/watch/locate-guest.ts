@@ -1,0 +1,95 @@
+import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { DownCause } from '../../proxmox/guests/down-cause.ts';
+import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
+import { CONFIRM_MS, type GuestFinding, type LookContext } from './guest-finding.ts';
+
+/** Finds out what has become of a guest that cannot be read on its node, and of that node. */
+
+/** What a node has done since a guest arrived on it. `Up` includes a node about which nothing is known. */
+export type NodeFate = 'Up' | 'ShutDown' | 'WentDown';
+
+/** A guest's start and its node's boot are read from different clocks. No node resets and boots in this time. */
+const BOOT_MARGIN_MS = 15_000;
+
+/**
+ * Finds a guest that its node does not have, or whose node does not respond.
+ *
+ * @param isAbsent Whether the node has answered that it does not have the guest.
+ */
+export async function locateGuest(
+  context: LookContext,
+  guest: ListedGuest,
+  isAbsent: boolean,
+): Promise<GuestFinding> {
+  const { guests, unreadable } = (await context.inventory()).cluster;
+  const found = guests.find(({ vmid }) => vmid === guest.vmid);
+  const node = (found ?? unreadable.find(({ vmid }) => vmid === guest.vmid))?.node;
+  if (node === undefined) return { kind: isAbsent ? 'Released' : 'Unreadable' };
+  if (node === '') return { kind: 'Unreadable' };
+  const hasMoved = node !== guest.node;
+  const fate = isHarmed(guest) ? 'Up' : await readNodeFate(context, guest);
+  if (fate === 'WentDown') {
+    const harm = { state: hasMoved && found?.status === 'running' ? 'Restarted' : 'Stopped' } as const;
+    const confirmMs = hasMoved ? 0 : CONFIRM_MS.nodeOffline;
+    return {
+      kind: 'Suspect',
+      harm,
+      confirmMs,
+      isHaManaged: found?.ha !== undefined,
+      nodeWentDown: true,
+      node,
+    };
+  }
+  if (fate === 'ShutDown') return { kind: 'Released' };
+  return hasMoved ? await followGuest(context, guest, node, isAbsent) : { kind: 'Unreadable' };
+}
+
+/** Reads whether the guest's target has gone down under it. An orderly shutdown leaves a `stopall` task. */
+export async function readNodeFate(
+  { proxmox, signal, inventory }: LookContext,
+  { node, target, since: arrival }: WatchedGuest,
+): Promise<NodeFate> {
+  if (node !== target) return 'Up';
+  const since = Date.parse(arrival);
+  const status = await ifNodeResponds(proxmox.readUptime(node, signal));
+  if (status) {
+    if (status.proxmoxTime - status.uptimeSeconds * 1_000 <= since + BOOT_MARGIN_MS) return 'Up';
+    return (await proxmox.isShuttingDown(node, since, signal)) ? 'ShutDown' : 'WentDown';
+  }
+  // Without quorum, the node that answers may be the one that is cut off.
+  const { cluster, quorate } = await inventory();
+  if (!quorate || cluster.nodes.find(({ name }) => name === node)?.availability !== 'Offline') return 'Up';
+  return (await proxmox.wasShutDown(node, since, signal)) ? 'ShutDown' : 'WentDown';
+}
+
+async function followGuest(
+  { proxmox, signal, inventory }: LookContext,
+  guest: ListedGuest,
+  node: string,
+  isAbsent: boolean,
+): Promise<GuestFinding> {
+  const since = Date.parse(guest.since);
+  // A user's stop before an offline migration shows only on the node that the guest has left.
+  const cause = isAbsent
+    ? await proxmox.readDownCause(guest, Date.parse(guest.startTime), signal)
+    : undefined;
+  if (isStopRequested(cause)) return { kind: 'Released' };
+  // A user may have stopped the guest on its new node before this look. Our own migration's tasks are older.
+  if (isStopRequested(await proxmox.readDownCause({ ...guest, node }, since, signal)))
+    return { kind: 'Released' };
+  const { proxmoxTime: now } = await inventory();
+  if (!isAbsent || isHarmed(guest) || guest.node !== guest.target)
+    return { kind: 'Moved', node, leftTime: now };
+  if (cause?.kind === 'StartFailed') {
+    // A container's failed start may be its arrival, but a VM arrives running.
+    const hasRun = guest.type === 'qemu' || guest.proven === true;
+    return { kind: 'Moved', node, leftTime: hasRun ? since : now };
+  }
+  const departure = await proxmox.readDepartureTime(guest, since, signal);
+  return { kind: 'Moved', node, leftTime: Math.min(now, departure ?? since) };
+}
+
+function isStopRequested(cause: DownCause | undefined): boolean {
+  return cause?.kind === 'Intended' || cause?.kind === 'ShutdownTimedOut';
+}

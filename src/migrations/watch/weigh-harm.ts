@@ -1,0 +1,116 @@
+import type { HarmedGuest, Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { isFailingRepeatedly } from '../record/failing-targets.ts';
+import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backoff.ts';
+import type { GuestHarm } from '../record/harm-messages.ts';
+import { liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
+import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
+
+/**
+ * Decides whether a guest that is unwell is a hint, which lists it as possibly harmed, or evidence, which stalls the
+ * cluster (docs/development/decisions/hints-and-evidence.md). This file does no I/O.
+ */
+
+/** What was found about a watched guest. */
+export interface FoundHarm {
+  readonly harm: GuestHarm;
+  /** Where the guest is now. */
+  readonly node: string;
+  readonly nodeWentDown: boolean;
+  /** On the Proxmox clock. */
+  readonly time: number;
+  /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
+  readonly isMaintaining: boolean;
+}
+
+const MAY_BE_OWN_DOING: Readonly<Record<HarmedGuest['state'], boolean>> = {
+  Stopped: true,
+  Restarted: true,
+  Frozen: true,
+  Paused: false,
+  IoError: false,
+  Halted: false,
+  Locked: false,
+  HaError: false,
+};
+
+/** Whether a guest can get into this state by itself. It can neither lock itself nor make its start fail. */
+export function mayBeOwnDoing({ state, locked, detail }: GuestHarm): boolean {
+  return MAY_BE_OWN_DOING[state] && !locked && detail === undefined;
+}
+
+/** Moves a watched guest to the harmed or the possibly harmed ones. */
+export function withHarm(record: WatchRecord, guest: WatchedGuest, found: FoundHarm): WatchRecord {
+  const entry = entryOf(guest, found);
+  const incident = incidentOf(guest, found);
+  const earlier = incident ? incidentsInARow(record, incident) : [];
+  const doubted = isBlamedOnTarget(guest, found) ? withoutProof(record, guest.target) : record;
+  const next = incident ? withIncident(doubted, incident) : doubted;
+  const isHint = mayBeHint(guest, found);
+  const last = earlier.at(-1);
+  if (isHint && !last) return withPossiblyHarmed(next, entry);
+  const stillListed = (record.possiblyHarmedGuests ?? []).filter(({ vmid }) =>
+    earlier.some((each) => each.vmid === vmid),
+  );
+  return withHarmed(next, [...stillListed, { ...entry, ...(isHint && last && { follows: last.vmid }) }]);
+}
+
+function mayBeHint({ balancing, hasRun, restart }: WatchedGuest, found: FoundHarm): boolean {
+  // A container whose migration failed may stop because of the shutdown that the migration had requested.
+  const hasRunFreely = hasRun === true && restart === undefined;
+  const isForBalance = balancing === true && !found.isMaintaining;
+  return isForBalance && hasRunFreely && !found.nodeWentDown && mayBeOwnDoing(found.harm);
+}
+
+/** A guest that has left its target may have been started elsewhere because it crashed there. */
+function isBlamedOnTarget({ node, target, disturbed }: WatchedGuest, { harm }: FoundHarm): boolean {
+  return harm.state !== 'Locked' && (node === target || disturbed === true);
+}
+
+function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined {
+  const { target: node, vmid, type, migration } = guest;
+  if (migration === undefined || !isBlamedOnTarget(guest, found)) return undefined;
+  return {
+    node,
+    vmid,
+    type,
+    time: formatTime(found.time),
+    ...(found.nodeWentDown && { nodeWentDown: true }),
+  };
+}
+
+/**
+ * Returns the other guests' incidents that make evidence of this one: those on the same node, or enough on any nodes
+ * within one watch to suggest a cluster-wide cause.
+ */
+function incidentsInARow(record: WatchRecord, { node, vmid, time }: Incident): readonly Incident[] {
+  const now = Date.parse(time);
+  const others = liveIncidents(record, now).filter((each) => each.vmid !== vmid);
+  const onNode = others.filter((each) => each.node === node);
+  if (isFailingRepeatedly({ failures: onNode.length + 1 })) return onNode;
+  const recent = others.filter((each) => now - Date.parse(each.time) <= WATCH_MS);
+  return recent.length + 1 >= CLUSTER_THRESHOLD ? recent : [];
+}
+
+function entryOf(guest: WatchedGuest, { harm, node, nodeWentDown, time }: FoundHarm): HarmedGuest {
+  const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...kept } = guest;
+  const entry = { ...kept, node, state: harm.state, harmTime: formatTime(time) };
+  return withState({ ...entry, ...(nodeWentDown && { nodeWentDown }) }, harm);
+}
+
+/** A full list loses its oldest entries. */
+function withPossiblyHarmed(record: WatchRecord, entry: HarmedGuest): WatchRecord {
+  const { possiblyHarmedGuests = [], ...rest } = withoutGuests(record, [entry]);
+  const limit = CLUSTER_LIMITS.possiblyHarmedGuests;
+  return { ...rest, possiblyHarmedGuests: [...possiblyHarmedGuests, entry].slice(-limit) };
+}
+
+/** Lists guests as harmed. Accepted entries make room, and guests that still do not fit stay where they are listed. */
+export function withHarmed(record: WatchRecord, entries: readonly HarmedGuest[]): WatchRecord {
+  const limit = CLUSTER_LIMITS.harmedGuests;
+  const added = entries.slice(0, Math.max(0, limit - openHarm(record).length));
+  const { harmedGuests = [], ...rest } = withoutGuests(record, added);
+  const kept = harmedGuests.length + added.length <= limit ? harmedGuests : openHarm({ harmedGuests });
+  return { ...rest, harmedGuests: [...kept, ...added] };
+}
