@@ -198,7 +198,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
     result.kind === 'Exhausted' && !areAllBound && `${result.finding ?? result.reason}.`,
-    !areAllBound && advice?.message,
+    !areAllBound && (advice?.finding ?? advice?.message),
   ]);
 }
 

@@ -6,6 +6,7 @@ import {
   describeLopsided,
   describeOptimizePlan,
   describeReturns,
+  describeStuck,
   isCslbStuck,
   OPTIMIZE_STAYS,
 } from '../../balancing/optimize-advice.ts';
@@ -29,6 +30,8 @@ const UNDECIDED_RETRY_MS = 240_000;
 interface Comparison {
   /** Sentences, the last without its period. */
   readonly message: string;
+  /** Like `StrategyAdvice.finding`, but without its last period. */
+  readonly finding?: string;
   readonly verdict: 'Migrates' | 'Accepts' | 'Other';
 }
 
@@ -69,10 +72,10 @@ export async function adviseStrategy(
   const returns = describeReturns(plan, countReturns(status.history ?? [], inventory.proxmoxTime));
   if (returns !== undefined) return blame('MovesBack', `${returns} ${OPTIMIZE_STAYS}`);
   if (isCslbStuck(plan) && live.coolingUntil === undefined) {
-    const { message, verdict } = await compareWithOptimize(live, sources);
+    const { message, finding, verdict } = await compareWithOptimize(live, sources);
     return verdict === 'Migrates'
       ? blame('Stuck', message, 'Cslb finds no migration. ')
-      : { message: `${message}.` };
+      : { message: `${message}.`, ...(finding && { finding: `${finding}.` }) };
   }
   const lopsided = describeLopsided(plan, settings);
   if (lopsided === undefined) return undefined;
@@ -111,7 +114,7 @@ async function compareWithOptimize(
     // the next Cslb plan needs the original contents.
     const copied = { ...budget, carriedOver: new Map(budget.carriedOver) };
     const { plan } = await planFor({ ...spec, strategy: 'Optimize' }, { ...planning, budget: copied });
-    return remember({ message: describeOptimizePlan(plan), verdict: verdictOf(plan) }, maxAgeMsOf(plan));
+    return remember(comparisonWith(plan), maxAgeMsOf(plan));
   } catch (error) {
     // Cache the failure before rethrowing. Otherwise, if planning with Optimize times out, the next reconcile
     // would try it again and time out too.
@@ -120,6 +123,15 @@ async function compareWithOptimize(
     if (signal.aborted) throw error;
     return unknown;
   }
+}
+
+function comparisonWith(plan: Plan): Comparison {
+  const finding = plan.result.kind === 'Exhausted' ? plan.result.finding : undefined;
+  return {
+    message: describeOptimizePlan(plan),
+    verdict: verdictOf(plan),
+    ...(finding && { finding: describeStuck(finding) }),
+  };
 }
 
 function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {

@@ -62,11 +62,18 @@ describe('a policy whose strategy Cslb is stuck', () => {
       world.proxmox.addGuest(vmid, 'pve1', { template: true, status: 'stopped', memoryBytes: 0 });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready'))
-      .to.match(/stuck too.*guests: 10 × it has disks on local.*migration.localDisks/)
+      .to.match(/stuck too.* To let \d+ guests move, set `migration.localDisks: true`/)
       .and.not.include('spec.strategy');
     world.apply('lab', { spec: { migration: { localDisks: true } } });
     await world.run(1_000);
     expect(messageOf(world, 'Ready')).to.include('set spec.strategy: Optimize');
+  });
+
+  it('names an obstacle of Optimize that no setting removes', async () => {
+    const world = withNewNode();
+    world.apply('lab', { spec: { exclusions: { types: ['qemu'] } } });
+    await world.run(10 * MINUTE_MS);
+    expect(messageOf(world, 'Ready')).to.match(/stuck too.*of the guests: \d+ × excluded/);
   });
 
   it('names a broken required rule wherever it reports Balanced', async () => {
