@@ -40,7 +40,7 @@ export async function openExport(
         fileHeader(cluster.identity + suffix) + stringify(manifests.secret(access), YAML_OPTIONS),
       ),
     async finish(access) {
-      for (const object of [manifests.pveCluster(access), manifests.policy]) {
+      for (const object of [manifests.pveCluster(access), manifests.exportedPolicy]) {
         io.stdout.write(`---\n${stringify(object, YAML_OPTIONS)}`);
       }
       printSection(io, 'Next, commit the manifests. Encrypt the Secret for Git, or apply it directly:', [

@@ -8,6 +8,9 @@ import type { ClusterAccess, ClusterName } from '../destination.ts';
 /** The annotation that identifies an object as created by init. Its value is the cluster's identity. */
 export const CREATED_FOR = `${GROUP}/init-cluster`;
 
+/** `kubectl apply` warns about an object without this annotation, and cannot remove the object's fields. */
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+
 /** The values of `--namespace` and `--name`. */
 export interface ObjectNames {
   readonly namespace: string;
@@ -24,6 +27,14 @@ export function manifestsFor(
 ) {
   const secretName = `${name}-pve`;
   const metadata = { name, namespace, annotations: { [CREATED_FOR]: cluster.identity } };
+  const policy = {
+    apiVersion: API_VERSION,
+    kind: 'BalancePolicy',
+    metadata,
+    spec: { clusterRef: { name }, strategy: 'Optimize', mode: 'DryRun' },
+  };
+  // `CREATED_FOR` is left out, or `kubectl apply` of the user's own manifest would remove it.
+  const applied = JSON.stringify({ ...policy, metadata: { name, namespace } });
   return {
     name,
     secretName,
@@ -45,11 +56,10 @@ export function manifestsFor(
       metadata,
       spec: { endpoints, credentialsSecretRef: { name: secretName } },
     }),
+    exportedPolicy: policy,
     policy: {
-      apiVersion: API_VERSION,
-      kind: 'BalancePolicy',
-      metadata,
-      spec: { clusterRef: { name }, strategy: 'Optimize', mode: 'DryRun' },
+      ...policy,
+      metadata: { ...metadata, annotations: { ...metadata.annotations, [LAST_APPLIED]: applied } },
     },
   };
 }
