@@ -2,8 +2,9 @@
 // minute:
 //
 //   node scripts/demo.ts [--maintenance] [--keep]
+//   node scripts/demo.ts --playground
 //
-// Exits with 0 if the cluster was balanced. Otherwise prints the error and exits with 1.
+// Exits with 0 if the cluster was balanced, or at the end of a playground. Otherwise prints the error and exits with 1.
 import { parseArgs } from 'node:util';
 import { styleFor } from '../src/commands/terminal/style.ts';
 import { systemClock } from '../src/lib/clock.ts';
@@ -18,13 +19,17 @@ import { keepRunningInstructions, shellInstructions } from './demo/output/invita
 import { historyTable } from './demo/output/migration-history.ts';
 import { createStep } from './demo/output/step.ts';
 import { startWebUi } from './demo/page.ts';
+import { runPlayground } from './demo/playground.ts';
 import { NAMESPACE } from './demo/values.ts';
 
 const USAGE = `Usage: npm run demo [-- --maintenance] [--keep]
+       npm run demo -- --playground
 
 Starts a Kubernetes API server, a simulated Proxmox VE cluster that is badly balanced, and the operator; shows in your browser and
 here how it is balanced. With --maintenance two nodes are then emptied and rebooted, which takes some minutes more. With --keep everything
 goes on running afterwards, until Ctrl-C.
+
+With --playground it starts only the two clusters, and you install and connect the operator yourself, as README.md shows.
 `;
 
 const WIDTH_OF_BOTH = 104;
@@ -32,13 +37,17 @@ const WIDTH_OF_BOTH = 104;
 const output = process.stdout;
 const style = styleFor({ env: process.env, isTerminal: output.isTTY === true });
 
-async function runDemo({ keep, maintenance }: Options): Promise<number> {
+async function runDemo({ keep, maintenance, playground }: Options): Promise<number> {
   const interrupted = interruptionSignal();
   const step = createStep(output, style);
   let lab: Lab | undefined;
   let closePage = async () => {};
   try {
     await ensureDemoTools({ output, style, env: process.env, clock: systemClock, signal: interrupted });
+    if (playground) {
+      await runPlayground(step, output, interrupted);
+      return 0;
+    }
     lab = await startLab(step, interrupted);
     await connect(lab, step, interrupted);
     closePage = await startWebUi(lab, output);
@@ -60,7 +69,7 @@ async function runDemo({ keep, maintenance }: Options): Promise<number> {
       output.write(style('green', '\nRebooted two nodes. No guest was shut down.'));
     }
     if (!keep) {
-      output.write(' Try next: npm run demo -- --keep\n');
+      output.write(' Try next: npm run demo -- --playground\n');
       return 0;
     }
     output.write(' Everything goes on running until Ctrl-C.\n');
@@ -94,6 +103,7 @@ function listings(): readonly string[] {
 interface Options {
   readonly keep: boolean;
   readonly maintenance: boolean;
+  readonly playground: boolean;
 }
 
 function readOptions(): Options | undefined {
@@ -102,9 +112,12 @@ function readOptions(): Options | undefined {
       options: {
         keep: { type: 'boolean', default: false },
         maintenance: { type: 'boolean', default: false },
+        playground: { type: 'boolean', default: false },
         help: { type: 'boolean' },
       },
     });
+    if (values.playground && (values.keep || values.maintenance))
+      throw new Error('--playground takes no other option.');
     if (!values.help) return values;
     output.write(USAGE);
     process.exitCode = 0;

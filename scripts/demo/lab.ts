@@ -51,7 +51,8 @@ export interface Lab {
 }
 
 const API_TIMEOUT_MS = 15_000;
-const PLUGIN = fileURLToPath(new URL('../cslb.mjs', import.meta.url));
+/** Runs `cslb` from this checkout, or `kubectl cslb` through a link named `kubectl-cslb`. */
+export const CSLB_SCRIPT = fileURLToPath(new URL('../cslb.mjs', import.meta.url));
 
 export async function startLab(step: Step, signal: AbortSignal): Promise<Lab> {
   const cleanUp = createCleanUp();
@@ -71,7 +72,7 @@ async function startWith(cleanUp: CleanUp, step: Step, signal: AbortSignal): Pro
   const controlPlane = await next('Starting etcd and kube-apiserver', () => startControlPlane({ signal }));
   cleanUp.add(() => controlPlane.stop());
   // Provide `kubectl cslb` to the user. The control plane removes this directory when it stops.
-  await symlink(PLUGIN, join(dirname(controlPlane.adminKubeconfig), 'kubectl-cslb'));
+  await symlink(CSLB_SCRIPT, join(dirname(controlPlane.adminKubeconfig), 'kubectl-cslb'));
   const simulated = await next(
     'Simulating a Proxmox VE cluster',
     () => startSimulatedCluster(),

@@ -5,6 +5,7 @@ import type { OperatorProcess } from '../../test/support/commands/operator-proce
 import type { ControlPlane } from '../../test/support/control-plane/control-plane.ts';
 import {
   type DeployedOperator,
+  type DeploymentRun,
   runDeployment,
   untilReady,
 } from '../../test/support/pods/deployed-operator.ts';
@@ -28,12 +29,13 @@ const LOG_LINES = 10;
  */
 export async function startOperator(
   controlPlane: ControlPlane,
-  deployment: { readonly namespace: string; readonly name: string },
+  deployment: Pick<DeploymentRun, 'namespace' | 'name' | 'adapt'>,
+  instance = 1,
 ): Promise<RunningOperator> {
   const directory = await mkdtemp(join(tmpdir(), 'pve-cslb-demo-'));
   const reaper = createReaper(directory);
   try {
-    const operator = await runDeployment({ controlPlane, ...deployment, directory, reaper });
+    const operator = await runDeployment({ controlPlane, ...deployment, directory, reaper }, instance);
     await untilReady(operator);
     return watched(operator, reaper);
   } catch (error) {

@@ -6,7 +6,7 @@ import { type ControlPlane, startControlPlane } from '../control-plane/control-p
 import { connectAsAdmin } from '../crds/widget-crd.ts';
 import { type LabCluster, startLabCluster } from '../lab/lab-cluster.ts';
 import { createObjectReader, type ObjectReader } from '../lab/object-reader.ts';
-import { type DeployedOperator, runDeployment, untilReady } from '../pods/deployed-operator.ts';
+import { type DeployedOperator, reportReady, runDeployment, untilReady } from '../pods/deployed-operator.ts';
 import { freePort } from '../processes/free-port.ts';
 import { createReaper, type Reaper } from '../processes/reaper.ts';
 import type { CommandResult } from '../processes/run-command.ts';
@@ -72,17 +72,7 @@ export async function openChartLab(): Promise<ChartLab> {
       const operator = await runDeployment({ controlPlane, namespace, name, directory, reaper });
       operators.push(operator);
       await untilReady(operator);
-      // The Deployment controller, which does not run here, would count the pod.
-      const patch = '--patch={"status":{"replicas":1,"readyReplicas":1}}';
-      await controlPlane.kubectl([
-        'patch',
-        'deployment',
-        name,
-        '-n',
-        namespace,
-        '--subresource=status',
-        patch,
-      ]);
+      await reportReady(controlPlane, namespace, name);
       return operator;
     },
     async close() {

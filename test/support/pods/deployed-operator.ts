@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { V1Deployment, V1Pod, V1Probe } from '@kubernetes/client-node';
+import type { V1Deployment, V1Pod, V1PodTemplateSpec, V1Probe } from '@kubernetes/client-node';
 import { builtMain } from '../commands/built-program.ts';
 import { checkoutProgram } from '../commands/cslb-program.ts';
 import { type OperatorProcess, startCslb } from '../commands/operator-process.ts';
@@ -27,6 +27,8 @@ export interface DeploymentRun {
   readonly name: string;
   readonly directory: string;
   readonly reaper: Reaper;
+  /** Changes the pod before it is created, as a mutating webhook would. */
+  readonly adapt?: (template: V1PodTemplateSpec) => V1PodTemplateSpec;
 }
 
 /**
@@ -45,7 +47,12 @@ export async function runDeployment(run: DeploymentRun, instance = 1): Promise<D
   const deployment = await controlPlane.api.read<V1Deployment>('apps/v1', 'Deployment', namespace, name);
   const { template } = deployment.spec ?? {};
   if (!template) throw new Error(`The Deployment ${name} has no template.`);
-  const pod = await createPod(controlPlane, namespace, `${name}-${instance}`, template);
+  const pod = await createPod(
+    controlPlane,
+    namespace,
+    `${name}-${instance}`,
+    run.adapt?.(template) ?? template,
+  );
   const directory = join(run.directory, `${name}-${instance}`);
   const program = await containerProgram(controlPlane, pod, directory);
   if (program.command) throw new Error('Only the entrypoint of the image, `cslb`, runs here.');
@@ -88,4 +95,20 @@ export async function untilReady({ process, probe }: DeployedOperator): Promise<
   const isWaiting = async () => process.isRunning() && (await probe('readinessProbe').catch(() => 0)) !== 200;
   await waitFor('the operator is ready or has ended', isWaiting, (waits) => !waits);
   if (!process.isRunning()) throw new Error(`The operator ended:\n${process.output()}`);
+}
+
+/** Counts one ready pod in a Deployment's status, as the Deployment controller would, which does not run here. */
+export async function reportReady({ api }: ControlPlane, namespace: string, name: string): Promise<void> {
+  const { metadata } = await api.read<V1Deployment>('apps/v1', 'Deployment', namespace, name);
+  const counts = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+  const conditions = [
+    { type: 'Available', status: 'True' },
+    { type: 'Progressing', status: 'True', reason: 'NewReplicaSetAvailable' },
+  ];
+  await api.call({
+    method: 'PATCH',
+    path: `${await api.pathOf('apps/v1', 'Deployment', namespace)}/${name}/status`,
+    contentType: 'application/merge-patch+json',
+    body: { status: { ...counts, conditions, observedGeneration: metadata?.generation } },
+  });
 }
