@@ -22,6 +22,7 @@ describe('what the documentation installs', () => {
   it('includes releases of both charts, also through Flux and Argo CD', () => {
     const places = DOCUMENTED_VALUES.map(({ place, chart }) => `${place.split(',')[0]}: ${chart}`);
     expect(places).to.deep.equal([
+      'docs/guides/gitops.md: pve-cslb-policies',
       'docs/guides/install.md: pve-cslb-policies',
       'examples/argocd/applications.yaml: pve-cslb-operator',
       'examples/flux/operator.yaml: pve-cslb-operator',

@@ -20,7 +20,8 @@ import {
 } from '../support/commands/init-cluster.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
-import { blocksBelow, blocksOf, expectShown } from '../support/documentation/documented-blocks.ts';
+import { blocksBelow, blocksOf } from '../support/documentation/documented-blocks.ts';
+import { DOCUMENTED_MANIFESTS } from '../support/documentation/documented-manifests.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
@@ -30,8 +31,8 @@ const PAGE = 'docs/getting-started.md';
 const unfolded = (block: string) => block.replaceAll(/\\\n */g, '');
 const FROM_CLONE = blocksBelow('docs/guides/install.md', 'The operator from a clone');
 const [PREPARE = '', INSTALL = ''] = FROM_CLONE.map(unfolded);
-const [CHECK = '', INIT = '', READ = '', ALLOW = '', ...LATER_STEPS] = blocksOf(PAGE, 'sh').map(unfolded);
-const [SHOWN_CHANGES, SHOWN_PLAN] = blocksOf(PAGE, 'text');
+const [INIT = ''] = blocksBelow(PAGE, '2. Connect the cluster');
+const [SHOWN_CHANGES] = blocksOf(PAGE, 'text');
 const SYSTEM = 'pve-cslb-system';
 const REPLIES = { '[y/N] ': 'y', 'root@pam: ': ADMIN_PASSWORD, 'TOTP code: ': TOTP_CODE };
 const PLANNED_MIGRATION = /guest-10\d +pve1 → pve\d/;
@@ -124,11 +125,10 @@ describe('kubectl cslb init', () => {
       await lab.startOperator(SYSTEM, 'pve-cslb-operator');
     });
 
-    it('follows docs/getting-started.md from a password in a terminal to one approved migration', async () => {
-      await paste(CHECK);
+    it('follows docs/getting-started.md from a password and a TOTP code in a terminal to a dry run', async () => {
       const cluster = await start({ totp: true, speed: 5 });
       const { code, screen } = await runInTerminal(
-        INIT.replace('pve1.example', cluster.host),
+        INIT.replace('$PVE_NODE', cluster.host),
         shell.environment,
         REPLIES,
       ).ended;
@@ -140,18 +140,10 @@ describe('kubectl cslb init', () => {
       const objects = lab.objects(SYSTEM);
       expect((await objects.cluster('lab')).spec.endpoints).to.deep.equal(cluster.endpoints);
       expect((await objects.policy('lab')).spec).to.include({ mode: 'DryRun', strategy: 'Optimize' });
-
-      const migrations = () => cluster.writes().filter(({ path }) => path.endsWith('/migrate'));
-      const [propose = '', approve = '', ...automate] = LATER_STEPS.map((step) => step.replace('30m', '2m'));
-      await paste(READ + propose);
-      expect(migrations()).to.have.length(0);
-      expect(await paste(approve)).to.include('Succeeded');
-      expect(migrations()).to.have.length(1);
-      await paste(automate.join(''));
-      expect((await objects.policy('lab')).spec).to.include({ mode: 'Automatic', suspend: true });
+      expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
     });
 
-    it("shows the tutorial's plan for the home lab's cluster once its patch allows restarts and copies", async () => {
+    it("has a plan for the home lab's cluster once the tutorial's policy allows restarts and copies", async () => {
       const { nodes, storages, guests } = parse(
         blocksOf('docs/guides/home-lab.md', 'yaml scenario')[0] ?? '',
       );
@@ -161,11 +153,15 @@ describe('kubectl cslb init', () => {
         namespace,
       );
       expect(stdout, stderr).to.include('None of 7 running guests can move');
-      await paste(ALLOW.replace(SYSTEM, namespace));
+      expect(stderr)
+        .to.include('{"spec":{"migration":{"containers":"Restart","localDisks":true}}}')
+        .and.not.include('"mode":"Approve"');
+      const allowing = DOCUMENTED_MANIFESTS.filter(({ page }) => page === PAGE).at(-1)?.objects[0];
+      await lab.kubectl(['apply', '--filename=-'], JSON.stringify(allowing).replace(SYSTEM, namespace));
       await lab
         .objects(namespace)
         .policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
-      expectShown(await paste(READ), SHOWN_PLAN);
+      expect(await paste('kubectl cslb plan')).to.match(/qemu\/101 +home +pve1 → pve3/);
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {

@@ -1,13 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { parse } from 'yaml';
 import { API_VERSION } from '../../src/api/resource.ts';
 import { isRecord } from '../../src/lib/fields.ts';
 import { createTestNamespace, sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';
 import { installCrds } from '../support/crds/install-crds.ts';
-import { DOCUMENTED_MANIFESTS, isChange } from '../support/documentation/documented-manifests.ts';
+import { blocksOf } from '../support/documentation/documented-blocks.ts';
+import { DOCUMENTED_MANIFESTS } from '../support/documentation/documented-manifests.ts';
 
 // The installed API versions. Those of Flux, Argo CD and other projects are missing.
 const KNOWN: ReadonlySet<unknown> = new Set(['v1', API_VERSION]);
@@ -67,23 +66,11 @@ describe('the examples of the documentation, on an API server', () => {
     ]);
   });
 
-  it('can be put into a policy by the command of docs/guides/policy.md, if they show only a change', async () => {
-    const page = readFileSync(new URL('../../docs/guides/policy.md', import.meta.url), 'utf8');
-    const [, command = ''] = /^kubectl (patch .*) change\.yaml$/m.exec(page) ?? [];
-    const [whole, ...others] = DOCUMENTED_MANIFESTS.filter(
-      (manifest) => manifest.page === 'docs/guides/policy.md',
-    );
-    const change = others.find(({ shown }) => shown.every(isChange));
-    const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-docs-'));
-    const file = join(directory, 'change.yaml');
-    writeFileSync(file, JSON.stringify(change?.shown[0]));
-    try {
-      await kubectl(['create', '--filename=-'], whole?.objects.filter(isRecord).map(here));
-      const args = [...command.split(' '), file, `--namespace=${namespace}`, '--output=json'];
-      const { spec } = JSON.parse(await kubectl(args));
-      expect(spec).to.include({ mode: 'Automatic' });
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+  it('include a policy in docs/guides/policy.md that the command of that guide applies', async () => {
+    const page = 'docs/guides/policy.md';
+    const [, command = ''] = /^kubectl (apply .*) policy\.yaml$/m.exec(blocksOf(page, 'sh').join('')) ?? [];
+    const args = [...command.split(' '), '-', `--namespace=${namespace}`, '--output=json'];
+    const { spec } = JSON.parse(await kubectl(args, [parse(blocksOf(page, 'yaml')[0] ?? '')]));
+    expect(spec).to.include.keys('tolerance', 'weights', 'exclusions').and.include({ mode: 'DryRun' });
   });
 });

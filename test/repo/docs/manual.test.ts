@@ -43,7 +43,7 @@ describe('the manual', () => {
     expect(blocks.filter(({ text }) => /\s# /.test(text))).to.deep.equal([]);
   });
 
-  it('has the commands that install the plugin and the operator only in the installation guide', () => {
+  it('has the commands that install the plugin, and the operator with its image, only in the installation guide', () => {
     const commands =
       /^(npm pack|npm install|docker build|apt install|helm .*--install pve-cslb-operator).*/gm;
     const pages = matchesOf(commands).map(({ page }) => page);

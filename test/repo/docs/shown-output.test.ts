@@ -40,6 +40,10 @@ const COMPARED_BLOCKS: Readonly<Record<string, number>> = {
   [POLICY_GUIDE]: 1,
 };
 
+function firstManifest(page: string): string {
+  return blocksOf(page, 'yaml')[0] ?? '';
+}
+
 function readsSnapshot({ command }: { readonly command: string }): boolean {
   return command.endsWith(` --snapshot ${SNAPSHOT}`);
 }
@@ -57,19 +61,22 @@ describe('the output that the guides show', () => {
 
   /** Saves the page's first manifest, and returns its path. */
   function savePolicy(name: string, page: string): string {
-    return labs.save(name, blocksOf(page, 'yaml')[0] ?? '');
+    return labs.save(name, firstManifest(page));
   }
 
   for (const page of GUIDES) {
     for (const { command, output } of transcriptsOf(page).filter(readsSnapshot)) {
       it(`is what the command prints in ${page}: ${command}`, async () => {
         mkdirSync(join(labs.folder, 'base'));
-        // A comparison adds the rule of the placement guide to the plain policy.
+        // A comparison is between the policy of the placement guide, and that policy without its rule.
         const policyPage = command.includes('--compare') ? 'docs/guides/placement.md' : page;
         const files: Readonly<Record<string, string>> = {
           [SNAPSHOT]: join(ROOT, SNAPSHOT),
           'policy.yaml': savePolicy('policy.yaml', policyPage),
-          'base/policy.yaml': savePolicy('base/policy.yaml', POLICY_GUIDE),
+          'base/policy.yaml': labs.save(
+            'base/policy.yaml',
+            firstManifest(policyPage).replace(/^ {2}placement:.*/ms, ''),
+          ),
         };
         const [, ...words] = command.split(' ').map((word) => files[word] ?? word);
         const { code, stdout, stderr } = await runCslb(words);

@@ -9,6 +9,13 @@ export interface Transcript {
   readonly output: string;
 }
 
+/** A fenced block of a page. */
+export interface Block {
+  /** All that follows the opening fence, such as `sh` or `yaml scenario`. */
+  readonly label: string;
+  readonly text: string;
+}
+
 const ROOT = new URL('../../../', import.meta.url);
 /** A line that stands for output which the page leaves out. */
 const OMISSION = /^\s*…$/m;
@@ -30,16 +37,29 @@ export function blocksBelow(page: string, heading: string): readonly string[] {
   return blocksIn(section ?? expect.fail(`${page} has no heading "${heading}".`), 'sh');
 }
 
-function blocksIn(markdown: string, label: string): readonly string[] {
+/** Returns the blocks of every kind, in the order of the page. */
+export function allBlocksOf(page: string): readonly Block[] {
+  return allBlocksIn(readPage(page));
+}
+
+function allBlocksIn(markdown: string): readonly Block[] {
   const blocks = [...markdown.matchAll(/^ *```(.*?)\n(.*?)^ *```$/gms)];
-  return blocks.filter((block) => block[1] === label).map(({ 2: text = '' }) => text);
+  return blocks.map(({ 1: label = '', 2: text = '' }) => ({ label, text }));
+}
+
+function blocksIn(markdown: string, label: string): readonly string[] {
+  return allBlocksIn(markdown)
+    .filter((block) => block.label === label)
+    .map(({ text }) => text);
 }
 
 export function transcriptsOf(page: string): readonly Transcript[] {
-  return blocksOf(page, 'console').map((block) => {
-    const [, command, output = ''] = /^\$ (.*?)\n(.*)$/s.exec(block) ?? [];
-    return { command: command ?? expect.fail(`${page} has a console block without a command.`), output };
-  });
+  return blocksOf(page, 'console').map(transcriptIn);
+}
+
+export function transcriptIn(block: string): Transcript {
+  const [, command, output = ''] = /^\$ (.*?)\n(.*)$/s.exec(block) ?? [];
+  return { command: command ?? expect.fail(`This console block has no command:\n${block}`), output };
 }
 
 /** Returns the lines of the page's shell blocks, and the commands of its transcripts. */
@@ -57,6 +77,7 @@ export function inlineCommandsOf(page: string): readonly string[] {
 function shapeOf(output: string): string {
   return output
     .replaceAll(/\d{4}-\d\d-\d\dT[\d:.]+Z|\d\d:\d\d:\d\d/g, 'TIME')
+    .replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d\b/g, 'TIME')
     .replaceAll(/\b(\d+(ms|[hms]))+\b/g, 'DURATION')
     .replaceAll(/\b(reboot|drain)-[\w-]+/g, '$1-NAME')
     .replaceAll(/\d+\.\d+/g, '0')

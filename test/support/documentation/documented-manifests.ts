@@ -26,7 +26,7 @@ export const DOCUMENTED_MANIFESTS: readonly DocumentedManifest[] = PAGES.flatMap
 );
 
 /** Whether a document of a page has only the fields to change. */
-export function isChange(document: unknown): document is Readonly<Record<string, unknown>> {
+function isChange(document: unknown): document is Readonly<Record<string, unknown>> {
   return isRecord(document) && 'spec' in document && !('apiVersion' in document);
 }
 

@@ -10,11 +10,11 @@ export interface DocumentedValues {
   readonly values: object;
 }
 
-const PAGE = 'docs/guides/install.md';
+const PAGES = ['docs/guides/gitops.md', 'docs/guides/install.md'];
 
 /** The values from blocks marked as values, and from the Flux and Argo CD examples. */
 export const DOCUMENTED_VALUES: readonly DocumentedValues[] = [
-  ...valuesIn(PAGE),
+  ...PAGES.flatMap(valuesIn),
   ...DOCUMENTED_MANIFESTS.flatMap(({ place, objects }) =>
     objects.flatMap((object) => {
       const found = releaseOf(object);

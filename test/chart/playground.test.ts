@@ -1,0 +1,162 @@
+// @extended: The playground runs in real time.
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { parse, stringify } from 'yaml';
+import type { StoredPolicy } from '../../src/resources/kinds.ts';
+import {
+  allBlocksOf,
+  type Block,
+  blocksBelow,
+  blocksOf,
+  expectShown,
+  transcriptIn,
+} from '../support/documentation/documented-blocks.ts';
+import { PATCH_NIGHT_COMMANDS } from '../support/documentation/patch-night-commands.ts';
+import { openPlayground, type Playground, START_PLAYGROUND } from '../support/documentation/playground.ts';
+import { waitFor } from '../support/processes/wait-for.ts';
+
+const README = 'README.md';
+const TUTORIAL = 'docs/getting-started.md';
+const GITOPS = 'docs/guides/gitops.md';
+const SCOPE = '--namespace pve-cslb-system';
+
+/** The lines of the README that run elsewhere. */
+const RUN_ELSEWHERE = [
+  // test/chart/documented-commands.test.ts
+  blocksBelow('docs/guides/install.md', 'Choose a release or a clone')[1]?.split('\n')[0],
+  // test/e2e/demo.test.ts, and the suite itself.
+  ...['npm run demo', 'npm test'],
+  // `openPlayground`
+  START_PLAYGROUND,
+  // test/e2e/patch-night.test.ts
+  PATCH_NIGHT_COMMANDS.opening,
+];
+
+describe('a reader in the playground', function () {
+  this.timeout(900_000);
+  let playground: Playground;
+
+  before(function () {
+    // The terminal needs the `script` of util-linux.
+    if (process.platform !== 'linux') this.skip();
+  });
+
+  const fileOf = (name: string) => join(playground.directory, name);
+
+  async function storedPolicy(): Promise<StoredPolicy> {
+    await playground.type(`kubectl get bpol/lab ${SCOPE} --output json > stored.json`);
+    return JSON.parse(readFileSync(fileOf('stored.json'), 'utf8'));
+  }
+
+  /** Does what a block asks of the reader. */
+  async function follow({ label, text }: Block): Promise<void> {
+    const [, file] = /^# (\S+\.yaml)\n/.exec(text) ?? [];
+    if (file !== undefined) return writeFileSync(fileOf(file), text);
+    if (label === 'diff') return editPolicy(text);
+    if (label === 'console') return untilShown(text);
+    if (label !== 'sh') return;
+    const lines = text.split('\n').filter((line) => !RUN_ELSEWHERE.includes(line));
+    expect(await playground.type(lines.join('\n')), text).to.not.match(/warning/i);
+  }
+
+  function editPolicy(diff: string): void {
+    const linesWith = (sign: string) =>
+      diff
+        .split('\n')
+        .filter((line) => line.startsWith(sign))
+        .map((line) => line.slice(1))
+        .join('\n');
+    const before = readFileSync(fileOf('policy.yaml'), 'utf8');
+    expect(before).to.include(linesWith('-'));
+    writeFileSync(fileOf('policy.yaml'), before.replace(linesWith('-'), linesWith('+')));
+  }
+
+  /** Repeats a transcript's command, as a reader would, until it prints what the page shows. */
+  async function untilShown(transcript: string): Promise<void> {
+    const { command, output } = transcriptIn(transcript);
+    // `waitFor` repeats a read that throws, and reports its last error.
+    const isShown = async () => {
+      expectShown(await playground.type(command), output);
+      return true;
+    };
+    await waitFor(`${command} prints what the page shows`, isShown, Boolean);
+  }
+
+  async function followPage(page: string): Promise<void> {
+    for (const block of allBlocksOf(page)) await follow(block);
+  }
+
+  /** Expects that the chart has taken over the policy of `policy.yaml`, with the history of its migrations. */
+  async function expectTakenOver(): Promise<void> {
+    const { spec } = parse(readFileSync(fileOf('policy.yaml'), 'utf8'));
+    expect(parse(readFileSync(fileOf('values.yaml'), 'utf8')).policies.lab.spec).to.deep.equal(spec);
+    const { metadata, status } = await storedPolicy();
+    expect(metadata.annotations).to.include({ 'meta.helm.sh/release-name': 'lab' });
+    expect(status?.history?.at(-1)).to.include({ outcome: 'Succeeded' });
+  }
+
+  describe(`who follows ${README}`, () => {
+    before(async () => {
+      playground = await openPlayground();
+    });
+
+    after(() => playground.close());
+
+    it('gets from an empty cluster to a migration, and to the same policy from the chart', async () => {
+      expect(blocksOf(README, 'sh')).to.include(`${START_PLAYGROUND}\n`);
+      await followPage(README);
+      await expectTakenOver();
+    });
+
+    it('can let the chart take over the PveCluster too, as the GitOps guide says', async () => {
+      const [print = '', takeOver = ''] = blocksBelow(GITOPS, 'Taking over what init has created');
+      const [endpoint = ''] = /https:\/\/127\S+/.exec(await playground.type(print)) ?? [];
+      const [values = ''] = blocksOf(GITOPS, 'yaml values');
+      writeFileSync(fileOf('values.yaml'), values.replace('https://pve1.example:8006', endpoint));
+      await playground.type(takeOver);
+      expect(await playground.type(`helm get manifest lab ${SCOPE}`)).to.include('kind: PveCluster');
+      await playground.type(`kubectl wait pve/lab ${SCOPE} --for condition=Ready`);
+    });
+
+    it('can run init again after the chart has taken over its objects', async () => {
+      const screen = await playground.type(`kubectl cslb init "$PVE_NODE" --name lab ${SCOPE}`);
+      expect(screen).to.include('everything is already set up');
+    });
+  });
+
+  describe(`who follows ${TUTORIAL}`, () => {
+    before(async () => {
+      playground = await openPlayground();
+    });
+
+    after(() => playground.close());
+
+    it('gets from an empty cluster to a balanced one by editing one file, and to the same policy from the chart', async () => {
+      await followPage(TUTORIAL);
+      await expectTakenOver();
+      expect((await storedPolicy()).spec).to.include({ mode: 'Automatic', maxMigrations: 5, suspend: false });
+    });
+
+    it('can change and remove fields of kubectl and init with a plain helm upgrade afterwards', async () => {
+      const spec = { clusterRef: { name: 'lab' }, strategy: 'Cslb', mode: 'DryRun', tolerance: '30%' };
+      writeFileSync(fileOf('values.yaml'), stringify({ policies: { lab: { spec } } }));
+      await playground.type(`helm upgrade lab ./helm/pve-cslb-policies ${SCOPE} --values values.yaml`);
+      const stored = await storedPolicy();
+      expect(stored.spec).to.deep.include(spec).and.not.have.property('weights');
+      expect(stored.spec.exclusions?.vmids).to.deep.equal([]);
+    });
+
+    it("finds the playground's files removed after Ctrl-C", async () => {
+      const kubeconfig = (await playground.type('echo "$KUBECONFIG"')).trim().split('\n').at(-1) ?? '';
+      expect(existsSync(kubeconfig)).to.equal(true);
+      await playground.close();
+      await waitFor(
+        'the kubeconfig is gone',
+        () => existsSync(kubeconfig),
+        (exists) => !exists,
+      );
+    });
+  });
+});

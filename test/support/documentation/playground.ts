@@ -1,0 +1,61 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
+import { runInTerminal } from '../commands/pseudo-terminal.ts';
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+
+export const START_PLAYGROUND = 'npm run demo -- --playground';
+
+/** A running playground, and a reader's second terminal. */
+export interface Playground {
+  /** The reader's working directory. It has the charts, as a clone does. */
+  readonly directory: string;
+  /** Runs a script in a terminal, answers its questions, and returns the screen. The script must succeed. */
+  type(script: string): Promise<string>;
+  /** Presses Ctrl-C in the playground's terminal, and waits until the playground has ended. */
+  close(): Promise<void>;
+}
+
+/** Starts the playground. The second terminal knows only what the playground has printed. */
+export async function openPlayground(): Promise<Playground> {
+  const child = spawn('sh', ['-c', START_PLAYGROUND], {
+    cwd: ROOT,
+    detached: true,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = once(child, 'close');
+  const ready = Promise.withResolvers<void>();
+  let output = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += text;
+    if (output.includes('Ctrl-C here')) ready.resolve();
+  });
+  await Promise.race([ready.promise, ended]);
+  const exports = output.match(/^ +export .*\n/gm)?.join('') ?? expect.fail(output);
+  const [, password = ''] = /password of root@pam is: (.*)/.exec(output) ?? [];
+  const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-reader-'));
+  symlinkSync(join(ROOT, 'helm'), join(directory, 'helm'));
+  const environment = { PATH: process.env.PATH, HOME: directory, KUBERC: 'off' };
+  return {
+    directory,
+    async type(script) {
+      const whole = `stty cols 80 rows 24; cd ${shellQuote(directory)}\n${exports}${script}`;
+      const replies = { '[y/N] ': 'y', 'root@pam: ': password };
+      const { code, screen } = await runInTerminal(`sh -ec ${shellQuote(whole)}`, environment, replies).ended;
+      expect(code, `${script}\n${screen}`).to.equal(0);
+      return screen;
+    },
+    async close() {
+      if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
+        process.kill(-child.pid, 'SIGINT');
+      await ended;
+      rmSync(directory, { recursive: true, force: true });
+    },
+  };
+}
