@@ -18,12 +18,18 @@
 //
 //   npm run soak -- --harm [--rounds 10] [--seed N]
 //
+// This leaves the operator alone at healthy sites, where no stall may need a person and no critical alert may fire:
+//
+//   npm run soak -- --site all|home|company|ci|vdi|hosting [--days 3] [--seed N] [--strategy S] [--trace FILE]
+//
 // A failure report ends with the command that reproduces it.
 import { parseArgs } from 'node:util';
+import { SITE_NAMES } from '../../test/support/soak/sites/sites.ts';
 import { soakHarms } from './soak/harms.ts';
 import { soakLoads } from './soak/loads.ts';
 import { soakProperties } from './soak/properties.ts';
 import { soakReboots } from './soak/reboots.ts';
+import { soakSites } from './soak/sites.ts';
 
 const { values } = parseArgs({
   options: {
@@ -34,13 +40,20 @@ const { values } = parseArgs({
     reboots: { type: 'boolean', default: false },
     harm: { type: 'boolean', default: false },
     properties: { type: 'boolean', default: false },
+    site: { type: 'string' },
+    days: { type: 'string', default: '3' },
+    trace: { type: 'string' },
     rounds: { type: 'string', default: '10' },
   },
 });
 const seed = Number(values.seed);
-const [hours, rounds] = [Number(values.hours), Number(values.rounds)];
-if (!(hours > 0) || !Number.isInteger(seed) || !(Number.isInteger(rounds) && rounds > 0))
-  throw new Error('--hours, --seed and --rounds must be numbers');
+const [hours, rounds, days] = [Number(values.hours), Number(values.rounds), Number(values.days)];
+if (
+  !(hours > 0) ||
+  !Number.isInteger(seed) ||
+  ![rounds, days].every((each) => Number.isInteger(each) && each > 0)
+)
+  throw new Error('--hours, --seed, --rounds and --days must be numbers');
 
 function oneOf<T extends string>(name: string, value: string, allowed: readonly T[]): T {
   const found = allowed.find((each) => each === value);
@@ -50,12 +63,16 @@ function oneOf<T extends string>(name: string, value: string, allowed: readonly 
 
 /** Runs the soak test. Returns the flags that reproduce a failure, or undefined on success. */
 async function run(): Promise<string | undefined> {
+  const strategy = oneOf('strategy', values.strategy, ['Cslb', 'Optimize']);
+  if (values.site !== undefined) {
+    const site = oneOf('site', values.site, ['all', ...SITE_NAMES]);
+    return soakSites(site === 'all' ? SITE_NAMES : [site], { strategy, days, seed, tracePath: values.trace });
+  }
   if (values.properties) return soakProperties(seed, rounds);
   if (values.harm) return soakHarms(['Balance', 'Drain', 'Reboot'], seed, rounds);
   if (values.reboots) return (await soakHarms(['Drain', 'Reboot'], seed, 1)) ?? soakReboots(seed, rounds);
   const options = {
-    ...{ hours, seed },
-    strategy: oneOf('strategy', values.strategy, ['Cslb', 'Optimize']),
+    ...{ hours, seed, strategy },
     release: oneOf('release', values.release ?? (seed % 2 === 0 ? '8.4' : '9.1'), ['8.4', '9.1']),
   };
   return (await soakHarms(['Balance'], seed, 1)) ?? soakLoads(options);

@@ -116,7 +116,12 @@ export function createSoakObjects(
   };
 }
 
-export function putConnection(api: FakeApiClient, simulator: Simulator, creationTimestamp: string): void {
+export function putConnection(
+  api: FakeApiClient,
+  simulator: Pick<Simulator, 'url' | 'caCertificate'>,
+  creationTimestamp: string,
+  probeInterval = '5m',
+): void {
   const named = { name: 'soak', namespace: NAMESPACE };
   const encoded = (text: string) => Buffer.from(text).toString('base64');
   const data = { tokenId: encoded(OPERATOR_TOKEN.id), tokenSecret: encoded(OPERATOR_TOKEN.secret) };
@@ -127,7 +132,7 @@ export function putConnection(api: FakeApiClient, simulator: Simulator, creation
     credentialsSecretRef: { name: 'soak' },
     tls: { caRef: { kind: 'ConfigMap', name: 'soak', key: 'ca.crt' } },
     requestTimeout: '35s',
-    probeInterval: '5m',
+    probeInterval,
   };
   const metadata = { ...named, generation: 1, creationTimestamp };
   api.put({ apiVersion: API_VERSION, kind: 'PveCluster', metadata, spec });

@@ -143,7 +143,7 @@ function pausable<T extends object>(target: T, awake: () => Promise<void> | unde
 }
 
 /** Wraps `target` so that a killed process makes no more calls. */
-function mortal<T extends object>(target: T, killed: AbortSignal): T {
+export function mortal<T extends object>(target: T, killed: AbortSignal): T {
   return new Proxy(target, {
     get(object, name) {
       const member: unknown = Reflect.get(object, name);

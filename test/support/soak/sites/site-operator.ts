@@ -1,0 +1,88 @@
+import { inspect } from 'node:util';
+import { createOperator } from '../../../../src/controllers/operator.ts';
+import type { ApiClient } from '../../../../src/kubernetes/client/api-client.ts';
+import type { Clock } from '../../../../src/lib/clock.ts';
+import { type Logger, silentLogger } from '../../../../src/lib/logger.ts';
+import { blockingPlanner } from '../../../../src/plan-worker/planner.ts';
+import {
+  createLoginBackoff,
+  createTokenAuthentication,
+} from '../../../../src/proxmox/client/authentication.ts';
+import { createClient } from '../../../../src/proxmox/client/client.ts';
+import { createRedaction } from '../../../../src/proxmox/client/redaction.ts';
+import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts';
+import { OPERATOR_TOKEN } from '../../lab/balance-scenario.ts';
+import { mortal, noOtherCluster } from '../../virtual-time/operator-run.ts';
+import { createPausableClock } from '../../virtual-time/pausable-clock.ts';
+import { createApiLink } from '../api-link.ts';
+import { NAMESPACE } from '../soak-objects.ts';
+import type { SocketlessCluster } from './socketless-cluster.ts';
+
+export type SiteOperator = ReturnType<typeof startSiteOperator>;
+
+const GRACE_MS = 10_000;
+
+/** Runs one replica of the whole operator against a cluster without sockets. */
+export function startSiteOperator(
+  api: ApiClient,
+  { transport, urls }: SocketlessCluster,
+  trueClock: Clock,
+  random: () => number,
+) {
+  const clock = createPausableClock(trueClock);
+  const link = createApiLink(trueClock, random);
+  /** The errors in the log, and the exits. */
+  const errors: string[] = [];
+  const logger: Logger = {
+    ...silentLogger,
+    error: (fields, message) => void errors.push(`${message} ${inspect(fields)}`),
+    child: () => logger,
+  };
+
+  function start() {
+    const [stopping, killed] = [new AbortController(), new AbortController()];
+    const operator = createOperator({
+      ...{ clock, random, logger },
+      client: mortal(link.over(api), killed.signal),
+      openProxmox(connection) {
+        const backoff = createLoginBackoff(clock, random);
+        const client = createClient({
+          ...{ ...connection, clock, random, logger },
+          endpoints: urls,
+          redaction: createRedaction(),
+          transport: mortal(transport, killed.signal),
+          authenticate: () => createTokenAuthentication(TOKEN, backoff),
+        });
+        return createProxmoxCluster(client);
+      },
+      openKubernetes: noOtherCluster,
+      planner: blockingPlanner,
+      instance: 'operator',
+      namespaces: [NAMESPACE],
+      signal: AbortSignal.any([stopping.signal, killed.signal]),
+      graceSignal: killed.signal,
+    });
+    operator.run().catch((error: unknown) => {
+      if (!killed.signal.aborted) errors.push(`The operator ended with ${inspect(error)}`);
+    });
+    return { stopping, killed };
+  }
+
+  let run = start();
+  const kill = () => run.killed.abort(new Error('the operator was killed'));
+  return {
+    ...{ errors, link, kill },
+    leapWall: clock.leapWall,
+    /** Ends the process, and starts another after `downMs`. Does nothing during another restart. */
+    async restart(how: 'Gracefully' | 'ByKill', downMs: number): Promise<void> {
+      if (run.stopping.signal.aborted) return;
+      run.stopping.abort(new Error('the operator was told to stop'));
+      if (how === 'Gracefully') await trueClock.sleep(GRACE_MS);
+      kill();
+      await trueClock.sleep(downMs);
+      run = start();
+    },
+  };
+}
+
+const TOKEN = { kind: 'Token', id: OPERATOR_TOKEN.id, secret: OPERATOR_TOKEN.secret } as const;
