@@ -18,7 +18,8 @@ import { readSetUp, SET_UP_OPTION, withSetUpCluster } from './files/set-up.ts';
 import { SHARED_DRAIN_OPTIONS, SHARED_REBOOT_OPTIONS, wishOf } from './maintain/maintenance-options.ts';
 import { createOwnGuestFinder, identifyMachine } from './maintain/own-guest.ts';
 import { type OptionTable, type OptionValues, parseOptions, withoutSecrets } from './option-table.ts';
-import { endLocally, type LocalWish, maintainLocally } from './standalone/file-home.ts';
+import { endLocally } from './standalone/ending/end-maintenance.ts';
+import { type LocalWish, maintainLocally } from './standalone/file-home.ts';
 import type { LocalRun } from './standalone/local-engine.ts';
 import { findOwnNode } from './standalone/own-node.ts';
 import { printable } from './terminal/table.ts';
@@ -48,8 +49,16 @@ const OWN_OPTIONS = {
   ...PLACE_OPTIONS,
 } as const;
 
-const DRAIN_OPTIONS = { ...SHARED_DRAIN_OPTIONS, ...OWN_OPTIONS } as const;
-const REBOOT_OPTIONS = { ...SHARED_REBOOT_OPTIONS, ...OWN_OPTIONS } as const;
+const DRAIN_OPTIONS = {
+  ...SHARED_DRAIN_OPTIONS,
+  return: { help: 'with --end: move guests back to the node' },
+  ...OWN_OPTIONS,
+} as const;
+const REBOOT_OPTIONS = {
+  ...SHARED_REBOOT_OPTIONS,
+  return: { help: `${SHARED_REBOOT_OPTIONS.return.help}, or with --end, now` },
+  ...OWN_OPTIONS,
+} as const;
 
 type Values = OptionValues<typeof REBOOT_OPTIONS & typeof CONNECTION_OPTIONS>;
 
@@ -69,13 +78,13 @@ function describeAll(options: OptionTable): Help['body'] {
 
 export const drain: Command = {
   help: {
-    usage: ['cslb drain NODE [OPTIONS]', 'cslb drain --end'],
+    usage: ['cslb drain NODE [OPTIONS]', 'cslb drain --end [--return]'],
     body: [
       'Moves all guests off a node, and keeps balancing away until you end the drain.',
       ...ABOUT,
       ...describeAll(DRAIN_OPTIONS),
     ],
-    examples: ['cslb drain pve3', 'cslb drain pve3 --yes --restart-containers', 'cslb drain --end'],
+    examples: ['cslb drain pve3', 'cslb drain pve3 --yes --restart-containers', 'cslb drain --end --return'],
   },
   options: { ...DRAIN_OPTIONS, ...CONNECTION_OPTIONS },
   run: (args, io) =>
@@ -88,7 +97,7 @@ export const drain: Command = {
 
 export const reboot: Command = {
   help: {
-    usage: ['cslb reboot [NODE...] [OPTIONS]', 'cslb reboot --end'],
+    usage: ['cslb reboot [NODE...] [OPTIONS]', 'cslb reboot --end [--return]'],
     body: [
       'Drains and reboots the named nodes, or else all nodes, one at a time.',
       ...ABOUT,
@@ -115,7 +124,7 @@ async function maintain(
   io: CommandIo,
 ): Promise<ExitCode> {
   const { values } = parsed;
-  rejectConflicts(values);
+  rejectConflicts(action, values);
   const wish = values.end
     ? undefined
     : { ...wishOf(action, parsed, 'cslb', io), retries: values.retry === true };
@@ -192,10 +201,12 @@ async function maintain(
             restarted: (guest) => warn(describeRestart(guest)),
           },
         };
-        return wish ? await maintainLocally(run, wish, io) : await endLocally(run, parsed.positionals, io);
+        return wish
+          ? await maintainLocally(run, wish, io)
+          : await endLocally(run, { nodes: parsed.positionals, returns: values.return === true }, io);
       } catch (error) {
         if (wish || !signal.aborted) throw error;
-        io.stderr.write('cslb: The maintenance has not ended yet: run this command again.\n');
+        io.stderr.write('cslb: The command has not finished: run this command again.\n');
         return 1;
       } finally {
         await lock.release();
@@ -204,10 +215,14 @@ async function maintain(
       await sharedLock.release();
     }
   }
-  return await withSetUpCluster(setUp, io, runOn, { purpose: wish && !isDryRun ? 'Migrate' : 'Look' });
+  return await withSetUpCluster(setUp, io, runOn, {
+    purpose: (wish ? !isDryRun : values.return) ? 'Migrate' : 'Look',
+  });
 }
 
-function rejectConflicts(values: Values): void {
+function rejectConflicts(action: MaintenanceAction, values: Values): void {
+  if (values.return && !values.end && !rebootsNodes(action))
+    throw usageError('guests return only when a drain ends: run `cslb drain --end --return` then.');
   if (values['no-wait'])
     throw usageError(
       '--no-wait needs an operator that goes on with the work: run this command in tmux or with nohup, or use `kubectl cslb`.',

@@ -35,8 +35,12 @@ export interface RunRecord extends PolicyStore {
   readonly watch: RunWatch;
   /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
   readonly maintenance: unknown;
-  /** Replaces `maintenance`, or removes it if given undefined. */
+  /** Replaces `maintenance`, or removes it if given undefined. It removes `endedMaintenance`. */
   storeMaintenance(maintenance: object | undefined): Promise<void>;
+  /** A maintenance that `--end` has ended while guests were away from their nodes. */
+  readonly endedMaintenance: unknown;
+  /** Replaces `endedMaintenance`, or removes it if given undefined. It removes `maintenance`. */
+  storeEndedMaintenance(endedMaintenance: object | undefined): Promise<void>;
 }
 
 /**
@@ -69,14 +73,13 @@ export async function createRunRecord({
   let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
 
   let lists = known?.watch ?? {};
-  let maintenance = known?.maintenance;
+  let filed: Partial<Pick<RunRecord, 'maintenance' | 'endedMaintenance'>> = {
+    maintenance: known?.maintenance,
+    endedMaintenance: known?.endedMaintenance,
+  };
 
-  async function save(status: Policy['status'], watch: WatchRecord, next = { maintenance }): Promise<void> {
-    if (
-      statusEquals(status, policy.status) &&
-      statusEquals(watch, lists) &&
-      statusEquals(next, { maintenance })
-    )
+  async function save(status: Policy['status'], watch: WatchRecord, next = filed): Promise<void> {
+    if (statusEquals(status, policy.status) && statusEquals(watch, lists) && statusEquals(next, filed))
       return;
     const stored = {
       version: 1,
@@ -90,7 +93,7 @@ export async function createRunRecord({
     await store.write(`${JSON.stringify(stored, undefined, 1)}\n`);
     policy = { ...policy, status };
     lists = watch;
-    maintenance = next.maintenance;
+    filed = next;
   }
   const write: PolicyStore['store'] = (change) => save(withInFlightCount(change(policy.status)), lists);
 
@@ -108,9 +111,13 @@ export async function createRunRecord({
       args,
     ),
     get maintenance() {
-      return maintenance;
+      return filed.maintenance;
     },
     storeMaintenance: (next) => save(policy.status, lists, { maintenance: next }),
+    get endedMaintenance() {
+      return filed.endedMaintenance;
+    },
+    storeEndedMaintenance: (next) => save(policy.status, lists, { endedMaintenance: next }),
     approve(approval) {
       policy = { ...policy, requests: { approval } };
     },
@@ -120,12 +127,30 @@ export async function createRunRecord({
 /** Parses a cluster's state file. `runs` counts the runs so far. */
 function parseStateFile(text: string | undefined, name: string) {
   if (!text) return undefined;
-  const { version, identity, uid, runs, status: stored, watch: lists = {}, maintenance } = parseFields(text);
+  const {
+    version,
+    identity,
+    uid,
+    runs,
+    status: stored,
+    watch: lists = {},
+    maintenance,
+    endedMaintenance,
+  } = parseFields(text);
   const watch = readStatus('PveCluster', lists);
   const status = readStatus('BalancePolicy', stored);
   const isRecord = version === 1 && typeof identity === 'string' && typeof uid === 'string';
   if (isRecord && typeof runs === 'number' && status && watch)
-    return { version, identity, uid, runs, status, watch: watchRecordOf(watch), maintenance };
+    return {
+      version,
+      identity,
+      uid,
+      runs,
+      status,
+      watch: watchRecordOf(watch),
+      maintenance,
+      endedMaintenance,
+    };
   const message = `${name}: is not a valid cslb state file. If no migration is running, remove the file.`;
   throw invalidInput(message);
 }

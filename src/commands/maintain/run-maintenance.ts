@@ -272,10 +272,14 @@ function finish(
   const reboots = rebootsNodes(spec.action);
   const say = (...sentences: readonly string[]) => write(io.stdout, [noteLines(sentences)]);
   const wording = home.wordingFor(name);
-  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${wording.endCommand}`]]);
+  const { endCommand, returnCommand } = wording;
+  const howToReturn = returnCommand === undefined ? [] : ['To also move guests back:', `  ${returnCommand}`];
+  const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${endCommand}`, ...howToReturn]]);
   const ending = reboots
     ? 'To end it, which waits if a node is rebooting:'
-    : 'To end the drain, so that guests may return:';
+    : returnCommand === undefined
+      ? 'To end the drain, so that guests may return:'
+      : 'To end the drain:';
   switch (end.kind) {
     case 'Complete':
       say(

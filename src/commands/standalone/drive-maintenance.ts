@@ -1,10 +1,12 @@
 import { failedConditions, findCondition } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
+import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
 import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
-import { retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
+import { recoveryOf, retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
 import { followReboot } from '../../maintenance/reboot/follow-reboot.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
 import {
@@ -12,7 +14,7 @@ import {
   REBOOT_POLL_MS,
   timeoutOf,
 } from '../../maintenance/state/maintenance-context.ts';
-import { nodeIn, rebootingNode } from '../../maintenance/state/node-entries.ts';
+import { failedWithGuests, nodeIn, rebootingNode } from '../../maintenance/state/node-entries.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -67,20 +69,32 @@ export function createDriver(engine: LocalEngine) {
   };
 }
 
+interface WindDownResult {
+  /** What could not be released, as sentences. */
+  readonly failure: string | undefined;
+  /** The guests of a node that has not come back. */
+  readonly down: Pick<RebootIntent, 'node' | 'guests'> | undefined;
+}
+
 /**
- * Waits for the migrations in flight and for a node that reboots, and then releases everything. Returns what could
- * not be released.
+ * Waits for the migrations in flight and for a node that reboots, and then releases everything.
  *
  * @param onWait Called with what it waits for.
  */
 export async function windDown(
   engine: LocalEngine,
   onWait: (message: string) => void,
-): Promise<string | undefined> {
+): Promise<WindDownResult> {
   const { record, context } = engine;
   const { clock, signal, proxmox, migrations } = context;
   const tolerate = createTolerance(engine);
   await tolerate(() => recoverFromLock(context));
+  await tolerate(async () => {
+    // A node that had failed may be back by now, and its guests have yet to start.
+    const failed = failedWithGuests(record.status);
+    const change = failed && (await recoveryOf(context, failed, await proxmox.readInventory(signal)));
+    if (change) await record.store(change);
+  });
   while (needsFollowing(record.object)) {
     const node = rebootingNode(record.status);
     onWait(
@@ -95,7 +109,8 @@ export async function windDown(
     if (needsFollowing(record.object)) await clock.sleep(REBOOT_POLL_MS, signal);
   }
   await engine.markNodes([]);
-  return (await releaseHold(context, proxmox, await proxmox.readInventory(signal)))?.message;
+  const failure = await releaseHold(context, proxmox, await proxmox.readInventory(signal));
+  return { failure: failure?.message, down: hasOpenReboot(record.status) ? record.status.reboot : undefined };
 }
 
 /** Whether a reboot or a migration is under way whose end has to be recorded. An overdue migration may never end. */
@@ -109,7 +124,10 @@ function needsFollowing({ status = {} }: StoredMaintenance): boolean {
  * conditions. It is thrown once the work has kept failing for `timeouts.reboot`, because the only endpoint may be
  * the node that reboots.
  */
-function createTolerance({ record, context }: LocalEngine): (work: () => Promise<void>) => Promise<boolean> {
+export function createTolerance({
+  record,
+  context,
+}: LocalEngine): (work: () => Promise<void>) => Promise<boolean> {
   const { clock, signal, migrations } = context;
   let failing: { readonly since: number; readonly retryAt: number } | undefined;
   return async (work) => {

@@ -1,27 +1,23 @@
-import { isGateAhead } from '../../api/gates.ts';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
-import { isInMaintenance } from '../../api/node-states.ts';
 import { RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { announcedOrder } from '../../api/turn-order.ts';
-import { invalidInput, usageError } from '../../lib/errors.ts';
-import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { invalidInput, isOperatorError } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { hasOpenReboot, needsCleanup } from '../../maintenance/hold/hold.ts';
+import { needsCleanup } from '../../maintenance/hold/hold.ts';
 import { refreshPreview } from '../../maintenance/preview/refresh-preview.ts';
 import { findCandidates } from '../../maintenance/state/candidates.ts';
-import { howToStart } from '../../maintenance/status/maintenance-conditions.ts';
 import { notQuorate } from '../../migrations/quorum.ts';
-import { holdPoolOf } from '../../proxmox/inventory/hold-pools.ts';
+import { shutDownGuests } from '../../presentation/maintenance-progress.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../command.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
-import { argumentsOfSteps, describeStepFlags, flagOf } from '../maintain/gates/gate-options.ts';
+import { argumentsOfSteps, describeStepFlags } from '../maintain/gates/gate-options.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/maintenance-home.ts';
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
-import { createDriver, isTrue, type MaintenanceDriver, windDown } from './drive-maintenance.ts';
+import { createDriver, isTrue, type MaintenanceDriver } from './drive-maintenance.ts';
 import {
   createFiledRecord,
   inPlaceOf,
@@ -33,6 +29,7 @@ import {
 } from './filed-maintenance.ts';
 import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
 
+const MAX_NAMED_GUESTS = 24;
 const NO_EVICTION =
   'This command cannot evict pods: if a guest that goes down is a Kubernetes node, drain it yourself first, or use `kubectl cslb reboot`.';
 const CANNOT_HOLD = {
@@ -54,61 +51,26 @@ export async function maintainLocally(run: LocalRun, wish: LocalWish, io: Comman
     { io, stop: signal, home: fileHome(run, wish, io) },
     wish,
     objectNameOf(cluster),
-  );
+  ).catch((error: unknown) => {
+    const isRefusal = isOperatorError(error, 'Usage') || isOperatorError(error, 'InvalidInput');
+    const stored =
+      isRefusal || wish.goal !== 'Watch' ? undefined : parseMaintenance(state.maintenance, stateName);
+    if (stored) io.stdout.write(`\n${paragraphs([noteLines(describeBreak(stored))])}`);
+    throw error;
+  });
   // A finished reboot is forgotten last. If the command is killed earlier, it does not begin a second round.
   if (code === 0 && wish.goal === 'Watch' && isOver(parseMaintenance(state.maintenance, stateName)))
     await state.storeMaintenance(undefined);
   return code;
 }
 
-/**
- * Ends the state's maintenance, and releases all that it holds.
- *
- * @param nodes The nodes that the command line names, if any.
- * @throws OperatorError `Usage` if the maintenance is not for these nodes
- */
-export async function endLocally(run: LocalRun, nodes: readonly string[], io: CommandIo): Promise<ExitCode> {
-  const { state, stateName, clock, signal } = run;
-  const say = (...sentences: readonly string[]) => io.stdout.write(paragraphs([noteLines(sentences)]));
-  const stored = parseMaintenance(state.maintenance, stateName);
-  if (!stored) {
-    const held = [...(await run.holds.read(signal)).keys()].map(
-      (node) =>
-        `${node} is held by a command with another state: end it there, or run \`pvesh delete /pools/${holdPoolOf(node)}\`.`,
-    );
-    say(`There is no maintenance in ${stateName}.`, ...held);
-    return held.length > 0 ? 3 : 0;
-  }
-  const others = nodes.filter((node) => !matchesAnyGlob(stored.spec.nodes, node));
-  if (others.length > 0)
-    throw usageError(
-      `nothing was ended, because the maintenance ${stored.metadata.name} is not for ${abbreviateList(others)}: to end it anyway, name no node.`,
-    );
-  const metadata = { ...stored.metadata, deletionTimestamp: formatTime(clock.now()) };
-  const engine = createLocalEngine(
-    run,
-    createFiledRecord({ ...stored, metadata }, state.storeMaintenance, clock),
-  );
-  let lastWait: string | undefined;
-  const failure = await windDown(engine, (message) => {
-    if (message !== lastWait) say(message);
-    lastWait = message;
-  });
-  if (failure !== undefined) {
-    say(failure, 'Then run this command again.');
-    return 1;
-  }
-  const { status } = engine.record;
-  const guestsDown = hasOpenReboot(status) && howToStart(status.reboot);
-  say(
-    ...present([
-      `Ended the maintenance ${metadata.name}. It holds nothing any more, and guests stay where they are.`,
-      ...describeUnfinished(stored),
-      guestsDown,
-    ]),
-  );
-  await state.storeMaintenance(undefined);
-  return guestsDown ? 3 : 0;
+/** Says what an error leaves behind, because nothing goes on with the work. */
+function describeBreak(maintenance: StoredMaintenance): readonly string[] {
+  const down = shutDownGuests(maintenance);
+  return present([
+    `The maintenance ${maintenance.metadata.name} has not ended, and nothing goes on until you run this command again.`,
+    down.length > 0 && `These guests may stay down until then: ${abbreviateList(down, MAX_NAMED_GUESTS)}.`,
+  ]);
 }
 
 function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHome {
@@ -193,6 +155,7 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
           : commandFor([...wordsOf(wish.spec), '--retry', ...argumentsOfSteps(wish.steps)]),
       beforeShutdown: NO_EVICTION,
       endCommand: commandFor([wish.spec.action.toLowerCase(), '--end']),
+      returnCommand: commandFor([wish.spec.action.toLowerCase(), '--end', '--return']),
       keepsCompleteReboot: false,
     }),
   };
@@ -240,22 +203,4 @@ function objectNameOf(cluster: string): string {
       .replaceAll(/[^a-z\d]+/g, '-')
       .replaceAll(/^-|-$/g, '') || 'cluster'
   );
-}
-
-/**
- * Says what a reboot leaves undone if it ends now. A node counts as rebooted once its reboot was requested, because
- * the command waits for that reboot.
- */
-function describeUnfinished(maintenance: StoredMaintenance): readonly string[] {
-  const { spec, status: { nodes = [] } = {} } = maintenance;
-  if (!rebootsNodes(spec.action)) return [];
-  const waiting = nodes.filter(({ state, rebootTime }) => state !== 'Done' && rebootTime === undefined);
-  const ungated = nodes.find(
-    (node) => isInMaintenance(node) && isGateAhead(maintenance, 'AfterReboot', node.name),
-  );
-  return present([
-    waiting.length > 0 && `It has not rebooted ${abbreviateList(waiting.map(({ name }) => name))}.`,
-    ungated &&
-      `Your ${flagOf('AfterReboot')} command has not succeeded for ${ungated.name}: run it yourself if that node needs it, for example to unset noout.`,
-  ]);
 }

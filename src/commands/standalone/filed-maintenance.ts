@@ -12,6 +12,7 @@ import type { MaintenanceRecord } from '../../maintenance/state/maintenance-cont
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { recordOf } from '../../resources/status-record.ts';
 import type { NewSpec } from '../maintain/maintenance-home.ts';
+import { withGuestHomes } from './guest-homes.ts';
 
 /** A state file keeps a maintenance in the form of a NodeMaintenance, so that the same views can show it. */
 
@@ -106,7 +107,7 @@ export function createFiledRecord(
     object = next;
   }
   const store = (change: StatusUpdate<NodeMaintenanceStatus>) =>
-    replace({ ...object, status: change(object.status ?? {}) });
+    replace(withGuestHomes({ ...object, status: change(object.status ?? {}) }));
   const backend = {
     get object() {
       return object;

@@ -11,6 +11,8 @@ export interface HeldNode {
   readonly name: string;
   /** The maintenance as messages name it, such as `NodeMaintenance 'lab/kernels'`. */
   readonly holder: string;
+  /** A sentence that says how to end the hold. Set for a command's hold, which outlasts the command. */
+  readonly howToEnd?: string;
 }
 
 /** Returns the names of the nodes on which nobody else may put a guest. */
@@ -29,6 +31,9 @@ export function nodesHeldBy(maintenance: Maintenance): readonly string[] {
     .map(({ name }) => name);
 }
 
+const HOW_TO_END =
+  'To end that, run `cslb reboot --end` where it was started. With any other state file, that command prints how to clean up.';
+
 /** Returns the nodes that `cslb drain` or `cslb reboot` holds. A pool that has outlived its node holds nothing. */
 export function nodesHeldByCommands({
   pools,
@@ -37,5 +42,9 @@ export function nodesHeldByCommands({
   return pools
     .flatMap((pool) => nodeHeldBy(pool) ?? [])
     .filter((name) => cluster.nodes.some((node) => node.name === name))
-    .map((name) => ({ name, holder: `A maintenance of cslb (pool ${holdPoolOf(name)})` }));
+    .map((name) => ({
+      name,
+      holder: `A maintenance of cslb (pool ${holdPoolOf(name)})`,
+      howToEnd: HOW_TO_END,
+    }));
 }

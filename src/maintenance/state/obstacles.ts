@@ -145,8 +145,15 @@ function missingPrivileges({ missingPrivileges, seesAllGuests, program }: Reboot
   return missing.length > 0 && { message, stalled: true };
 }
 
-function otherMaintenance({ othersNodes: [other] }: RebootPreconditions) {
-  return other && `${other.holder} has ${other.name}, and only one node may be down at a time.`;
+/** The command that holds a node may be dead, so its lock is reported too: only the lock names the guests that are down. */
+function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions) {
+  if (!other) return undefined;
+  const held = `${other.holder} has ${other.name}, and only one node may be down at a time.`;
+  if (other.howToEnd === undefined) return held;
+  return {
+    message: present([held, other.howToEnd, lock?.message]).join(' '),
+    ...(lock?.stalled && { stalled: true }),
+  };
 }
 
 function absentNodes(preconditions: RebootPreconditions) {

@@ -102,11 +102,14 @@ export function displacedCondition(
   };
 }
 
+/** Returns what a displaced guest risks, as a phrase that follows its name. */
+export function describeBrokenTies({ home, ties }: Displacement): string {
+  return `${ties.map((kind) => HARMS[kind]).join(' and ')} while away from ${home}`;
+}
+
 /** The advice comes first, because a long message loses its end. */
 function describe(staying: readonly Displacement[], { guests }: Cluster, settings: HasTerms): string {
-  const harmOf = ({ home, ties }: Displacement) =>
-    `${ties.map((kind) => HARMS[kind]).join(' and ')} while away from ${home}`;
-  const harms = [...Map.groupBy(staying, harmOf)].map(([harm, entries]) => {
+  const harms = [...Map.groupBy(staying, describeBrokenTies)].map(([harm, entries]) => {
     const names = entries.map(
       ({ vmid }) => `${guests.find((each) => each.vmid === vmid)?.name ?? 'guest'} (${vmid})`,
     );

@@ -1,0 +1,157 @@
+import { isGateAhead } from '../../../api/gates.ts';
+import { rebootsNodes } from '../../../api/maintenance-actions.ts';
+import { isInMaintenance } from '../../../api/node-states.ts';
+import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { usageError } from '../../../lib/errors.ts';
+import { matchesAnyGlob } from '../../../lib/text/glob.ts';
+import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { whyHarmed } from '../../../maintenance/state/harm.ts';
+import { inState } from '../../../maintenance/state/node-entries.ts';
+import { describeBrokenTies, stillDisplaced } from '../../../migrations/record/displaced.ts';
+import type { StoredMaintenance } from '../../../resources/kinds.ts';
+import type { CommandIo, ExitCode } from '../../command.ts';
+import { flagOf } from '../../maintain/gates/gate-options.ts';
+import { noteLines, paragraphs } from '../../terminal/table.ts';
+import { windDown } from '../drive-maintenance.ts';
+import { createFiledRecord, parseMaintenance, withoutStop } from '../filed-maintenance.ts';
+import { absentGuests, withGuestHomes } from '../guest-homes.ts';
+import { createLocalEngine, type LocalEngine, type LocalRun } from '../local-engine.ts';
+import { describeGuestsDown, describeLeftovers } from './leftovers.ts';
+import { returnHome } from './return-home.ts';
+
+export interface EndWish {
+  /** The nodes that the command line names, if any. */
+  readonly nodes: readonly string[];
+  /** Whether the guests that are away move back to their nodes. */
+  readonly returns: boolean;
+}
+
+type Say = (...sentences: readonly string[]) => void;
+
+/**
+ * Ends the state's maintenance and releases all that it holds. Then names all that is left in the cluster, whoever
+ * has left it. The state keeps the ended maintenance while guests are away, so that they can still return.
+ *
+ * @throws OperatorError `Usage` if the maintenance is not for the named nodes
+ */
+export async function endLocally(run: LocalRun, wish: EndWish, io: CommandIo): Promise<ExitCode> {
+  const { state, stateName, proxmox, holds, signal } = run;
+  const said = new Set<string>();
+  const say: Say = (...sentences) => {
+    const news = sentences.filter((sentence) => !said.has(sentence));
+    for (const sentence of news) said.add(sentence);
+    if (news.length > 0) io.stdout.write(paragraphs([noteLines(news)]));
+  };
+  const stored = parseMaintenance(state.maintenance, stateName);
+  if (stored) requireNodes(stored, wish.nodes);
+  else say(`There is no maintenance in ${stateName}.`);
+  const ending = stored ? await release(run, stored, say) : 'Released';
+  if (ending === 'StillHeld') return 1;
+
+  const found = {
+    heldNodes: [...(await holds.read(signal)).keys()],
+    lock: await proxmox.readRebootLock(signal),
+  };
+  const leftovers = describeLeftovers(found, (await proxmox.readInventory(signal)).cluster);
+  say(...leftovers);
+  if (wish.returns && leftovers.length > 0) say('No guest returns before that is cleaned up.');
+  const isAway = await settleGuests(run, { ...wish, returns: wish.returns && leftovers.length === 0 }, say);
+  return ending === 'GuestsDown' || leftovers.length > 0 || (wish.returns && isAway) ? 3 : 0;
+}
+
+function requireNodes(maintenance: StoredMaintenance, nodes: readonly string[]): void {
+  const others = nodes.filter((node) => !matchesAnyGlob(maintenance.spec.nodes, node));
+  if (others.length > 0)
+    throw usageError(
+      `nothing was ended, because the maintenance ${maintenance.metadata.name} is not for ${abbreviateList(others)}: to end it anyway, name no node.`,
+    );
+}
+
+async function release(
+  run: LocalRun,
+  stored: StoredMaintenance,
+  say: Say,
+): Promise<'Released' | 'GuestsDown' | 'StillHeld'> {
+  const { state, clock, proxmox, signal } = run;
+  const metadata = { ...stored.metadata, deletionTimestamp: formatTime(clock.now()) };
+  const record = createFiledRecord({ ...stored, metadata }, state.storeMaintenance, clock);
+  const { failure, down } = await windDown(createLocalEngine(run, record), say);
+  const { cluster } = await proxmox.readInventory(signal);
+  const guestsDown = down && describeGuestsDown(down.node, down.guests ?? [], cluster);
+  if (failure !== undefined) {
+    say(...present([guestsDown, failure, 'Then run this command again.']));
+    return 'StillHeld';
+  }
+  say(
+    `Ended the maintenance ${metadata.name}. It holds nothing any more.`,
+    ...describeUnfinished(stored, record.object),
+    ...present([guestsDown]),
+  );
+  await state.storeEndedMaintenance(atRest(record.object, clock.now()));
+  return guestsDown ? 'GuestsDown' : 'Released';
+}
+
+/** Returns an ended maintenance in which no node has its turn. */
+function atRest(maintenance: StoredMaintenance, now: number): StoredMaintenance {
+  const { metadata: marked, status: stored = {}, ...rest } = withoutStop(withGuestHomes(maintenance));
+  const { deletionTimestamp: _, ...metadata } = marked;
+  const { reboot: __, gate: ___, nodes = [], ...status } = stored;
+  return { ...rest, metadata, status: { ...status, nodes: nodes.map((node) => inState(node, 'Done', now)) } };
+}
+
+/** Returns the guests of the ended maintenance if the user wants that, and names the others. True if any needs care. */
+async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say): Promise<boolean> {
+  const { state, stateName, clock, proxmox, signal, commandFor } = run;
+  const ended = parseMaintenance(state.endedMaintenance, stateName);
+  if (!ended || nodes.some((node) => !matchesAnyGlob(ended.spec.nodes, node))) {
+    if (returns) say('It is not known of any guest that it is away from its node, so none returns.');
+    return false;
+  }
+  const record = createFiledRecord(atRest(ended, clock.now()), state.storeEndedMaintenance, clock);
+  const engine = createLocalEngine(run, record);
+  if (returns) await returnHome(engine, say);
+  const { cluster } = await proxmox.readInventory(signal);
+  const away = describeAway(engine, cluster);
+  const harm = returns ? whyHarmed(engine.context)?.message : undefined;
+  say(...present([harm]));
+  if (away.length > 0) {
+    const command = commandFor([ended.spec.action.toLowerCase(), '--end', '--return']);
+    say('These guests are away from their node:', ...away, `To move them back: \`${command}\`.`);
+    return true;
+  }
+  if (returns) say('Every guest is back on its node.');
+  if (!record.status.migrations?.length) await state.storeEndedMaintenance(undefined);
+  return harm !== undefined;
+}
+
+/** Returns a sentence for each guest that is away from its node, with the ties that this breaks. */
+function describeAway({ record, context }: LocalEngine, cluster: Cluster): readonly string[] {
+  const { ignoreTies } = policySpecOf(context).migration;
+  const displaced = stillDisplaced(record.status.displaced ?? [], cluster, ignoreTies);
+  return absentGuests(record.object, cluster).map(({ vmid, name, node, home }) => {
+    const entry = displaced.find((each) => each.vmid === vmid);
+    const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
+    return `${vmid} ${name} is on ${node || 'another node'}, and was on ${home}.${harm}`;
+  });
+}
+
+/**
+ * Says what a reboot leaves undone.
+ *
+ * @param stored The maintenance before `--end` waited for its last reboot.
+ */
+function describeUnfinished(stored: StoredMaintenance, ended: StoredMaintenance): readonly string[] {
+  const { spec, status: { nodes = [] } = {} } = ended;
+  if (!rebootsNodes(spec.action)) return [];
+  const waiting = nodes.filter(({ state, rebootTime }) => state !== 'Done' && rebootTime === undefined);
+  const ungated = stored.status?.nodes?.find(
+    (node) => isInMaintenance(node) && isGateAhead(stored, 'AfterReboot', node.name),
+  );
+  return present([
+    waiting.length > 0 && `It has not rebooted ${abbreviateList(waiting.map(({ name }) => name))}.`,
+    ungated &&
+      `Your ${flagOf('AfterReboot')} command has not succeeded for ${ungated.name}: run it yourself if that node needs it, for example to unset noout.`,
+  ]);
+}

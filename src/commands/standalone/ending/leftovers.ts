@@ -1,0 +1,46 @@
+import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { startCommand, unlockCommands } from '../../../maintenance/hold/foreign-lock.ts';
+import { holdPoolOf } from '../../../proxmox/inventory/hold-pools.ts';
+import { parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
+
+/** Names what maintenances have left in the cluster, with the commands that clean up. This module does no I/O. */
+
+const MAX_NAMED_GUESTS = 16;
+
+export interface Leftovers {
+  /** The nodes that a pool marks as held. */
+  readonly heldNodes: readonly string[];
+  /** The comment of the reboot lock, if the lock exists. */
+  readonly lock: string | undefined;
+}
+
+/** Returns no sentence if nothing is left. The guests come before the lock, which is their only record. */
+export function describeLeftovers({ heldNodes, lock }: Leftovers, cluster: Cluster): readonly string[] {
+  if (heldNodes.length === 0 && lock === undefined) return [];
+  const holder = parseLock(lock ?? '');
+  const work = holder
+    ? `'${holder.name}', which ${holder.isLease ? 'worked on' : 'requested the reboot of'} ${holder.node} at ${holder.time}`
+    : 'an unknown holder';
+  return present([
+    'Another maintenance has left something in the cluster. If that maintenance still runs or has a state file, end it there. Otherwise run these commands on a node.',
+    holder && describeGuestsDown(holder.node, holder.guests, cluster),
+    lock !== undefined &&
+      `The pool ${REBOOT_POOL} locks the cluster for ${work}: ${unlockCommands(cluster)}.`,
+    ...heldNodes.map((node) => `${node} is held: \`pvesh delete /pools/${holdPoolOf(node)}\`.`),
+  ]);
+}
+
+/** Names those guests of a rebooted node that are not known to run. Undefined if there are none. */
+export function describeGuestsDown(
+  node: string,
+  vmids: readonly number[],
+  { guests }: Cluster,
+): string | undefined {
+  const known = (vmid: number) => guests.find((guest) => guest.vmid === vmid);
+  const down = vmids.filter((vmid) => known(vmid)?.status !== 'running');
+  if (down.length === 0) return undefined;
+  const names = down.map((vmid) => present([String(vmid), known(vmid)?.name]).join(' '));
+  const fact = down.every((vmid) => known(vmid)?.status === 'stopped') ? 'are down' : 'may be down';
+  return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, down)}.`;
+}

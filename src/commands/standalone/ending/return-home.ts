@@ -1,0 +1,138 @@
+import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../../api/generated/status-limits.ts';
+import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
+import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { unique } from '../../../lib/collections.ts';
+import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { formatTime } from '../../../lib/timestamp.ts';
+import { drainSettings } from '../../../maintenance/drain/inherited-settings.ts';
+import { planFor, policySpecOf, startMigrations } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
+import { whyHarmed, whyNotFinished } from '../../../maintenance/state/harm.ts';
+import { REBOOT_POLL_MS, timeoutOf } from '../../../maintenance/state/maintenance-context.ts';
+import { entryOf, inState, withNode } from '../../../maintenance/state/node-entries.ts';
+import { followMigrations } from '../../../migrations/follow-migrations.ts';
+import { readQuorateInventory } from '../../../migrations/quorum.ts';
+import { createTolerance } from '../drive-maintenance.ts';
+import { type AbsentGuest, absentGuests } from '../guest-homes.ts';
+import type { LocalEngine } from '../local-engine.ts';
+
+/** Moves the guests of an ended maintenance back to their nodes. */
+
+type Say = (message: string) => void;
+
+/**
+ * Returns once no more guests can return, and those that have returned have run for a while. A guest that returns
+ * may make room for another, so it goes on for as long as it gets any guest home.
+ */
+export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
+  const { record, context } = engine;
+  const readAbsent = async () =>
+    absentGuests(record.object, (await readQuorateInventory(context.migrations)).cluster);
+  let absent = await readAbsent();
+  for (let before = Number.POSITIVE_INFINITY; absent.length < before; absent = await readAbsent()) {
+    before = absent.length;
+    for (const [home, guests] of Map.groupBy(absent, (guest) => guest.home)) {
+      if (!(await awaitHome(engine, home, say))) continue;
+      say(`Moving back to ${home}: ${abbreviateList(guests.map(({ vmid, name }) => `${vmid} ${name}`))}.`);
+      await returnStopped(engine, home);
+      await returnRunning(engine, home, guests, say);
+    }
+  }
+  await repeatUntil(engine, async () => {
+    const why = await whyNotFinished(context);
+    if (why && !why.stalled) say(why.message);
+    return why === undefined;
+  });
+}
+
+/** Waits for a node that has just booted. Returns whether the node can take guests. */
+async function awaitHome(engine: LocalEngine, home: string, say: Say): Promise<boolean> {
+  let isOnline = false;
+  await repeatUntil(engine, async () => {
+    const { cluster } = await readQuorateInventory(engine.context.migrations);
+    const node = cluster.nodes.find(({ name }) => name === home);
+    isOnline = node?.availability === 'Online';
+    const hasJustBooted = isOnline && (node?.uptimeSeconds ?? 0) < TARGET_UPTIME_SECONDS;
+    if (hasJustBooted) say(`Waiting until ${home} has been up for 5 minutes.`);
+    if (!isOnline) say(`${home} is not available, so no guest returns to it.`);
+    return !hasJustBooted;
+  });
+  return isOnline;
+}
+
+/** Takes the step with which a reboot returns guests. */
+async function returnRunning(
+  engine: LocalEngine,
+  home: string,
+  guests: readonly AbsentGuest[],
+  say: Say,
+): Promise<void> {
+  const { record, context } = engine;
+  const since = formatTime(context.clock.now());
+  const { message: _, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
+  const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
+  const away = guests.map(({ vmid }) => vmid).slice(0, MAINTENANCE_LIMITS.away);
+  await record.store((status) => ({ ...withNode(status, returning), away, awayFrom: home }));
+  await repeatUntil(engine, async () => {
+    await returnGuests(context, returning, await readQuorateInventory(context.migrations));
+    return entryOf(record.status, home)?.state === 'Done';
+  });
+  const { message } = entryOf(record.status, home) ?? {};
+  if (message !== undefined) say(message);
+  await record.store((status) => withNode(status, inState(returning, 'Done', context.clock.now())));
+}
+
+/** Moves the stopped guests that a drain has taken along. Only the plan for a drain moves a stopped guest. */
+async function returnStopped(engine: LocalEngine, home: string): Promise<void> {
+  const { record, context } = engine;
+  const stoppedIn = (cluster: Cluster) =>
+    absentGuests(record.object, cluster).filter((guest) => guest.isStopped && guest.home === home);
+  const first = await readQuorateInventory(context.migrations);
+  for (const host of unique(present(stoppedIn(first.cluster).map(({ node }) => node))))
+    await repeatUntil(engine, async () => {
+      const inventory = await readQuorateInventory(context.migrations);
+      const { nodes, guests } = inventory.cluster;
+      const wanted = stoppedIn(inventory.cluster).map(({ vmid }) => vmid);
+      const spec = policySpecOf(context);
+      const exclusions = {
+        ...spec.exclusions,
+        nodes: [
+          ...spec.exclusions.nodes,
+          ...nodes.map(({ name }) => name).filter((name) => name !== host && name !== home),
+        ],
+        vmids: [
+          ...spec.exclusions.vmids,
+          ...guests.map(({ vmid }) => vmid).filter((vmid) => !wanted.includes(vmid)),
+        ],
+      };
+      const live = await planFor(
+        context,
+        drainSettings({ ...spec, exclusions }, host, 'Drain', nodes),
+        inventory,
+      );
+      return (await startMigrations(context, inventory, live)) && live.plan.migrations.length === 0;
+    });
+}
+
+/**
+ * Repeats a step until it returns true, and follows the migrations in flight in between. It gives up at a harmed
+ * guest, at an overdue migration, and if nothing migrates after `timeouts.drain`.
+ */
+async function repeatUntil(engine: LocalEngine, step: () => Promise<boolean>): Promise<void> {
+  const { record, context } = engine;
+  const { clock, signal, migrations } = context;
+  const tolerate = createTolerance(engine);
+  const endsAt = clock.monotonic() + timeoutOf(record.object.spec, 'drain');
+  for (let isOver = false; ; await clock.sleep(REBOOT_POLL_MS, signal)) {
+    await tolerate(async () => {
+      await engine.watchGuests();
+      await followMigrations(migrations);
+      const { migrations: inFlight = [] } = record.status;
+      if (inFlight.length > 0) isOver = inFlight.every(({ state }) => state === 'Overdue');
+      else if (whyHarmed(context) || clock.monotonic() > endsAt) isOver = true;
+      else if (migrations.memory.run === undefined) isOver = await step();
+    });
+    if (isOver) return;
+  }
+}
