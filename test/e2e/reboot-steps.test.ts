@@ -59,6 +59,31 @@ describe("kubectl cslb reboot with the user's own steps", function () {
     expect(logged().join()).to.match(/^before pve1,before pve1,after pve1 \d+\.\d+\.\d+\.\d+$/);
   });
 
+  it('needs a new yes after a long pause, and then patches and reboots every named node again', async () => {
+    const step = 'echo $CSLB_NODE >> "$FOLDER/log"; test $CSLB_NODE = pve2 -o -e "$FOLDER/repaired"';
+    const run = (...flags: readonly string[]) =>
+      world.run(['reboot', 'pve1', 'pve2', '--before-reboot', step, ...flags], { env: { FOLDER: folder } });
+    expect((await run('--yes')).code).to.equal(3);
+    await world.pass(13 * 3_600_000);
+    writeFileSync(join(folder, 'repaired'), '');
+    expect((await run('--dry-run')).text)
+      .to.include('13 hours ago')
+      .and.not.include('has pve1');
+
+    const unattended = await run();
+    await world.pass(600_000);
+    expect([unattended.code, rebooted(), logged()], unattended.text).to.deep.equal([
+      2,
+      ['pve2'],
+      ['pve2', 'pve1'],
+    ]);
+
+    const { code, text } = await run('--yes');
+    expect(code, text).to.equal(0);
+    expect(rebooted().toSorted()).to.deep.equal(['pve1', 'pve2', 'pve2']);
+    expect(logged().slice(2)).to.have.members(['pve1', 'pve2']);
+  });
+
   it('asks before each reboot with --confirm-each, and exits with 2 at the first no', async () => {
     const { code, stderr } = await world.run('reboot --yes --confirm-each', { typed: ['y', 'n'] });
     expect(code).to.equal(2);

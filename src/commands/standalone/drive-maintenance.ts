@@ -8,9 +8,11 @@ import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
 import { recoveryOf, retryIfRequested } from '../../maintenance/reboot/failed-node.ts';
 import { followReboot } from '../../maintenance/reboot/follow-reboot.ts';
+import { followTurn, type TurnFinding } from '../../maintenance/reboot/follow-turn.ts';
 import { takeMaintenanceSteps } from '../../maintenance/reconcile-steps.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
+  type MaintenanceContext,
   REBOOT_POLL_MS,
   timeoutOf,
 } from '../../maintenance/state/maintenance-context.ts';
@@ -89,12 +91,15 @@ export async function windDown(
   const { clock, signal, proxmox, migrations } = context;
   const tolerate = createTolerance(engine);
   await tolerate(() => recoverFromLock(context));
-  await tolerate(async () => {
-    // A node that had failed may be back by now, and its guests have yet to start.
-    const failed = failedWithGuests(record.status);
-    const change = failed && (await recoveryOf(context, failed, await proxmox.readInventory(signal)));
-    if (change) await record.store(change);
-  });
+  let turn: TurnFinding | undefined;
+  while (!rebootingNode(record.status)) {
+    const isRead = await tolerate(async () => {
+      turn = await findBoot(context);
+    });
+    if (isRead && turn?.kind !== 'ShuttingDown') break;
+    if (turn?.kind === 'ShuttingDown') onWait(turn.why.message);
+    await clock.sleep(REBOOT_POLL_MS, signal);
+  }
   while (needsFollowing(record.object)) {
     const node = rebootingNode(record.status);
     onWait(
@@ -110,7 +115,20 @@ export async function windDown(
   }
   await engine.markNodes([]);
   const failure = await releaseHold(context, proxmox, await proxmox.readInventory(signal));
-  return { failure: failure?.message, down: hasOpenReboot(record.status) ? record.status.reboot : undefined };
+  const { status } = record;
+  const unreadable = turn?.kind === 'Unreadable' ? status.turn : undefined;
+  return { failure: failure?.message, down: hasOpenReboot(status) ? status.reboot : unreadable };
+}
+
+/** Finds a boot whose guests have yet to start: one that somebody else has caused, or the late boot of a failed node. */
+async function findBoot(context: MaintenanceContext): Promise<TurnFinding> {
+  const { record, proxmox, signal } = context;
+  const inventory = await proxmox.readInventory(signal);
+  const turn = await followTurn(context, inventory);
+  const failed = failedWithGuests(record.status);
+  const change = failed && (await recoveryOf(context, failed, inventory));
+  if (change) await record.store(change);
+  return turn;
 }
 
 /** Whether a reboot or a migration is under way whose end has to be recorded. An overdue migration may never end. */

@@ -13,14 +13,30 @@ describe('On a bad patch night,', function () {
   const open = patchNightLabs();
 
   it('cslb reboot continues with a failed node that has been back for less than five minutes', async () => {
-    const { cslb, control, clock, down } = await open();
+    const { cslb, control, clock, down, hurryWhile } = await open();
     control.failBoot('pve2');
+    hurryWhile(() => down().includes(103));
     const failed = await cslb(NIGHT);
     expect([failed.code, failed.text.includes('it does not respond')], failed.text).to.deep.equal([3, true]);
+    hurryWhile(() => false);
     control.setNodeOnline('pve2');
     await clock.advance(180_000);
     const { code, text } = await cslb(NIGHT);
     expect([code, down()], text).to.deep.equal([0, []]);
+  });
+
+  it('cslb reboot names the guest that is down, and says to run it again, if the network stays away', async () => {
+    const { cslb, control, down, hurryWhile } = await open();
+    hurryWhile(() => down().includes(103));
+    const { code, text } = await cslb(NIGHT, {
+      stopsWhen() {
+        const effect = { kind: 'answer', status: 503, reason: 'unavailable', body: undefined } as const;
+        if (down().includes(103)) control.addFault({ matches: { path: /./ }, times: 1_000, effect });
+        return false;
+      },
+    });
+    expect(code, text).to.equal(1);
+    expect(text).to.include('until you run this command again. These guests may stay down until then: 103');
   });
 
   it('cslb balance on another machine migrates nothing at a gate, and balances again once the lock is old', async () => {

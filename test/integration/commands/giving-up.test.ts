@@ -47,6 +47,25 @@ describe('cslb reboot --end and cslb drain --end', function () {
     await end();
   });
 
+  it('start the guests of a node that was rebooted by hand after its step had failed @extended', async () => {
+    const { cslb, control, clock, down } = await open();
+    await cslb([...NIGHT, '--before-reboot', 'false']);
+    control.reboot('pve2');
+    await clock.advance(600_000);
+    const { code, text } = await cslb('reboot --end');
+    expect([code, down()], text).to.deep.equal([0, []]);
+  });
+
+  it('name the guests of a node that has gone off in its turn, and exit with 3 @extended', async () => {
+    const { cslb, control, clock } = await open();
+    await cslb([...NIGHT, '--before-reboot', 'false']);
+    control.setNodeOffline('pve2');
+    await clock.advance(600_000);
+    const { code, text } = await cslb('reboot --end');
+    expect(code, text).to.equal(3);
+    expect(text).to.match(/Guests of pve2 (are|may be) down: 103/);
+  });
+
   it('bring back running and stopped guests with --return once the drained node is on again @extended', async () => {
     const guests = [vm(100, 'pve2', 2), vm(101, 'pve2', 1, { status: 'stopped' }), container(204, 'pve2', 1)];
     const { cslb, control, clock, nodeOf } = await open(ordinaryCluster([...guests, vm(300, 'pve1', 1)]));

@@ -60,6 +60,17 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     expect(reboots().length).to.be.at.most(1);
   });
 
+  it('starts the guests of a node that was rebooted by hand a day ago, and does not exit with 0 @extended', async () => {
+    const { cslb, steps, control, clock, down } = await open();
+    const night = ['reboot', 'pve2', ...ACCEPTED_DOWNTIME, ...steps.flags];
+    steps.failOn('pve2');
+    await cslb([...night, '--yes']);
+    control.reboot('pve2');
+    await clock.advance(24 * HOUR_MS);
+    const { code, text } = await cslb(night);
+    expect([code, down(), steps.takeRuns()], text).to.deep.equal([2, [], ['before pve2', 'after pve2']]);
+  });
+
   it('says in a dry run for other nodes that the real command would start nothing @extended', async () => {
     const { cslb } = await open();
     await cslb('reboot pve1 --yes --before-reboot false');

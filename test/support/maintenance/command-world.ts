@@ -71,8 +71,9 @@ export async function openCommandWorld(
         ended.then((code) => reject(new Error(`It has ended with ${code}.`)), reject);
       }),
     async run(words, { onWait, ...options } = {}) {
+      const endsAt = world.clock.monotonic() + MAX_VIRTUAL_MS;
       async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-        if (world.clock.monotonic() > MAX_VIRTUAL_MS) throw new Error(`It never ends:\n${io.written.stdout}`);
+        if (world.clock.monotonic() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
         onWait?.(io.written.stdout);
         signal?.throwIfAborted();
         await world.pass(milliseconds < 1_000 ? milliseconds : milliseconds * WATCH_FACTOR);

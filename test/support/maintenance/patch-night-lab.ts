@@ -7,6 +7,7 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { container, ordinaryCluster, vm } from './ordinary-clusters.ts';
 import { standaloneCommand } from './standalone-command.ts';
 
+const HURRIED_WAIT_MS = 480_000;
 const PASSTHROUGH = { config: { hostpci0: '0000:01:00.0' } } as const;
 
 /** A reboot of pve2 shuts down VM 103, which has no `onboot`, and moves container 204 away from its backup job. */
@@ -49,11 +50,18 @@ export function patchNightLabs() {
     running = simulator;
     await clock.advance(60_000);
     const { cluster, control } = simulator;
+    let isHurried = () => false;
     return {
       ...{ cluster, control, clock },
       folder: labs.folder,
       steps: loggedSteps(labs.folder),
-      cslb: standaloneCommand(simulator, labs.folder, clock.advance),
+      cslb: standaloneCommand(simulator, labs.folder, (milliseconds) =>
+        clock.advance(isHurried() ? HURRIED_WAIT_MS : milliseconds),
+      ),
+      /** Makes each wait of a command long while the condition holds, because the retry of a request takes real time. */
+      hurryWhile(condition: () => boolean) {
+        isHurried = condition;
+      },
       nodeOf: (vmid: number) => cluster.guests().find((guest) => guest.vmid === vmid)?.node,
       reboots: () => cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : [])),
       down: () => cluster.guests().flatMap(({ status, vmid }) => (status === 'running' ? [] : [vmid])),

@@ -97,7 +97,7 @@ async function release(
 function atRest(maintenance: StoredMaintenance, now: number): StoredMaintenance {
   const { metadata: marked, status: stored = {}, ...rest } = withoutStop(withGuestHomes(maintenance));
   const { deletionTimestamp: _, ...metadata } = marked;
-  const { reboot: __, gate: ___, nodes = [], ...status } = stored;
+  const { reboot: __, gate: ___, turn: ____, nodes = [], ...status } = stored;
   return { ...rest, metadata, status: { ...status, nodes: nodes.map((node) => inState(node, 'Done', now)) } };
 }
 
