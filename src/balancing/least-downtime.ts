@@ -50,30 +50,31 @@ export function chooseStayingUnits(room: Room, priceOf: (unit: number) => Price)
 
   const byPrice = optional.toSorted((one, other) => comparePrices(priceOf(one), priceOf(other)));
   let best = trimmed(shortestPrefix(byPrice, (prefix) => without([...tooLarge, ...prefix])));
-  const cheapest = optional
-    .map((unit) => costOf([unit]))
-    .reduce((one, other) => (other < one ? other : one), costOf(optional));
+  let bestCost = costOf(best.staying);
+  const optionalCosts = optional.map((unit) => costOf([unit]));
+  const cheapest = optionalCosts.reduce((one, other) => (other < one ? other : one), costOf(optional));
   const largest = room.limits.map(({ taken }) => Math.max(1, ...optional.map((unit) => at(taken, unit))));
   const lastCheck = effort.checks + MAX_CHECKS;
 
-  /** Tries `staying`, and then its extensions by units from position `first` on. */
-  function extend(staying: readonly number[], excess: readonly number[], first: number): void {
+  /** Tries `staying`, which costs `cost`, and then its extensions by units from position `first` on. */
+  function extend(staying: readonly number[], cost: bigint, excess: readonly number[], first: number): void {
     effort.checks += excess.length;
     const moreUnits = Math.max(0, ...excess.map((bytes, limit) => Math.ceil(bytes / (largest[limit] ?? 1))));
-    if (costOf(staying) + BigInt(moreUnits) * cheapest >= costOf(best.staying)) return;
+    if (cost + BigInt(moreUnits) * cheapest >= bestCost) return;
     const found = moreUnits === 0 ? without(staying) : undefined;
     if (found) {
       best = trimmed(found);
+      bestCost = costOf(best.staying);
       return;
     }
-    for (const [position, unit] of optional.entries()) {
-      if (position < first || effort.checks > lastCheck) continue;
+    for (let position = first; position < optional.length && effort.checks <= lastCheck; position += 1) {
+      const unit = optional[position] ?? 0;
       const rest = room.limits.map(({ taken }, limit) => (excess[limit] ?? 0) - at(taken, unit));
-      extend([...staying, unit], rest, position + 1);
+      extend([...staying, unit], cost + (optionalCosts[position] ?? 0n), rest, position + 1);
     }
   }
 
-  extend(tooLarge, excessBytes(room, optional), 0);
+  extend(tooLarge, costOf(tooLarge), excessBytes(room, optional), 0);
   return best;
 }
 

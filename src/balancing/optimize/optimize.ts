@@ -5,7 +5,7 @@ import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findUnreportedPressure } from '../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../model/cluster.ts';
-import { pursues, withoutGoal } from '../model/goals.ts';
+import { onlyRepairs, pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan, SkippedGuest } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
@@ -121,7 +121,11 @@ function searchAmong(
     ignoresCpuSpread: cpu?.isSteady === false,
   };
   const problemIn = (isStrictMode: boolean) => {
-    const built = { ...buildProblem(cluster, units, index, searched, isStrictMode), isFirstAttempt };
+    const built = {
+      ...buildProblem(cluster, units, index, searched, isStrictMode),
+      isFirstAttempt,
+      annealsBriefly: onlyRepairs(settings),
+    };
     return pursues(settings, 'Preferences') ? built : withoutBrokenPreferences(built);
   };
   const strict = problemIn(true);

@@ -99,6 +99,8 @@ export interface Problem {
   readonly allowsCpuExcess?: boolean;
   /** Whether the search is a quick first attempt, which leaves out simulated annealing. */
   readonly isFirstAttempt?: boolean;
+  /** Whether annealing in a large cluster ends once all goals are met, or cannot be. A maintenance makes many plans. */
+  readonly annealsBriefly?: boolean;
 }
 
 /** A resource whose weight is not 0. */

@@ -7,7 +7,7 @@ import {
   currentAssignment,
   mustLeave,
 } from '../state/assignment.ts';
-import { isOverfilledInSum } from '../state/full-nodes.ts';
+import { isOverfilledInSum, lacksMemoryInSum } from '../state/full-nodes.ts';
 import { totalPenalty } from '../state/load-goal.ts';
 import { isBetter, isSatisfied, isWorthwhile, type Score, scoreOf } from '../state/objective.ts';
 import type { GreedyState } from './greedy-move.ts';
@@ -18,8 +18,8 @@ import { changeAtRandom, movedUnits, type Walk } from './random-change.ts';
  * hot runs explore widely, and the final cool run refines the result. For a large cluster, there is only time
  * for the cool run.
  */
-const RUNS = [1, 1, 0.25];
-const COOL_RUN = [0.25];
+const COOL = 0.25;
+const RUNS = [1, 1, COOL];
 /** The final temperature of each run. */
 const FINAL_TEMPERATURE = 0.05;
 /**
@@ -33,6 +33,13 @@ const MAX_CHANGES = 500_000;
  * many targets to choose from, and a maintenance makes plans for every node.
  */
 const FULL_BUDGET_PAIRS = 1_000;
+/**
+ * Above this many pairs, `Problem.annealsBriefly` applies. Below it, annealing is cheap enough to go on for cheaper
+ * migrations.
+ */
+const THOROUGH_PAIRS = 250;
+/** Before its hot runs, brief annealing tries a cool run for this fraction of the budget. That usually suffices. */
+const SHORT_RUN_FRACTION = 0.08;
 /** If the budget allows fewer changes per pair than this, only the cool run is made. */
 const MIN_CHANGES_FOR_HOT_RUNS = 200;
 /** The number of random changes between updates of `Walk.temperature` and `Walk.penaltyPrice`. */
@@ -49,9 +56,8 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   if (units.length === 0 || problem.nodes.length < 2) return;
   if (problem.isFirstAttempt || (best.unmet === 0 && isOverfilledInSum(best))) return;
   const pairs = units.length * problem.nodes.length;
-  const budget = MAX_CHANGES * (problem.onlyRepairs ? Math.min(1, FULL_BUDGET_PAIRS / pairs) : 1);
-  const runs = budget / pairs < MIN_CHANGES_FOR_HOT_RUNS ? COOL_RUN : RUNS;
-  const changes = Math.min(budget, CHANGES_PER_PAIR * pairs) / runs.length;
+  const isBrief = problem.annealsBriefly === true && pairs > THOROUGH_PAIRS;
+  if (isBrief && lacksMemoryInSum(best)) return;
   const costOf = (unit: number) => at(problem.migrationCost, unit);
   const meanCost = sumBy(units, costOf) / units.length;
   const penaltyPrice = 3 / Math.min(...goal.weight);
@@ -60,7 +66,7 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
   // No plan can cost less than migrating just the units that must leave their nodes.
   const minCost = sumBy(problem.units.keys(), (unit) => (mustLeave(problem, unit) ? costOf(unit) : 0));
   if (isSatisfied(score) && score.cost <= minCost + 1) return;
-  for (const initialTemperature of runs) {
+  for (const { initialTemperature, changes, isShort } of runsFor(pairs, problem.onlyRepairs, isBrief)) {
     const assignment = cloneAssignment(best);
     const walk: Walk = {
       assignment,
@@ -90,10 +96,22 @@ export function anneal({ assignment: best, held, goal, deadlines }: GreedyState,
       score = found;
       copyAssignment(assignment, best);
     }
+    if (isBrief && isSatisfied(score)) return;
     // If the gain so far is too small to justify a plan, further runs are unlikely to help. Skip them to save
     // CPU time, because the operator repeats this search every few minutes.
-    if (!isWorthwhile(score, present, problem)) return;
+    if (!isShort && !isWorthwhile(score, present, problem)) return;
   }
+}
+
+/** Divides the budget of random changes among the runs. */
+function runsFor(pairs: number, onlyRepairs: boolean, isBrief: boolean) {
+  const budget = MAX_CHANGES * (onlyRepairs ? Math.min(1, FULL_BUDGET_PAIRS / pairs) : 1);
+  const hasHotRuns = budget / pairs >= MIN_CHANGES_FOR_HOT_RUNS;
+  const temperatures = hasHotRuns ? RUNS : [COOL];
+  const changes = Math.min(budget, CHANGES_PER_PAIR * pairs) / temperatures.length;
+  const runs = temperatures.map((initialTemperature) => ({ initialTemperature, changes, isShort: false }));
+  const short = { initialTemperature: COOL, changes: budget * SHORT_RUN_FRACTION, isShort: true };
+  return isBrief && hasHotRuns ? [short, ...runs] : runs;
 }
 
 /** Cheaply rules out most assignments before their full score is computed. */

@@ -3,7 +3,7 @@ import type { FullNode } from '../../model/plan.ts';
 import { demandOn, type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
-import type { Assignment } from './assignment.ts';
+import { type Assignment, isMisplaced, isOnDrainedNode } from './assignment.ts';
 
 /** The number of half percentage points in 100 %. */
 export const HALF_POINTS = 200;
@@ -62,6 +62,17 @@ export function isOverfilledInSum({ problem, used }: Assignment): boolean {
     return problem.mayReceive[node] === true ? at(used, slot) - at(problem.threshold, slot) : 0;
   };
   return sumBy(problem.nodes.keys(), excessOn) > 0;
+}
+
+/** Whether the guests that are still on drained nodes need more memory than all other nodes have free together. */
+export function lacksMemoryInSum(assignment: Assignment): boolean {
+  const { problem, free } = assignment;
+  const isLeft = (unit: number) => isMisplaced(assignment, unit) && isOnDrainedNode(problem, unit);
+  const needed = sumBy(problem.units.keys(), (unit) =>
+    isLeft(unit) ? at(problem.memoryBudget.taken, unit) : 0,
+  );
+  const freeOn = (node: number) => (problem.mayReceive[node] === true ? Math.max(0, at(free, node)) : 0);
+  return needed > sumBy(problem.nodes.keys(), freeOn);
 }
 
 /** Returns an entry of `Plan.fullNodes` for each resource in which the node is above its threshold. */

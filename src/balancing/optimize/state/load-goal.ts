@@ -116,8 +116,16 @@ export interface BalancingState {
 }
 
 /** Returns the node's penalty: how far its load is outside the desired range, summed over all resources. */
-export function penaltyOf(balancing: BalancingState, node: number): number {
-  return penaltyWith(balancing, node, 0, 0);
+export function penaltyOf(
+  { assignment: { used }, goal: { low, high, weight } }: BalancingState,
+  node: number,
+): number {
+  let sum = 0;
+  for (let resource = 0; resource < weight.length; resource += 1) {
+    const here = node * weight.length + resource;
+    sum += outside(at(used, here), at(low, here), at(high, here)) * at(weight, resource);
+  }
+  return sum;
 }
 
 /** Returns the sum of the penalties of all nodes. */

@@ -74,3 +74,40 @@ describe('the drain of a node in a large cluster', () => {
     expect(skipped.find(({ vmid }) => vmid === 9_000)?.block).to.equal('NoRoom');
   });
 });
+
+describe("the work for a maintenance's drain of six full nodes", () => {
+  const SIX = NODES.slice(0, 6);
+
+  /** Counts how often the search asks for the time, which annealing does once per 100 random changes. */
+  function countedDrain(leaving: readonly Guest[], usedGib: number) {
+    const residents = others(() => usedGib, 30).filter(({ node }) => SIX.includes(node));
+    const settings = optimize({
+      goals: ['Rules', 'Drain', 'Preferences'],
+      relieveAbove: { cpu: 0.95, memory: 0.92 },
+      placement: { drainNodes: ['pve0'] },
+    });
+    let checks = 0;
+    const plan = makePlan(loaded(SIX, [...leaving, ...residents]), settings, () => {
+      checks += 1;
+      return false;
+    });
+    return { plan, checks };
+  }
+
+  it('ends soon after other guests have made room', () => {
+    const { plan, checks } = countedDrain([vm(1, 'pve0', 14)], 84);
+
+    expect(plan.unmet.after).to.equal(0);
+    expect(checks).to.be.below(1_000);
+  });
+
+  it('has no annealing if the other nodes lack the memory in sum', () => {
+    const { plan, checks } = countedDrain(
+      Array.from({ length: 30 }, (_, each) => vm(1 + each, 'pve0', 3)),
+      90,
+    );
+
+    expect(plan.migrations).not.to.deep.equal([]);
+    expect(checks).to.be.below(1_000);
+  });
+});
