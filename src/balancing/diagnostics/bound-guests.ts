@@ -4,9 +4,14 @@ import { tiesAgainst } from '../constraints/node-ties.ts';
 import { type Cluster, type Guest, onlineNodes } from '../model/cluster.ts';
 import { TIE_KINDS } from '../model/guest-examination.ts';
 import { byVmid } from '../model/order.ts';
-import { type MovePermission, PERMISSIONS, permissionsStoredAs } from '../model/permissions.ts';
+import {
+  type MovePermission,
+  PERMISSIONS,
+  permissionsStoredAs,
+  permissionTerm,
+} from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { ignoreTiesTerm, permissionTerm, termsOf } from '../model/setting-terms.ts';
+import { ignoreTiesTerm, termsOf } from '../model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { classifyGuests, type MovabilityOptions } from './movability.ts';
 

@@ -1,11 +1,17 @@
 import { countOf, present } from '../../lib/text/listing.ts';
-import { ALL_PERMISSIONS, type MovePermission, PERMISSIONS } from '../model/permissions.ts';
+import {
+  ALL_PERMISSIONS,
+  type MovePermission,
+  needsNewPolicy,
+  PERMISSIONS,
+  permissionTerm,
+} from '../model/permissions.ts';
 import type { BalanceSettings } from '../model/plan.ts';
-import { needsNewPolicy, permissionTerm, type SettingTerms } from '../model/setting-terms.ts';
+import type { SettingTerms } from '../model/setting-terms.ts';
 import type { BoundGuest } from './bound-guests.ts';
 
 /** The one change of settings that frees every guest that permissions can free. */
-export interface Remedy {
+export interface PermissionRemedy {
   /** The cheapest comes first. */
   readonly permissions: readonly MovePermission[];
   readonly guests: number;
@@ -19,7 +25,7 @@ export interface Remedy {
 export function remedyFor(
   bound: readonly BoundGuest[],
   { localDisks }: Pick<BalanceSettings, 'localDisks'>,
-): Remedy | undefined {
+): PermissionRemedy | undefined {
   const freed = bound.filter(({ needed }) => needed.length > 0);
   if (freed.length === 0) return undefined;
   const permissions = ALL_PERMISSIONS.filter((each) => freed.some(({ needed }) => needed.includes(each)));
@@ -30,7 +36,7 @@ export function remedyFor(
 
 /** Says in sentences what to set, where, and at what cost. */
 export function describeRemedy(
-  { permissions, guests, isCertain, mayNeedCopies }: Remedy,
+  { permissions, guests, isCertain, mayNeedCopies }: PermissionRemedy,
   terms: SettingTerms,
 ): string {
   const isNew = needsNewPolicy(permissions, terms);

@@ -1,4 +1,5 @@
 import type { BalanceSettings } from './plan.ts';
+import type { SettingTerms } from './setting-terms.ts';
 
 type PermissionSettings = Partial<Pick<BalanceSettings, 'containers' | 'localDisks' | 'replicatedDisks'>>;
 
@@ -75,4 +76,17 @@ export function withoutPermissions<Settings extends PermissionSettings>(
   permissions: readonly MovePermission[],
 ): Settings {
   return Object.assign({}, settings, ...permissions.map((each) => PERMISSIONS[each].withheld));
+}
+
+/** Names the setting that grants a permission, in the place where it takes effect. */
+export function permissionTerm(permission: MovePermission, terms: SettingTerms): string {
+  const own = permission === 'RestartContainers' ? terms.restartContainers : undefined;
+  return own ?? `\`${PERMISSIONS[permission].field}\``;
+}
+
+/** Whether the user has no policy, and only a policy can grant all of these permissions. */
+export function needsNewPolicy(permissions: readonly MovePermission[], terms: SettingTerms): boolean {
+  const hasOwnTerm = (each: MovePermission) =>
+    each === 'RestartContainers' && terms.restartContainers !== undefined;
+  return terms.addPolicy !== undefined && !permissions.every(hasOwnTerm);
 }

@@ -1,5 +1,3 @@
-import { type MovePermission, PERMISSIONS } from './permissions.ts';
-
 /**
  * The phrases with which messages refer to a policy's settings and status. They follow the place that the user
  * edits: a BalancePolicy, a configuration file, the environment or the command line.
@@ -60,17 +58,4 @@ export function termsOf({ terms = SPEC_TERMS }: HasTerms): SettingTerms {
 export function ignoreTiesTerm(settings: HasTerms, ...kinds: readonly string[]): string {
   const { ignoreTie, kindSeparator } = termsOf(settings);
   return ignoreTie.replaceAll('KIND', kinds.join(kindSeparator));
-}
-
-/** Names the setting that grants a permission, in the place where it takes effect. */
-export function permissionTerm(permission: MovePermission, terms: SettingTerms): string {
-  const own = permission === 'RestartContainers' ? terms.restartContainers : undefined;
-  return own ?? `\`${PERMISSIONS[permission].field}\``;
-}
-
-/** Whether the user has no policy, and only a policy can grant all of these permissions. */
-export function needsNewPolicy(permissions: readonly MovePermission[], terms: SettingTerms): boolean {
-  const hasOwnTerm = (each: MovePermission) =>
-    each === 'RestartContainers' && terms.restartContainers !== undefined;
-  return terms.addPolicy !== undefined && !permissions.every(hasOwnTerm);
 }

@@ -1,7 +1,7 @@
 import { type BoundGuest, findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
-import { type Remedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
+import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
@@ -32,7 +32,7 @@ export interface PlanPreview {
   readonly guests: ExplainedGuests;
   readonly movability: Movability;
   readonly boundGuests: readonly BoundGuest[];
-  readonly remedy: Remedy | undefined;
+  readonly remedy: PermissionRemedy | undefined;
   /** Everything that limits the plan. */
   readonly notes: readonly string[];
   /** The notes that neither the plan's summary nor its conditions repeat. */

@@ -1,11 +1,11 @@
 import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import type { Movability } from '../../balancing/diagnostics/movability.ts';
-import { describeRemedy, type Remedy } from '../../balancing/diagnostics/remedy.ts';
+import { describeRemedy, type PermissionRemedy } from '../../balancing/diagnostics/remedy.ts';
 import { byVmid } from '../../balancing/model/order.ts';
-import { withPermissions } from '../../balancing/model/permissions.ts';
+import { needsNewPolicy, withPermissions } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
-import { needsNewPolicy, termsOf } from '../../balancing/model/setting-terms.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { type MovabilitySummary, summarizeMovability } from '../../presentation/movability-summary.ts';
@@ -87,7 +87,7 @@ export function nextStepLines(preview: PlanPreview): readonly string[] {
   ];
 }
 
-function firstPolicy({ permissions }: Remedy, { plan }: PlanPreview): readonly string[] {
+function firstPolicy({ permissions }: PermissionRemedy, { plan }: PlanPreview): readonly string[] {
   return [
     `apiVersion: ${API_VERSION}`,
     'kind: BalancePolicy',
