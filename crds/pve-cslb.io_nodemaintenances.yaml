@@ -929,6 +929,34 @@ spec:
                           type: string
                           enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                           maxLength: 12
+                places:
+                  description: Where the guests of `history` were when the cluster was last read.
+                  type: object
+                  required: [afterMigration, guests]
+                  properties:
+                    afterMigration:
+                      description: The ID of the newest entry of `history` at that time.
+                      type: string
+                      maxLength: 48
+                    guests:
+                      description: The guests that still exist.
+                      type: array
+                      maxItems: 98
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A guest.
+                        type: object
+                        required: [vmid, node]
+                        properties:
+                          vmid:
+                            description: The guest's VMID.
+                            type: integer
+                            minimum: 1
+                            maximum: 999999999
+                          node:
+                            description: The guest's node.
+                            type: string
+                            maxLength: 63
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.
                   description: The node that the guests in `away` left.

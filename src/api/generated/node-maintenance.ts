@@ -299,6 +299,30 @@ export interface NodeMaintenanceStatus {
     readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   }[];
   /**
+   * Where the guests of `history` were when the cluster was last read.
+   */
+  readonly places?: {
+    /**
+     * The ID of the newest entry of `history` at that time.
+     */
+    readonly afterMigration: string;
+    /**
+     * The guests that still exist.
+     *
+     * Items: A guest.
+     */
+    readonly guests: {
+      /**
+       * The guest's VMID.
+       */
+      readonly vmid: number;
+      /**
+       * The guest's node.
+       */
+      readonly node: string;
+    }[];
+  };
+  /**
    * The node that the guests in `away` left.
    */
   readonly awayFrom?: string;
