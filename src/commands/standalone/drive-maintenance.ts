@@ -172,11 +172,18 @@ export function isTrue({ status }: StoredMaintenance, type: 'Complete' | 'Stalle
   return findCondition(status?.conditions, type)?.status === 'True';
 }
 
+/** The commands in a stall's message need the lock of the state, which this process holds. */
+const WAIT_FOR_EXIT =
+  'This command ends by itself once no migration or reboot is under way: wait for that before you run cslb again.';
+
 function withoutEnd(maintenance: StoredMaintenance): StoredMaintenance {
   const { status = {} } = maintenance;
-  const isEnd = ({ type }: { readonly type: string }) => type === 'Complete' || type === 'Stalled';
-  return {
-    ...maintenance,
-    status: { ...status, conditions: (status.conditions ?? []).filter((each) => !isEnd(each)) },
-  };
+  const conditions = (status.conditions ?? [])
+    .filter(({ type }) => type !== 'Complete' && type !== 'Stalled')
+    .map((each) =>
+      each.type === 'Ready' && isTrue(maintenance, 'Stalled')
+        ? { ...each, message: `${each.message} ${WAIT_FOR_EXIT}` }
+        : each,
+    );
+  return { ...maintenance, status: { ...status, conditions } };
 }
