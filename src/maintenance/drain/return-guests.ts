@@ -5,6 +5,7 @@ import { isSuspended } from '../../api/suspension.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import type { Guest, UnreadableGuest } from '../../balancing/model/cluster.ts';
+import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
@@ -65,6 +66,7 @@ export async function reportDisplacedGuests(
     record.object,
     cluster,
     policySpecOf(context).migration.ignoreTies,
+    { ...SPEC_TERMS, ...context.host.terms.settings },
   );
   await record.storeConditions([condition], (status) => withDisplacedGuests(status, entries));
   if (!before && condition.status === 'True') announce.displaced(condition.message);
