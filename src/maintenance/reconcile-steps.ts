@@ -38,6 +38,7 @@ import { checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutWatch } from './state/node-defects.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
+import { withGuestPlaces } from './status/guest-places.ts';
 import { advance, failNode, report } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
@@ -79,6 +80,8 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         const inventory = await migrations.readInventory(context.signal, context.ended);
         await recoverFromLock(context, inventory);
         await reportDisplacedGuests(context, inventory);
+        if (record.status.history?.length && inventory.quorate)
+          await record.store((status) => withGuestPlaces(status, inventory.cluster));
         const turn = await followTurn(context, inventory);
         await watchRebootedNodes(context, inventory);
         seen = { ...seen, inventory, turn };

@@ -2,12 +2,13 @@ import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
-import { ascending, maxBy } from '../lib/collections.ts';
+import { maxBy } from '../lib/collections.ts';
 import { formatDuration, parseDuration } from '../lib/duration.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
 import { wasRunning } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
+import { describePlaces } from './guest-places.ts';
 
 /** Says how far a maintenance has come, and what it has done. The commands and the web UI share these texts. */
 
@@ -84,7 +85,7 @@ export function summarizeMaintenance(
       .map(({ name }) => `${name} booted before your first step had succeeded there: check its updates.`),
     describeGuestsAtStake(status),
     describeLongestDowntime(rebooted, history),
-    ...describePlaces(history),
+    ...describePlaces(history, status.places),
   ]);
 }
 
@@ -111,22 +112,4 @@ function describeLongestDowntime(nodes: readonly MaintainedNode[], history: read
   if (!longest) return undefined;
   const { downtime, cause, milliseconds } = longest;
   return `Longest downtime: ${milliseconds < 60_000 ? downtime : formatDuration(milliseconds)}, for ${cause}.`;
-}
-
-function describePlaces(history: readonly HistoryEntry[]): readonly string[] {
-  const places = new Map<number, { vmid: number; name: string; home: string; node: string }>();
-  for (const entry of history.filter(({ outcome }) => outcome === 'Succeeded'))
-    for (const { vmid, name } of movedGuests(entry))
-      places.set(vmid, { vmid, name, home: places.get(vmid)?.home ?? entry.source, node: entry.target });
-  const away = [...places.values()]
-    .filter(({ home, node }) => home !== node)
-    .sort(ascending(({ vmid }) => vmid));
-  if (away.length === 0)
-    return places.size === 0 ? [] : ['Every guest that was migrated is back on its node.'];
-  return [...Map.groupBy(away, ({ node }) => node)]
-    .sort(([one], [other]) => one.localeCompare(other, 'en'))
-    .map(([node, guests]) => {
-      const named = guests.map(({ vmid, name, home }) => `${vmid} ${name} (from ${home})`);
-      return `Now on ${node}: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
-    });
 }

@@ -9,6 +9,7 @@ import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
 import type { HistoryView, PastMigration, PlanView, StepView } from './cluster-view.ts';
 import { movesGuest, undoCommand } from './guest-migrations.ts';
+import { asPast } from './past-migration.ts';
 
 type Owners = Pick<ClusterFacts, 'policy' | 'maintenances'>;
 
@@ -24,7 +25,9 @@ export function clusterHistory({ policy, maintenances }: Owners): readonly PastM
     ...maintenances.flatMap(({ metadata, status }) =>
       (status?.history ?? []).map((entry) => ({ ...entry, maintenance: metadata.name })),
     ),
-  ].toSorted(descending(({ endTime }) => Date.parse(endTime)));
+  ]
+    .map(asPast)
+    .toSorted(descending(({ endTime }) => Date.parse(endTime)));
 }
 
 /**
@@ -107,7 +110,8 @@ function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView
   return { count, steps, summary: summarize(steps, count), maintenance: metadata.name };
 }
 
-function finishedStep({ outcome, message, ...entry }: HistoryEntry): StepView {
+function finishedStep(stored: HistoryEntry): StepView {
+  const { outcome, message, ...entry } = asPast(stored);
   if (outcome === 'Succeeded' || outcome === 'Superseded') return { ...entry, state: outcome };
   return { ...entry, state: 'Failed', error: message ?? outcome };
 }

@@ -2,11 +2,13 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import {
   describePosition,
   shutDownGuests,
   summarizeMaintenance,
 } from '../../presentation/maintenance-progress.ts';
+import { asPast } from '../../presentation/past-migration.ts';
 import { viewMaintenance } from '../../presentation/view-maintenance.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
@@ -26,6 +28,10 @@ export function createProgressDisplay(io: CommandIo) {
   const printed = new Map<string, Set<string>>();
   /** Every migration that has been seen, oldest first. The status keeps only the newest. */
   const history = new Map<string, HistoryEntry>();
+  /** When the command started to follow, in the whole seconds that a history has. */
+  const startedAt = Date.parse(formatTime(io.clock.now()));
+  /** The IDs of the migrations that had ended by then. */
+  const earlier = new Set<string>();
   let screen: LiveScreen | undefined;
   let last: StoredMaintenance | undefined;
   let down: readonly string[] = [];
@@ -43,6 +49,13 @@ export function createProgressDisplay(io: CommandIo) {
     if (texts.has(text)) return;
     texts.add(text);
     line(text);
+  }
+
+  function printMigration(entry: HistoryEntry): void {
+    // The picture has no place for a failure that has passed, so that stays above it.
+    if (isLive && entry.outcome === 'Succeeded') return;
+    const lead = earlier.has(entry.id) ? `Earlier, at ${entry.endTime}: ` : '';
+    once(entry.id, `${lead}${describeMigration(asPast(entry))}`);
   }
 
   function printChanges(maintenance: StoredMaintenance): void {
@@ -65,11 +78,12 @@ export function createProgressDisplay(io: CommandIo) {
     /** Leaves the terminal to a step of the user's while that runs. */
     standBack: <T>(step: () => Promise<T>) => (screen ? screen.standBack(step) : step()),
     update(maintenance: StoredMaintenance): void {
+      const isFirst = last === undefined;
       last = maintenance;
       for (const entry of (maintenance.status?.history ?? []).toReversed()) {
         history.set(entry.id, entry);
-        // The picture has no place for a failure that has passed, so that stays above it.
-        if (!isLive || entry.outcome !== 'Succeeded') once(entry.id, describeMigration(entry));
+        if (isFirst && Date.parse(entry.endTime) < startedAt) earlier.add(entry.id);
+        printMigration(entry);
       }
       if (!isLive) {
         printChanges(maintenance);

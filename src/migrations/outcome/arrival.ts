@@ -14,7 +14,7 @@ export type Arrival =
   | { readonly kind: 'Up' }
   /** The guest is being started or resumed. */
   | { readonly kind: 'Unclear' }
-  /** The guest is down. `message` gives the fix and the cause. */
+  /** The guest is down. `message` gives its state and the cause. */
   | { readonly kind: 'Down'; readonly message: string };
 
 /** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */

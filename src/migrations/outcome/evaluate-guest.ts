@@ -165,10 +165,7 @@ const MIN_TIME_ON_TARGET_MS = 25_000;
  */
 const LOST_AFTER_MS = 180_000;
 
-const IN_ERROR = ended(
-  'Failed',
-  "HA put the guest into the state 'error': clear it with ha-manager, then look at its task log.",
-);
+const IN_ERROR = ended('Failed', "HA put the guest into the state 'error'. Its task log says why.");
 
 function evaluateHaRequest(
   request: HaRequest,
@@ -221,7 +218,7 @@ function haStateOf(reading: GuestReading): string | undefined {
 
 function lockOf(reading: GuestReading): string {
   if (reading.kind === 'Absent' || reading.lock === undefined) return '';
-  return ` It is still locked (${reading.lock}): look at its task log.`;
+  return ` It was left locked (${reading.lock}): look at its task log.`;
 }
 
 function describeHaState(haState: string | undefined): string {

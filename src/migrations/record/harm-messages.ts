@@ -16,6 +16,7 @@ type HarmOnNode = GuestHarm & Pick<HarmedGuest, 'vmid' | 'type' | 'node'>;
 interface HarmKind {
   /** The state, as a phrase that follows the guest's name. */
   readonly phrase: string;
+  readonly pastPhrase: string;
   /** The subcommands of `qm` or `pct` that bring the guest up. `start` works only if no process is left. */
   readonly subcommands: readonly string[];
   /** What looks the same, although it is no harm. */
@@ -27,27 +28,45 @@ const POWER_OFF_DOUBT = 'A guest that powers itself off looks the same.';
 const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
   Stopped: {
     phrase: 'is stopped',
+    pastPhrase: 'was found stopped',
     subcommands: ['start'],
     doubt: POWER_OFF_DOUBT,
   },
-  Paused: { phrase: 'is paused', subcommands: ['resume'] },
-  IoError: { phrase: 'is paused by an I/O error', subcommands: ['resume'] },
-  Halted: { phrase: 'is halted by an error in QEMU', subcommands: ['stop', 'start'] },
+  Paused: { phrase: 'is paused', pastPhrase: 'was found paused', subcommands: ['resume'] },
+  IoError: {
+    phrase: 'is paused by an I/O error',
+    pastPhrase: 'was paused by an I/O error',
+    subcommands: ['resume'],
+  },
+  Halted: {
+    phrase: 'is halted by an error in QEMU',
+    pastPhrase: 'was halted by an error in QEMU',
+    subcommands: ['stop', 'start'],
+  },
   Frozen: {
     phrase: 'is frozen',
+    pastPhrase: 'was found frozen',
     subcommands: ['reset'],
     doubt:
       'Its balloon driver has stopped reporting, so look at its console first. If QEMU itself hangs, stop and start the VM instead of resetting it.',
   },
-  Locked: { phrase: 'runs, but is left locked', subcommands: [] },
-  Restarted: { phrase: 'has crashed and was started again', subcommands: [], doubt: POWER_OFF_DOUBT },
-  HaError: { phrase: "is in HA's error state", subcommands: [] },
+  Locked: { phrase: 'runs, but is left locked', pastPhrase: 'ran, but was left locked', subcommands: [] },
+  Restarted: {
+    phrase: 'has crashed and was started again',
+    pastPhrase: 'crashed and was started again',
+    subcommands: [],
+    doubt: POWER_OFF_DOUBT,
+  },
+  HaError: { phrase: "is in HA's error state", pastPhrase: "was in HA's error state", subcommands: [] },
 };
 
 /** Returns the state as a phrase that follows the guest's name, such as "is stopped and locked on pve2". */
-export function describeState({ state, locked, node }: HarmOnNode): string {
+export function describeState(
+  { state, locked, node }: HarmOnNode,
+  tense: 'phrase' | 'pastPhrase' = 'phrase',
+): string {
   const lock = locked && state !== 'Locked' ? ' and locked' : '';
-  return `${HARM_KINDS[state].phrase}${lock} on ${node}`;
+  return `${HARM_KINDS[state][tense]}${lock} on ${node}`;
 }
 
 /** Returns the command line that brings the guest up on its node. Undefined if the guest needs none. */
@@ -70,11 +89,10 @@ export function haResetCommands({
   return [`${command} disabled`, `${command} started`];
 }
 
-/** Returns the message of a history entry whose guest was harmed. The command precedes the cause, which may be cut. */
+/** Returns the message of a history entry whose guest was harmed. It has no advice, because it outlives the harm. */
 export function describeOutcome(guest: HarmOnNode): string {
-  const command = repairCommand(guest);
   return present([
-    `The guest ${describeState(guest)}${command ? `: repair the cause, then run \`${command}\` there` : ''}.`,
+    `The guest ${describeState(guest, 'pastPhrase')}.`,
     guest.detail && `It did not start (${guest.detail}).`,
   ]).join(' ');
 }

@@ -54,16 +54,19 @@ describe('a node on which guests do not start', () => {
     expectConsistentRecord(world);
   });
 
-  it('is named in the Event, the history and the condition Stalled, with the command that starts the stopped guest', async () => {
+  it('is named in the Event and the history, and only the condition Stalled and the Event GuestHarmed have the command that starts the guest', async () => {
     const world = begin(['pve3'], { mode: 'Automatic' });
     await untilOneIsDown(world);
     const [guest] = downGuests(world);
-    const advice = `is stopped on pve3: repair the cause, then run \`pct start ${guest?.vmid}\` there`;
+    const fact = 'The guest was found stopped on pve3.';
     const told = world.events.find(({ reason }) => reason === 'MigrationFailed');
     expect(told).to.include({ type: 'Warning' });
-    expect(told?.message).to.contain(advice);
-    expect(history(world).find(({ outcome }) => outcome === 'Failed')?.message).to.contain(advice);
+    expect(told?.message).to.contain(fact);
+    expect(history(world).find(({ outcome }) => outcome === 'Failed')?.message)
+      .to.contain(fact)
+      .and.not.to.contain('pct start');
     await world.run(MINUTE_MS);
+    expect(world.events.find(({ reason }) => reason === 'GuestHarmed')?.message).to.contain('pct start');
     expect(messageOf(world, 'Stalled')).to.contain(`\`pct start ${guest?.vmid}\` on pve3`);
   });
 
