@@ -63,6 +63,7 @@ export const BLOCK_REASONS = {
   NoRoom: 'Every target lacks free memory, or would exceed `relieveAbove`.',
   HardToMigrate:
     'An earlier migration did not converge, paused it too long or may have harmed it, so it does not move for balance.',
+  MovedBack: 'Another user keeps moving it back, so it moves only for a drain.',
   LeftLately: 'It left every suitable target within the last day.',
   StorageFull: 'No target has space for its local disks.',
   NoGain: 'Moving it would not improve the balance.',

@@ -31,6 +31,7 @@ const MOBILITIES = new Map<string, ShownMobility>(
     Settling: 'Held',
     LeftLately: 'Held',
     HardToMigrate: 'Held',
+    MovedBack: 'Held',
     Overcommitted: 'Held',
   } as const satisfies Partial<
     Record<BlockReason | 'Planned' | 'Stopped' | 'NotNeeded' | 'DailyLimitReached', ShownMobility>

@@ -45,19 +45,22 @@ export function leavesForDrain({ vmid, node }: Pick<Guest, 'vmid' | 'node'>, ind
 }
 
 /**
- * Blocks the guest if it is hard to migrate or has started recently, or if HA would move such a guest along with
- * it. A guest on a drained node is not blocked, nor one that is away from the node that it is tied to.
+ * Blocks the guest if it keeps being moved back, is hard to migrate or has started recently, or if HA would
+ * move such a guest along with it. A guest on a drained node is not blocked, nor one that is away from the node
+ * that it is tied to.
  */
 function lastResortBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   const { placement, usesLastResort, startedGuestsMayLeave } = index.settings;
   const moved = [guest, ...companionsOf(guest, index)];
+  const movedBack = moved.find((each) => each.movedBack)?.movedBack;
   const hardUntil = moved.find((each) => each.hardToMigrateUntil)?.hardToMigrateUntil;
   const startedUntil = moved
     .flatMap((each) => each.startCooldownUntil ?? [])
     .sort()
     .at(-1);
-  if ((hardUntil ?? startedUntil) === undefined) return undefined;
+  if ((movedBack ?? hardUntil ?? startedUntil) === undefined) return undefined;
   if (guest.homeNode !== undefined || isDrained(guest.node, placement)) return undefined;
+  if (movedBack !== undefined) return { kind: 'MovedBack', ...movedBack };
   if (hardUntil !== undefined && !usesLastResort) return { kind: 'HardToMigrate', until: hardUntil };
   if (startedUntil === undefined || startedGuestsMayLeave?.includes(guest.node)) return undefined;
   return { kind: 'CoolingDown', until: startedUntil, isAfterStart: true };

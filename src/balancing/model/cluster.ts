@@ -195,6 +195,8 @@ export interface Guest {
    * use in messages.
    */
   readonly hardToMigrateUntil?: string;
+  /** Set if another user keeps undoing the guest's migrations. Until then, it moves only for a drain. */
+  readonly movedBack?: { readonly user: string; readonly until: string };
   /** The node that a maintenance has taken the guest from despite a tie, while the guest is elsewhere. */
   readonly homeNode?: string | undefined;
   /** The kinds of ties that bind the guest to `homeNode`. */

@@ -50,6 +50,12 @@ export const GUEST_REASONS = reasonTable({
     ({ until }: { until: string }) =>
       `its migration did not converge, paused a VM for too long or may have harmed it, so it does not move for balance until ${until}`,
   ),
+  MovedBack: reason(
+    'Passing',
+    'Momentary',
+    ({ user, until }: { user: string; until: string }) =>
+      `${user} keeps moving guests back, so it moves only for a drain until ${until}`,
+  ),
   Settling: reason(
     'Passing',
     'Momentary',

@@ -99,21 +99,24 @@ function withoutCeiling(guest: Guest): Guest {
   return estimated;
 }
 
+const TEMPORARY_BLOCKS = [
+  'lock',
+  'activeTask',
+  'mayAwaitBackup',
+  'cooldownUntil',
+  'startCooldownUntil',
+  'hardToMigrateUntil',
+  'movedBack',
+  'leftNodes',
+] as const;
+
 /**
  * Returns the guest without locks, cooldowns and other temporary migration blockers. Most guests have no
  * blocker and are returned without being copied.
  */
 function withoutTemporaryBlocks(guest: Guest): Guest {
-  const { cooldownUntil, hardToMigrateUntil, leftNodes, lock, activeTask, mayAwaitBackup, settling } = guest;
-  const until = cooldownUntil ?? guest.startCooldownUntil ?? hardToMigrateUntil;
-  if (!settling && (until ?? leftNodes ?? lock ?? activeTask ?? mayAwaitBackup) === undefined) return guest;
-  const {
-    cooldownUntil: _,
-    leftNodes: __,
-    hardToMigrateUntil: ___,
-    mayAwaitBackup: ____,
-    startCooldownUntil: _____,
-    ...unblocked
-  } = guest;
+  if (!guest.settling && TEMPORARY_BLOCKS.every((field) => guest[field] === undefined)) return guest;
+  const unblocked: Omit<Guest, 'lock' | 'activeTask'> & Partial<Guest> = { ...guest };
+  for (const field of TEMPORARY_BLOCKS) delete unblocked[field];
   return { ...unblocked, lock: undefined, activeTask: undefined, settling: false };
 }

@@ -103,6 +103,7 @@ const ROWS: Readonly<Record<BlockKind, Row>> = {
   ],
   HardToMigrate: ['Passing', { ofGuest: { kind: 'HardToMigrate', until: '' } }],
   KubernetesNode: ['Passing', { ofGuest: { kind: 'KubernetesNode', name: 'worker', why: 'is cordoned' } }],
+  MovedBack: ['Passing', { ofGuest: { kind: 'MovedBack', user: 'terraform@pve', until: '' } }],
   LeftLately: ['Passing', { ofTarget: { kind: 'LeftLately' } }],
   NoGain: ['Passing', { ofTarget: { kind: 'NoGain' } }],
 

@@ -1,0 +1,17 @@
+title: A guest that another user keeps moving back stays
+policies: {lab: {stabilization: {guestCooldown: 2m}, exclusions: {vmids: [102]}}}
+steps:
+  - wait: {within: 3m, conditions: {Balanced: True Balanced}}
+  - run: 11m
+  - task: {type: qmigrate, vmid: 101, node: pve2, user: terraform@pve, duration: 1s}
+  - moveGuest: {vmid: 101, target: pve1}
+  - wait: {within: 10m, conditions: {Ready: True Migrating}}
+  - run: 12m
+  - task: {type: qmigrate, vmid: 101, node: pve2, user: terraform@pve, duration: 1s}
+  - moveGuest: {vmid: 101, target: pve1}
+  - wait: {within: 10m, blocked: {MovedBack: 1}}
+  - run: 10m
+expect:
+  tasks: [101 pve1 pve2 OK, 101 pve1 pve2 OK]
+  history: [101 Succeeded, 101 Succeeded]
+  events: [GuestMovedBack]
