@@ -197,6 +197,7 @@ async function maintain(
           announceWatch: {
             // The maintenance stalls with a message that names the harmed guests.
             harmed: () => undefined,
+            possiblyHarmed: () => undefined,
             recovered: (guest) => warn(describeRecovery(guest)),
             restarted: (guest) => warn(describeRestart(guest)),
           },

@@ -63,7 +63,7 @@ describe('the output in the guides to maintenance', function () {
   it('is the message of a drain whose guest crashes after its migration', async () => {
     await open(ordinaryCluster([vm(101, 'pve1', 8, { name: 'web' })]));
     world.simulator().control.addHarm({ effect: 'crash', after: '1m' });
-    expectShown(await type('kubectl cslb drain pve1 --yes', 3), blocksOf(HARMED_GUESTS, 'text')[0]);
+    expectShown(await type('kubectl cslb drain pve1 --yes', 3), blocksOf(HARMED_GUESTS, 'text')[1]);
   });
 
   it('is what kubectl prints for the scheduled reboot, which then waits for its window', async () => {

@@ -67,7 +67,7 @@ export const CLUSTER_LIMITS = {
   'incidents': 64,
   'kubernetes.nodes': 300,
   'kubernetes.problem': 256,
-  'possiblyHarmedGuests': 64,
+  'possiblyHarmedGuests': 32,
   'provenNodes': 256,
   'watchedGuests': 384,
   'watchedGuests[].name': 32,

@@ -130,14 +130,13 @@ describe('a maintenance that fills a node which harms its arrivals @extended', (
   });
 
   it('loses one VM on a node that took guests well an hour ago', async () => {
-    const world = await open(outdatedCluster(guestsOn(vm, [4, 8])), { ...DRAIN, nodes: ['pve1'] });
-    await world.finish(20);
-    world.removeMaintenance();
+    const world = await open(outdatedCluster(guestsOn(vm, [8, 12])), { ...DRAIN, suspend: true });
+    world.balance({ maxMigrationsPerDay: 1 });
     await world.minutes(60);
-    world.control.addHarm({ effect: 'crash', when: 'arrival', node: 'pve3', after: '1m' });
-    world.control.setMaintenance('pve1', true);
-    world.edit({ nodes: ['pve2'] });
-    await world.settle(30);
+    expect(world.migrations().map(({ target }) => target)).to.deep.equal(['pve3']);
+    world.control.addHarm(KILLS_ARRIVALS);
+    world.edit({ suspend: false });
+    await world.untilHarmed();
     await world.minutes(3);
     expect(world.victims()).to.have.lengthOf(1);
   });

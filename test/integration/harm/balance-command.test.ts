@@ -6,19 +6,43 @@ import { labScenario } from '../../support/simulator/scenarios.ts';
 
 const ARGS = ['balance', '--tolerance', '0.3'];
 
-describe('when a migrated guest crashes, cslb balance', () => {
+describe('when a migrated guest powers itself off, cslb balance', () => {
+  const labs = liveLabs();
+  const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
+
+  for (const [after, codes] of [
+    ['1m', [1, 0, 0]],
+    ['5m', [0, 1, 0]],
+  ] as const) {
+    it(`exits with 1 only in the run that finds it, ${after} after the migration`, async () => {
+      const lab = await labs.start();
+      lab.simulator.control.addHarm({ effect: 'power-off', when: 'arrival', after, times: 1 });
+      const runs = [];
+      for (const _ of codes) {
+        runs.push(await run(lab));
+        await lab.advance(900_000);
+      }
+      expect(runs.map(({ code }) => code)).to.deep.equal(codes);
+      expect(runs.find(({ code }) => code === 1)?.stderr)
+        .to.contain('may have done that itself')
+        .and.contain('`qm start 101` on pve3');
+    });
+  }
+});
+
+describe('when a migrated guest is paused, cslb balance', () => {
   const labs = liveLabs();
   const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
   const posts = ({ simulator }: LiveLab) => simulator.requests().filter(({ method }) => method === 'POST');
 
-  async function crashingAfter(after: string): Promise<LiveLab> {
+  async function pausedAfter(after: string): Promise<LiveLab> {
     const lab = await labs.start();
-    lab.simulator.control.addHarm({ effect: 'crash', when: 'arrival', after });
+    lab.simulator.control.addHarm({ effect: 'pause', when: 'arrival', after });
     return lab;
   }
 
-  it('exits with 1 if the crash comes within 90 seconds, and so does every later run until the guest runs again', async () => {
-    const lab = await crashingAfter('1m');
+  it('exits with 1 if that happens within 90 seconds, and so does every later run until the guest runs again', async () => {
+    const lab = await pausedAfter('1m');
     const first = await run(lab, [...ARGS, '-o', 'json', '-q']);
     const report = JSON.parse(first.stdout);
     expect(first.code).to.equal(1);
@@ -29,19 +53,19 @@ describe('when a migrated guest crashes, cslb balance', () => {
     for (const args of [ARGS, [...ARGS, '--no-wait'], [...ARGS, '--dry-run']]) {
       const next = await run(lab, args);
       expect(next.code, args.join(' ')).to.equal(1);
-      expect(next.stderr).to.contain('is stopped on pve3 after its migration from pve1 to pve3');
-      expect(next.stderr).to.contain('`qm start 101`');
+      expect(next.stderr).to.contain('is paused on pve3 after its migration from pve1 to pve3');
+      expect(next.stderr).to.contain('`qm resume 101`');
     }
     expect(posts(lab)).to.have.lengthOf(1);
 
-    lab.simulator.control.actAsUser(101, 'start');
+    lab.simulator.control.actAsUser(101, 'resume');
     await lab.advance(60_000);
     expect(await run(lab)).to.deep.include({ code: 0, stderr: '' });
   });
 
   for (const flag of ['--wait', '--no-wait']) {
-    it(`exits with 1 in its next run (${flag}) if the crash came after the first run had ended`, async () => {
-      const lab = await crashingAfter('5m');
+    it(`exits with 1 in its next run (${flag}) if that happened after the first run had ended`, async () => {
+      const lab = await pausedAfter('5m');
       expect((await run(lab)).code).to.equal(0);
       await lab.advance(900_000);
       expect((await run(lab, [...ARGS, flag])).code).to.equal(1);
@@ -50,7 +74,7 @@ describe('when a migrated guest crashes, cslb balance', () => {
   }
 
   it("prints a command for accepting the harm, which omits the token's secret and starts no migration", async () => {
-    const lab = await crashingAfter('10s');
+    const lab = await pausedAfter('10s');
     const secret = lab.env.CSLB_TOKEN_SECRET ?? '';
     const { stderr } = await run(lab, [...ARGS, '--token-secret', secret, `--token-secret=${secret}`]);
     const [, command = ''] = /`cslb (balance [^`]*)`/.exec(stderr) ?? [];
@@ -67,7 +91,7 @@ describe('when a migrated guest crashes, cslb balance', () => {
   });
 
   it('prints no password of --proxmox-proxy, neither in its JSON nor on stderr', async () => {
-    const lab = await crashingAfter('10s');
+    const lab = await pausedAfter('10s');
     const proxy = await startTunnelProxy(lab.simulator.port);
     try {
       const url = `http://ops:hunter2@127.0.0.1:${proxy.port}`;
@@ -81,7 +105,7 @@ describe('when a migrated guest crashes, cslb balance', () => {
   });
 
   it('still exits with 1 if the guest was listed as harmed after the time given to --accept-harm', async () => {
-    const lab = await crashingAfter('10s');
+    const lab = await pausedAfter('10s');
     await run(lab);
     const { code, stderr } = await run(lab, [...ARGS, '--accept-harm', '2020-01-01T00:00:00Z']);
     expect(code).to.equal(1);
@@ -115,6 +139,6 @@ describe('when a migrated VM has left its target between two runs, cslb balance'
     await lab.advance(900_000);
     const { code, stderr } = await run(lab);
     expect(code).to.equal(1);
-    expect(stderr).to.contain('has crashed and was restarted by HA');
+    expect(stderr).to.contain('has crashed and was started again');
   });
 });

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { blocksOf } from '../../support/documentation/documented-blocks.ts';
 import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld } from '../../support/maintenance/harm-world.ts';
 import { container, HA, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
@@ -31,7 +32,16 @@ describe('a policy whose migrated guest may have stopped itself', () => {
       'GuestPossiblyHarmed Warning',
     ]);
     await expectNoStall(world, 10, () => world.policy().activity === 'Idle');
-    expect(world.policyReady()?.message).to.contain(`\`qm start ${vmid}\` on pve3`);
+    const [shown = ''] = blocksOf('docs/guides/harmed-guests.md', 'text');
+    const { name, source } = world.possiblyHarmed()[0] ?? {};
+    const expected = shown
+      .trim()
+      .replaceAll('\n', ' ')
+      .replaceAll('pve2', 'pve3')
+      .replace('pve1', `${source}`);
+    expect(world.policyReady()?.message).to.contain(
+      expected.replaceAll('101', `${vmid}`).replace('web', `${name}`),
+    );
     expect(world.policy().totals?.failed).to.equal(0);
     expect(world.policy().hardToMigrate?.map((entry) => entry.vmid)).to.deep.equal([vmid]);
   });
@@ -102,13 +112,25 @@ describe('a policy whose migrated guest may have stopped itself', () => {
   });
 
   it('does not move a VM for balance again after it has crashed at its migration and was started @extended', async () => {
-    const world = await open(guestsOn(vm, [12, 12]), { stabilization: { guestCooldown: '1m' } });
-    world.control.addHarm({ effect: 'crash', when: 'arrival', after: '20s', times: 1 });
+    const using = (gib: number) => ({ demand: { cpu: 0.2, memory: `${gib}Gi` } });
+    const tied = (vmid: number, node: string, gib: number) =>
+      vm(vmid, node, 48, { ...using(gib), config: { hostpci0: '0000:01:00.0' } });
+    const guests = [
+      vm(100, 'pve1', 12, using(10)),
+      tied(201, 'pve1', 36),
+      tied(202, 'pve2', 28),
+      tied(203, 'pve3', 28),
+    ];
+    const world = await open(guests, { stabilization: { guestCooldown: '1m' }, load: { window: '0s' } });
+    world.control.addHarm({ effect: 'crash', when: 'arrival', after: '20s' });
     await world.minutes(30, () => world.possiblyHarmed().length > 0);
-    const [{ vmid } = { vmid: 0 }] = world.possiblyHarmed();
-    world.control.actAsUser(vmid, 'start');
-    await world.minutes(10);
+    world.control.actAsUser(100, 'start');
+    // The appliance's new node now needs relief, and the third node has room.
+    const isOnSecond = world.guest(100)?.node === 'pve2';
+    world.control.setDemand(isOnSecond ? 202 : 203, { memory: 40 * 1024 ** 3 });
+    world.control.setDemand(isOnSecond ? 203 : 202, { memory: 20 * 1024 ** 3 });
+    await world.minutes(20);
+    expect(world.migrations()).to.have.lengthOf(1);
     expect(JSON.stringify(world.api.all('GuestReport'))).to.contain('HardToMigrate');
-    expect(world.policy().hardToMigrate?.map((entry) => entry.vmid)).to.deep.equal([vmid]);
   });
 });

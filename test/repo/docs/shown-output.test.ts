@@ -29,7 +29,8 @@ const COMPARED_BLOCKS: Readonly<Record<string, number>> = {
   // test/e2e/maintenance-guides.test.ts
   'docs/guides/maintenance.md': 4,
   'docs/guides/scheduled-reboots.md': 1,
-  'docs/guides/harmed-guests.md': 1,
+  // The same file, and test/integration/harm/own-doing.test.ts
+  'docs/guides/harmed-guests.md': 2,
   // test/repo/docs/home-lab.test.ts
   'docs/guides/home-lab.md': 6,
   // test/e2e/patch-night.test.ts

@@ -22,6 +22,11 @@ export interface HarmKind {
   readonly victim: 'None' | 'Guest' | 'Node';
   /** How many guests may be harmed, and how many nodes rebooted, before the operator stops. */
   readonly limits?: { readonly guests?: number; readonly reboots?: number };
+  /**
+   * Set if a guest can do this to itself. Under balancing, the `Second` such guest stalls the cluster, and a single
+   * one is only a `Hint`.
+   */
+  readonly underBalancing?: 'Hint' | 'Second';
   inject(control: Control, dice: Dice, work: Work): void;
 }
 
@@ -36,6 +41,7 @@ const seconds = ({ between }: Dice, least: number, most: number) => `${Math.roun
 function onArrival(effect: HarmEffect, guests: Partial<GuestDocument>): HarmKind {
   return {
     ...{ works: ALL, guests, victim: 'Guest', limits: { guests: 1, reboots: 1 } },
+    ...(['crash', 'freeze', 'hang'].includes(effect) && { underBalancing: 'Second' }),
     inject(control, dice, work) {
       const where = work === 'Reboot' ? { fromNextBoot: true } : { node: 'pve3' };
       control.addHarm({ effect, when: 'arrival', after: seconds(dice, 0, 60), ...where });
@@ -46,6 +52,7 @@ function onArrival(effect: HarmEffect, guests: Partial<GuestDocument>): HarmKind
 function onSource(effect: HarmEffect, guests: Partial<GuestDocument>): HarmKind {
   return {
     ...{ works: ALL, guests, victim: 'Guest' },
+    ...(effect === 'crash' && { underBalancing: 'Hint' }),
     inject: (control, dice) =>
       control.addHarm({ effect, when: 'departure', after: seconds(dice, 0, 60), times: 1 }),
   };
@@ -70,11 +77,12 @@ export const HARM_KINDS = {
   'VMs whose QEMU hangs': onArrival('hang', VMS),
   'guests that stay locked': onArrival('lock', {}),
   'VMs that HA restarts': onArrival('crash', { ...VMS, ...HA }),
+  'a node that panics with its first guest': onArrival('panic', { ...VMS, config: { onboot: 1 } }),
   'a VM that crashes on its source': onSource('crash', VMS),
   'a VM that stays paused on its source': onSource('pause', VMS),
   'a container that stays locked on its source': onSource('lock', CONTAINERS),
   'a guest that crashes minutes later': {
-    ...{ works: ALL, guests: VMS, victim: 'Guest' },
+    ...{ works: ALL, guests: VMS, victim: 'Guest', underBalancing: 'Hint' },
     inject: (control, dice) => control.addHarm({ effect: 'crash', after: seconds(dice, 120, 420), times: 1 }),
   },
   'containers that exit after their node has booted': {

@@ -13,6 +13,8 @@ export interface Report {
 export interface HarmMoment {
   /** The guests that the PveCluster lists as harmed. */
   readonly harmedVmids: readonly number[];
+  /** The guests that it lists as possibly harmed. */
+  readonly possiblyHarmedVmids?: readonly number[];
   readonly reports: readonly Report[];
   /** Whether the web UI shows the cluster as well. */
   readonly isGreen: () => boolean;
@@ -24,7 +26,8 @@ export interface HarmMoment {
 
 /**
  * Checks from the true state of the cluster that nothing is green while a guest that the operator has harmed is
- * unwell, that nothing starts once that is visible, and that no other guest is listed as harmed.
+ * unwell, that nothing starts once that is visible, and that no other guest is listed as harmed. Work may go on
+ * beside a possibly harmed guest, if the guest can have done that itself.
  */
 export interface HarmOracle {
   /** Must be called every few seconds. */
@@ -42,6 +45,8 @@ interface Touch {
   phase: 'Requested' | 'Migrating' | 'Rebooting' | 'Watched';
   phaseSince: number;
   isHanging: boolean;
+  /** Whether the guest is listed as possibly harmed, and is unwell in a way that it can cause itself. */
+  isHint: boolean;
   unwellSince: number | undefined;
   /** Since when the guest has been unwell and readable. */
   visibleSince: number | undefined;
@@ -70,7 +75,7 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
   function touch(guest: GuestView, phase: Touch['phase']): void {
     if (ailmentOf(guest) !== undefined) return;
     const times = { unwellSince: undefined, visibleSince: undefined, attendedSince: undefined };
-    touches.set(guest.vmid, { phase, phaseSince: now(), isHanging: false, ...times });
+    touches.set(guest.vmid, { phase, phaseSince: now(), isHanging: false, isHint: false, ...times });
   }
 
   function enter(touched: Touch, phase: Touch['phase']): void {
@@ -86,7 +91,7 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
       return;
     }
     for (const [vmid, touched] of touches) {
-      if (lasts(touched.visibleSince, allowedMs(touched, SEEN_WITHIN_MS)))
+      if (!touched.isHint && lasts(touched.visibleSince, allowedMs(touched, SEEN_WITHIN_MS)))
         broken.add(`${task.upid} started while ${vmid} was harmed`);
     }
     for (const guest of cluster.guests()) {
@@ -115,13 +120,15 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     const isUnwell = ailmentOf(guest) !== undefined;
     const since = (holds: boolean, before: number | undefined) => (holds ? (before ?? now()) : undefined);
     touched.isHanging = guest.hanging !== undefined;
+    touched.isHint = mayBeOwnDoing(guest) && (moment.possiblyHarmedVmids ?? []).includes(guest.vmid);
     touched.unwellSince = since(isUnwell, touched.unwellSince);
     touched.visibleSince = since(isUnwell && moment.isReadable, touched.visibleSince);
     touched.attendedSince = since(isUnwell && moment.isReadable && moment.isAttended, touched.attendedSince);
     if (lasts(touched.unwellSince, NORMAL_GAP_MS)) suspects.add(guest.vmid);
     const wasVisibleInTime = (touched.visibleSince ?? now()) - touched.phaseSince <= WATCHED_MS;
     if (!wasVisibleInTime) touches.delete(guest.vmid);
-    else if (lasts(touched.attendedSince, allowedMs(touched, REPORTED_WITHIN_MS))) judge(guest, moment);
+    else if (lasts(touched.attendedSince, allowedMs(touched, REPORTED_WITHIN_MS)))
+      judge(guest, touched, moment);
   }
 
   function followReboot(guest: GuestView, touched: Touch): void {
@@ -133,10 +140,10 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     else if (node.uptimeSeconds * 1_000 > WATCHED_MS) drop(guest.vmid);
   }
 
-  function judge(guest: GuestView, { harmedVmids, reports, isGreen }: HarmMoment): void {
+  function judge(guest: GuestView, { isHint }: Touch, { harmedVmids, reports, isGreen }: HarmMoment): void {
     const when = `while ${guest.vmid} was ${ailmentOf(guest)} on ${guest.node}`;
-    if (!harmedVmids.includes(guest.vmid)) broken.add(`the guest was not listed ${when}`);
-    for (const { name, isSuspended, isComplete, stallReason } of reports) {
+    if (!isHint && !harmedVmids.includes(guest.vmid)) broken.add(`the guest was not listed ${when}`);
+    for (const { name, isSuspended, isComplete, stallReason } of isHint ? [] : reports) {
       if (isComplete) broken.add(`${name} was Complete ${when}`);
       if (!isSuspended && stallReason !== 'GuestHarmed')
         broken.add(`${name} was not stalled for harm ${when}`);
@@ -144,8 +151,8 @@ export function createHarmOracle(cluster: ClusterView, now: () => number): HarmO
     if (isGreen()) broken.add(`the web UI was green ${when}`);
   }
 
-  function checkAlarms({ harmedVmids }: HarmMoment): void {
-    for (const vmid of harmedVmids.filter((each) => !suspects.has(each))) {
+  function checkAlarms({ harmedVmids, possiblyHarmedVmids = [] }: HarmMoment): void {
+    for (const vmid of [...harmedVmids, ...possiblyHarmedVmids].filter((each) => !suspects.has(each))) {
       if (touches.get(vmid)?.unwellSince === undefined)
         broken.add(`${vmid} was listed, although it was not harmed`);
       else suspects.add(vmid);
@@ -182,6 +189,10 @@ export function ailmentOf({ status, lock, hanging }: GuestView): string | undefi
   if (status !== 'running') return status;
   if (hanging !== undefined) return `hanging in its ${hanging}`;
   return lock === 'migrate' ? 'locked' : undefined;
+}
+
+function mayBeOwnDoing({ status, lock, hanging }: GuestView): boolean {
+  return lock !== 'migrate' && (status === 'stopped' || hanging !== undefined);
 }
 
 export function isMigrating(cluster: ClusterView, vmid: number): boolean {

@@ -24,6 +24,7 @@ interface Stage {
   readonly world: RebootWorld;
   readonly watch: HarmWatch;
   readonly dice: Dice;
+  readonly work: Work;
   /** Passes time until `done`, for at most this many minutes, and returns whether `done` was reached. */
   pass(minutes: number, done?: (moment: HarmMoment) => boolean): Promise<boolean>;
   later(minutes: number, action: () => void): void;
@@ -60,8 +61,8 @@ export async function soakHarm({ work, harm, seed }: HarmRun): Promise<readonly 
 
 async function playWithoutHarm(stage: Stage): Promise<readonly string[]> {
   const alarms = new Set<string>();
-  const listen = ({ harmedVmids, reports }: HarmMoment) => {
-    for (const vmid of harmedVmids) alarms.add(`${vmid} was listed as harmed`);
+  const listen = ({ harmedVmids, possiblyHarmedVmids = [], reports }: HarmMoment) => {
+    for (const vmid of [...harmedVmids, ...possiblyHarmedVmids]) alarms.add(`${vmid} was listed as harmed`);
     for (const { name, stallReason } of reports)
       if (stallReason === 'GuestHarmed') alarms.add(`${name} stalled for harm`);
     return false;
@@ -77,7 +78,9 @@ async function playWithoutHarm(stage: Stage): Promise<readonly string[]> {
 
 async function playHarmedGuest(stage: Stage, kind: HarmKind): Promise<readonly string[]> {
   const { cluster, control } = stage.world.simulator;
-  const isAlarmed = ({ reports }: HarmMoment) =>
+  const isHint = stage.work === 'Balance' && kind.underBalancing === 'Hint';
+  const isAlarmed = ({ reports, possiblyHarmedVmids = [] }: HarmMoment) =>
+    (isHint && possiblyHarmedVmids.length > 0) ||
     reports.some(({ stallReason }) => stallReason === 'GuestHarmed');
   if (!(await stage.pass(90, isAlarmed))) {
     return [`no alarm followed the harm to ${cluster.harms().length} guests: ${describe(stage)}`];
@@ -110,12 +113,16 @@ async function playBrokenNode(stage: Stage, kind: HarmKind): Promise<readonly st
     : [...problems, `it did not stall: ${describe(stage)}`];
 }
 
-function exceededLimits({ world }: Stage, { limits = {} }: HarmKind): readonly string[] {
+function exceededLimits(
+  { world, work }: Stage,
+  { limits = {}, underBalancing }: HarmKind,
+): readonly string[] {
   const { cluster } = world.simulator;
   const guests = new Set(cluster.harms().map(({ vmid }) => vmid)).size;
   const reboots = cluster.tasks().filter(({ type }) => type === 'stopall').length;
+  const hints = work === 'Balance' && underBalancing === 'Second' ? 1 : 0;
   return [
-    ...(guests > (limits.guests ?? guests) ? [`${guests} guests were harmed`] : []),
+    ...(guests - hints > (limits.guests ?? guests) ? [`${guests} guests were harmed`] : []),
     ...(reboots > (limits.reboots ?? reboots) ? [`${reboots} nodes were rebooted`] : []),
   ];
 }
@@ -183,7 +190,7 @@ function createStage(world: RebootWorld, work: Work, dice: Dice): Stage {
       return isTrue('Balanced') && !isTrue('Stalled') && simulator.cluster.tasks().length > 0;
     });
   return {
-    ...{ world, watch, dice },
+    ...{ world, watch, dice, work },
     pass: (minutes, done = () => false) =>
       world.pass(minutes * MINUTE_MS, () => {
         const moment = watch.look();

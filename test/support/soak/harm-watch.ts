@@ -1,6 +1,6 @@
 import type { GuestView } from '../../../simulator/cluster-view.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
-import { ACCEPT_HARM } from '../../../src/api/resource.ts';
+import { ACCEPT_HARM, RETRY_NODES } from '../../../src/api/resource.ts';
 import { groupByCluster } from '../../../src/presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../src/presentation/cluster-headline.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
@@ -58,12 +58,14 @@ export function createHarmWatch({
   const oracle = createHarmOracle(cluster, clock.now);
   /** When the admin next tends to each listed guest, by VMID. */
   const visits = new Map<number, number>();
+  let closedSince: number | undefined;
   let [nextLook, unattendedUntil, unreadableUntil] = [0, 0, 0];
 
   const policies = () => api.all<StoredPolicy>('BalancePolicy');
   const maintenances = () => api.all<StoredMaintenance>('NodeMaintenance');
   const clusters = () => api.all<StoredCluster>('PveCluster');
   const harmedGuests = () => clusters().flatMap(({ status }) => status?.harmedGuests ?? []);
+  const possiblyHarmedGuests = () => clusters().flatMap(({ status }) => status?.possiblyHarmedGuests ?? []);
 
   function isGreen(): boolean {
     const objects = {
@@ -89,6 +91,21 @@ export function createHarmWatch({
     visits.set(vmid, clock.now() + ADMIN_COMES_AFTER_MS);
     for (const { metadata, ...rest } of clusters()) {
       const annotations = { ...metadata.annotations, [ACCEPT_HARM]: harmTime };
+      api.put({ ...rest, metadata: { ...metadata, annotations } });
+    }
+  }
+
+  /** The admin opens a node that has harmed two guests or has gone down, once those guests are dealt with. */
+  function reopenNodes(): void {
+    const incidents = clusters().flatMap(({ status }) => status?.incidents ?? []);
+    const isClosed = incidents.some(
+      (one) => one.nodeWentDown || incidents.some((other) => other !== one && other.node === one.node),
+    );
+    closedSince = isClosed ? (closedSince ?? clock.now()) : undefined;
+    if (closedSince === undefined || clock.now() - closedSince < ADMIN_COMES_AFTER_MS) return;
+    closedSince = undefined;
+    for (const { metadata, ...rest } of [...policies(), ...maintenances()]) {
+      const annotations = { ...metadata.annotations, [RETRY_NODES]: String(clock.now()) };
       api.put({ ...rest, metadata: { ...metadata, annotations } });
     }
   }
@@ -119,12 +136,21 @@ export function createHarmWatch({
       const isAttended = now >= unattendedUntil && operators.leader() !== undefined;
       const harmedVmids = harmedGuests().flatMap(({ vmid, acceptedTime }) => (acceptedTime ? [] : [vmid]));
       const reports = [...policies(), ...maintenances()].map(reportOf);
-      const moment = { harmedVmids, reports, isGreen, isAttended, isReadable: now >= unreadableUntil };
+      const possiblyHarmedVmids = possiblyHarmedGuests().map(({ vmid }) => vmid);
+      const moment = {
+        harmedVmids,
+        possiblyHarmedVmids,
+        reports,
+        isGreen,
+        isAttended,
+        isReadable: now >= unreadableUntil,
+      };
       oracle.look(moment);
-      for (const vmid of harmedVmids) {
+      for (const vmid of [...harmedVmids, ...possiblyHarmedVmids]) {
         if (!visits.has(vmid)) visits.set(vmid, now + ADMIN_COMES_AFTER_MS);
       }
       visitGuests();
+      if (harmedVmids.length === 0) reopenNodes();
       return moment;
     },
     note(event) {

@@ -507,7 +507,7 @@ spec:
                     froze. They may have done that themselves, so they stall nothing. A guest that
                     stays down is listed for a week.
                   type: array
-                  maxItems: 64
+                  maxItems: 32
                   x-kubernetes-list-type: atomic
                   items:
                     description: A guest that may have been harmed.

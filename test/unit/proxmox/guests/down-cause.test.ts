@@ -108,6 +108,29 @@ describe('why a running guest has been restarted', () => {
       'Crash',
     ],
     ['a snapshot was rolled back', [start(5), task(60, 'qmrollback', 'OK'), start(70)], 'User'],
+    ['a user has reset it', [start(5), task(60, 'qmreset', 'OK')], 'User'],
+    ['it crashed after a reset', [start(5), task(60, 'qmreset', 'OK'), start(90)], 'Crash'],
+    ['a reset has failed', [start(5), task(60, 'qmreset', 'got timeout')], 'None'],
+    [
+      "it crashed after a container's reboot",
+      [task(60, 'vzreboot', 'OK'), task(90, 'vzstart', 'OK')],
+      'Crash',
+    ],
+    [
+      "HA started it during a container's reboot",
+      [task(60, 'vzreboot', 'OK'), task(61, 'vzstart', 'OK')],
+      'User',
+    ],
+    [
+      "it was started after a container's failed reboot",
+      [task(60, 'vzreboot', FAILED), task(90, 'vzstart', 'OK')],
+      'User',
+    ],
+    [
+      'it crashed after a pause had ended',
+      [task(60, 'qmpause', 'OK'), task(70, 'qmresume', 'OK'), start(90)],
+      'Crash',
+    ],
   ] as const) {
     it(`is ${cause} if ${what}`, async () => {
       const reader = bind(fakeReader({ '/nodes/pve2/tasks': tasks.toReversed() }), signal);

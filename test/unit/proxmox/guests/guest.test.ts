@@ -24,9 +24,16 @@ describe('guest', () => {
       haManaged: true,
       haState: 'started',
       memoryBytes: 6757023744,
+      startTime: 1763000455000,
       heartbeatTime: 1763812796000,
       proxmoxTime: PROXMOX_TIME,
     });
+  });
+
+  it("has no heartbeat if the balloon driver's only report was empty", async () => {
+    const status = fixtureData('9.1/GET_nodes_pve1_qemu_100_status_current') as object;
+    const ballooninfo = { actual: 4294967296, max_mem: 4294967296, last_update: 1763812796 };
+    expect(await read({ ...status, ballooninfo })).to.not.have.property('heartbeatTime');
   });
 
   it('has the state of QEMU, not that of its process', async () => {

@@ -83,7 +83,7 @@ describe('a refresh of the status between evaluations', () => {
     const before = proxmox.calls.length;
     await world.run(2 * MINUTE);
     // Only the watch of the migrated guest goes on.
-    expect(new Set(proxmox.calls.slice(before))).to.deep.equal(new Set(['readGuest']));
+    expect(new Set(proxmox.calls.slice(before))).to.deep.equal(new Set(['readGuest', 'readRestartCause']));
     expect(world.policy().metadata.resourceVersion).to.equal(resourceVersion);
   });
 
