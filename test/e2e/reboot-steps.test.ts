@@ -61,14 +61,17 @@ describe("kubectl cslb reboot with the user's own steps", function () {
 
   it('needs a new yes after a long pause, and then patches and reboots every named node again', async () => {
     const step = 'echo $CSLB_NODE >> "$FOLDER/log"; test $CSLB_NODE = pve2 -o -e "$FOLDER/repaired"';
+    let clockAheadMs = 0;
     const run = (...flags: readonly string[]) =>
-      world.run(['reboot', 'pve1', 'pve2', '--before-reboot', step, ...flags], { env: { FOLDER: folder } });
+      world.run(['reboot', 'pve1', 'pve2', '--before-reboot', step, ...flags], {
+        env: { FOLDER: folder },
+        clockAheadMs,
+      });
     expect((await run('--yes')).code).to.equal(3);
-    await world.pass(13 * 3_600_000);
+    clockAheadMs = 30 * 86_400_000;
     writeFileSync(join(folder, 'repaired'), '');
-    expect((await run('--dry-run')).text)
-      .to.include('13 hours ago')
-      .and.not.include('has pve1');
+    const previewed = (await run('--dry-run')).text;
+    expect(previewed, previewed).to.include('30 days ago').and.not.include('has pve1');
 
     const unattended = await run();
     await world.pass(600_000);

@@ -3,6 +3,7 @@ import {
   APPROVE,
   DRAFT,
   FAIL_GATE,
+  GATED_NODES,
   PASS_GATE,
   REQUESTED_AT,
   RETRY_NODES,
@@ -18,6 +19,7 @@ import type { DependentCache, Services } from './services.ts';
 
 /** The annotations that the operator reacts to. */
 export const ANNOTATIONS = [
+  GATED_NODES,
   REQUESTED_AT,
   APPROVE,
   RETRY_NODES,

@@ -99,7 +99,7 @@ describe(PAGE, function () {
     await advance(60_000);
     expectShown(await type('cslb drain pve3'), drained);
     expect(simulator.cluster.guests().filter(({ node }) => node === 'pve3')).to.deep.equal([]);
-    await type('cslb drain --end');
+    await type('cslb drain --end --return');
 
     expect([...typedCommands, ...PRACTICE_COMMANDS]).to.have.members(SHOWN_COMMANDS);
   });

@@ -15,10 +15,13 @@ export interface CommandWorld
     ScenarioWorld,
     'namespace' | 'operators' | 'simulator' | 'pass' | 'patch' | 'close' | 'policy'
   > {
-  /** @param options `onWait` is called whenever the command waits, with what it has printed. */
+  /**
+   * @param options `onWait` is called whenever the command waits, with what it has printed. The command's clock is
+   *   `clockAheadMs` ahead, which stands in for a pause that would take long to simulate.
+   */
   run(
     words: string | readonly string[],
-    options?: RecordedIoOptions & { onWait?(stdout: string): void },
+    options?: RecordedIoOptions & { onWait?(stdout: string): void; readonly clockAheadMs?: number },
   ): Promise<CommandResult>;
   /** Runs a command up to its first wait, and abandons it there as SIGKILL would. */
   runUntilItWaits(words: string): Promise<void>;
@@ -70,7 +73,7 @@ export async function openCommandWorld(
         const ended = start(words, recordedIo({ env, clock: { ...world.clock, sleep } }));
         ended.then((code) => reject(new Error(`It has ended with ${code}.`)), reject);
       }),
-    async run(words, { onWait, ...options } = {}) {
+    async run(words, { onWait, clockAheadMs = 0, ...options } = {}) {
       const endsAt = world.clock.monotonic() + MAX_VIRTUAL_MS;
       async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
         if (world.clock.monotonic() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
@@ -81,7 +84,7 @@ export async function openCommandWorld(
       const io = recordedIo({
         ...options,
         env: { ...options.env, ...env },
-        clock: { ...world.clock, sleep },
+        clock: { ...world.clock, now: () => world.clock.now() + clockAheadMs, sleep },
       });
       const code = await start(words, io);
       return { code, ...io.written, text: io.written.stdout.replaceAll(/\s+/g, ' ') };
