@@ -65,8 +65,14 @@ export interface LivePlan {
 /**
  * Makes a plan. Every plan that is shown or executed comes from here. Without quorum, the plan has no
  * migrations, because Proxmox would reject them.
+ *
+ * @param makeExamined Decides which guests are read for the plan.
  */
-export async function planMigrations(planning: Planning, request: PlanRequest): Promise<LivePlan> {
+export async function planMigrations(
+  planning: Planning,
+  request: PlanRequest,
+  makeExamined = makeCachedPlan,
+): Promise<LivePlan> {
   const { loads, budget, clock } = planning;
   const { inventory, history, isRequested } = request;
   const facts = await readFacts(planning, request);
@@ -86,7 +92,7 @@ export async function planMigrations(planning: Planning, request: PlanRequest): 
   );
   const clusterWithCooldowns = markStartCooldowns(markCooldowns(cluster, cooldownEnds), startCooldownEnds);
   const makePlan = (wanted: Cluster) => planning.makePlan(wanted, settings);
-  const { plan, examinations } = await makeCachedPlan(planning, {
+  const { plan, examinations } = await makeExamined(planning, {
     cluster: clusterWithCooldowns,
     proxmoxTime: inventory.proxmoxTime,
     isRequested,

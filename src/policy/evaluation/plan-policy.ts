@@ -3,6 +3,7 @@ import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
+import { makeUncheckedPlan } from '../../migrations/plan/unchecked-plan.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -33,6 +34,16 @@ export async function planPolicy(
   const live = await planFor(request.spec, planning);
   const advice = inventory.quorate && (await adviseStrategy(live, { planning, request, cache, planFor }));
   return advice ? { ...live, plan: { ...live.plan, advice } } : live;
+}
+
+/** Measures the loads as `planPolicy` does, but plans no migration, and so reads no guest for one. */
+export function measurePolicy(
+  planning: Planning & HasTerms,
+  { inventory, spec, status, others, isRequested }: PolicyRequest,
+): Promise<LivePlan> {
+  const settings = settingsOf(spec, status, planning);
+  const history = historyOf(status, others);
+  return planMigrations(planning, { inventory, history, isRequested, settings }, makeUncheckedPlan);
 }
 
 function settingsOf(spec: BalancePolicySpec, status: BalancePolicyStatus, { terms }: HasTerms): PlanSettings {

@@ -3,10 +3,10 @@ import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { assessPolicy } from './assess-policy.ts';
 import { mayAdopt } from './evaluate-policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { nextLoadSeries } from './findings.ts';
+import { measurePolicy } from './plan-policy.ts';
 import { propose } from './propose.ts';
 
 /**
@@ -20,9 +20,14 @@ export async function refreshLoads(context: EvaluationContext): Promise<void> {
   const hasAdopted = mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory));
   if (hasAdopted) return;
   host?.releaseCluster();
-  const { live } = await assessPolicy(context, inventory);
-  const now = clock.now();
   const { policy } = record;
+  const live = await measurePolicy(context.planning, {
+    ...policy,
+    inventory,
+    others: context.others(),
+    isRequested: false,
+  });
+  const now = clock.now();
   const { evaluation: request } = policy.requests;
   await record.store((status) =>
     withoutPlan({
@@ -34,7 +39,7 @@ export async function refreshLoads(context: EvaluationContext): Promise<void> {
       ...(request !== undefined && { lastHandledReconcileAt: request }),
     }),
   );
-  host?.reportGuests(live, { ...live.plan, migrations: [] });
+  host?.reportGuests(live, live.plan);
 }
 
 /** Removes the plan, and the loads that it predicts. */

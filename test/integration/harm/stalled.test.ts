@@ -24,7 +24,7 @@ describe('an operator that a harmed guest has stalled', () => {
   const openWorld = harmWorlds();
 
   async function openStalledPolicy(spec: object = {}) {
-    const world = await openWorld(outdatedCluster(guestsOn(vm, [8, 8])), { suspend: true });
+    const world = await openWorld(outdatedCluster(guestsOn(vm, [12, 4, 2])), { suspend: true });
     world.removeMaintenance();
     world.balance(spec);
     await harmOneGuest(world);
@@ -34,26 +34,32 @@ describe('an operator that a harmed guest has stalled', () => {
 
   const memoryOfPve1 = (world: HarmWorld) => Number.parseFloat(world.policy().nodes?.[0]?.memory ?? '');
 
-  it("keeps the policy's loads current, shows no planned migration, and says each fact once", async () => {
-    const world = await openStalledPolicy();
-    const { nodes = [], conditions } = world.policy();
-    expect(nodes.map(({ guests }) => guests).toSorted()).to.deep.equal([0, 7, 8]);
-    const before = memoryOfPve1(world);
+  for (const [strategy, tier] of [
+    ['Optimize', ''],
+    ['Cslb', ' @extended'],
+  ])
+    it(`keeps the loads of a policy with ${strategy} current, shows no planned migration, and says each fact once${tier}`, async () => {
+      const world = await openStalledPolicy({ strategy });
+      const { nodes = [], conditions } = world.policy();
+      const migrationCount = world.migrations().length;
+      expect(nodes[0]).to.include({ name: 'pve1', guests: 12 - migrationCount });
+      const before = memoryOfPve1(world);
 
-    world.control.removeGuest(106);
-    world.control.removeGuest(107);
-    await world.minutes(7);
+      world.control.removeGuest(108);
+      world.control.removeGuest(109);
+      await world.minutes(7);
 
-    const status = world.policy();
-    expect(memoryOfPve1(world)).to.be.below(before);
-    expect(world.clock.now() - Date.parse(status.lastEvaluationTime ?? '')).to.be.below(7 * MINUTE_MS);
-    expect(status.conditions).to.deep.equal(conditions);
-    expect(world.migrations()).to.have.lengthOf(1);
-    expect(viewPlan({ policy: policyIn(world), maintenances: [] })).to.equal(undefined);
-    expect(status.nodes?.filter(({ plannedMemory }) => plannedMemory)).to.deep.equal([]);
-    const [problem] = world.view().problems;
-    expect(`${problem?.title} ${problem?.message}`.match(/is paused on pve3/g)).to.have.lengthOf(1);
-  });
+      const status = world.policy();
+      expect(memoryOfPve1(world)).to.be.below(before);
+      expect(world.clock.now() - Date.parse(status.lastEvaluationTime ?? '')).to.be.below(7 * MINUTE_MS);
+      expect(status.imbalance).to.have.property('value');
+      expect(status.conditions).to.deep.equal(conditions);
+      expect(world.migrations()).to.have.lengthOf(migrationCount);
+      expect(viewPlan({ policy: policyIn(world), maintenances: [] })).to.equal(undefined);
+      expect(status.nodes?.filter(({ plannedMemory }) => plannedMemory)).to.deep.equal([]);
+      const [problem] = world.view().problems;
+      expect(`${problem?.title} ${problem?.message}`.match(/is paused on/g)).to.have.lengthOf(1);
+    });
 
   it('reads the loads at once when a user asks for an evaluation @extended', async () => {
     const world = await openStalledPolicy({ interval: '1h' });
@@ -74,6 +80,33 @@ describe('an operator that a harmed guest has stalled', () => {
 
     expect(world.policy()).to.deep.include({ conditions, lastEvaluationTime });
   });
+
+  for (const [work, maintenance] of [
+    ['a policy', undefined],
+    ['a policy and a drain', { action: 'Drain', nodes: ['pve1'] }],
+    ['a policy and a rolling reboot', {}],
+  ] as const) {
+    it(`needs at most twice the requests of an idle operator, with ${work} @extended`, async () => {
+      const world = await openWorld(outdatedCluster(guestsOn(vm, [4, 4, 4])), { suspend: true });
+      if (!maintenance) world.removeMaintenance();
+      world.balance();
+      async function requestsInHalfAnHour() {
+        await world.minutes(12);
+        const start = world.clock.now();
+        await world.minutes(30);
+        return world.simulator.requests().filter(({ time }) => time > start).length;
+      }
+      const idle = await requestsInHalfAnHour();
+
+      if (maintenance) world.edit({ ...maintenance, suspend: false });
+      else for (const vmid of [200, 201, 202, 203]) world.control.moveGuest(vmid, 'pve1');
+      await harmOneGuest(world);
+      const stalled = await requestsInHalfAnHour();
+
+      expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
+      expect(stalled).to.be.at.most(2 * idle);
+    });
+  }
 });
 
 describe('an operator whose CRDs are older', () => {

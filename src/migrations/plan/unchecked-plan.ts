@@ -1,0 +1,15 @@
+import { withExaminations } from '../../balancing/model/cluster.ts';
+import { withoutMigrations } from '../../balancing/model/plan.ts';
+import type { makeCachedPlan } from './cached-plan.ts';
+
+/**
+ * Makes a plan from the cached examinations alone, for a caller that needs only its findings. The plan has no
+ * migrations, because their guests were not read again.
+ */
+export const makeUncheckedPlan: typeof makeCachedPlan = async ({ proxmox }, { cluster, makePlan }) => {
+  const cached = [...proxmox.cachedExaminations()];
+  const examinations = new Map(cached.map(([vmid, { examination }]) => [vmid, examination]));
+  // The background keeps the cache current for the next call.
+  void proxmox.refreshExaminations();
+  return { plan: withoutMigrations(await makePlan(withExaminations(cluster, examinations))), examinations };
+};
