@@ -7,6 +7,7 @@ import type { Leadership } from '../migrations/migration-context.ts';
 import type { ClusterLocks } from '../physical-cluster/cluster-locks.ts';
 import type { ClusterSource } from '../physical-cluster/find-cluster.ts';
 import type { GuestWatches } from '../physical-cluster/guest-watches.ts';
+import type { HarmKeeper } from '../physical-cluster/harm-keeper.ts';
 import type { ObjectMemories } from '../physical-cluster/object-memory.ts';
 import type { Planner } from '../plan-worker/planner.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
@@ -21,6 +22,7 @@ export interface MaintenanceServices extends RecordServices {
   readonly memories: ObjectMemories;
   readonly clusterLocks: ClusterLocks;
   readonly guestWatches: GuestWatches;
+  readonly harmKeeper: HarmKeeper;
   readonly kubernetesNodes: KnownNodes;
   readonly leadership: Leadership;
   readonly planner: Planner;

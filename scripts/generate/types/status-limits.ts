@@ -19,6 +19,7 @@ const KINDS = [
       'failingTargets',
       'failingTargets[].failures',
       'hardToMigrate',
+      'harmCopy',
       'history[].companions[].name',
       'history[].message',
       'loadSeries',

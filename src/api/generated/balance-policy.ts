@@ -439,6 +439,10 @@ export interface BalancePolicyStatus {
    */
   readonly lastHandledApproval?: string;
   /**
+   * A copy of the PveCluster's harmed guests, for the operator alone. It lists them again if the PveCluster is deleted and created again.
+   */
+  readonly harmCopy?: string;
+  /**
    * When the cluster was last evaluated, or the status refreshed.
    */
   readonly lastEvaluationTime?: string;

@@ -12,6 +12,7 @@ export const POLICY_LIMITS = {
   'failingTargets': 16,
   'failingTargets[].failures': 1000,
   'hardToMigrate': 128,
+  'harmCopy': 6144,
   'history[].companions[].name': 20,
   'history[].message': 160,
   'loadSeries': 96,

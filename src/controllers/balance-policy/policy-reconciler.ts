@@ -26,7 +26,7 @@ import {
   settlingConditions,
 } from '../../policy/status/policy-conditions.ts';
 import { windowState } from '../../policy/windows.ts';
-import { BALANCE_POLICIES, type StoredPolicy } from '../../resources/kinds.ts';
+import { BALANCE_POLICIES, clusterKeyOf, type StoredPolicy } from '../../resources/kinds.ts';
 import { withObserver } from '../shared/migration-observer.ts';
 import { confirmSuspension, runReconcile, storeFailure } from '../shared/run-reconcile.ts';
 import type { Services } from '../shared/services.ts';
@@ -90,6 +90,7 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
 async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Promise<ReconcileResult> {
   const { record, host, notReady, watch } = context;
   await backfillSpecDigest(record);
+  if (!notReady) await reconcile.harmKeeper.keep(context, clusterKeyOf(record.object), record);
   if (isRetryRequested(record.policy)) await watch.store(withReopenedNodes);
   await followMigrations(context, notReady);
   const harm = watch.describeHarm();

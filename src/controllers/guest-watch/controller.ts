@@ -17,6 +17,7 @@ export function createGuestWatchController(services: Services): Controller {
   clusters.directory.onChange(queue.add);
   caches.clusters.onChange((change) => {
     const { object } = change;
+    if (change.kind === 'Deleted') services.harmKeeper.rememberDeleted(object);
     if (change.kind !== 'Updated') return queue.add(objectKey(object));
     const [request, previous] = [object, change.previous].map(
       ({ metadata }) => metadata.annotations?.[ACCEPT_HARM],

@@ -69,6 +69,7 @@ export async function reconcileWatch(
     announce: createWatchAnnouncer(key, object, services, logger),
   };
   try {
+    await services.harmKeeper.restoreRemembered({ ...context, identity }, object);
     const entries = abandoned.get(key) ?? [];
     await adopt(
       context,

@@ -17,6 +17,7 @@ import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import { createGuestWatches } from '../../physical-cluster/guest-watches.ts';
+import { createHarmKeeper } from '../../physical-cluster/harm-keeper.ts';
 import { createObjectMemories } from '../../physical-cluster/object-memory.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { createReportWriter, type ReportWriter } from '../../resources/report-writer.ts';
@@ -101,6 +102,11 @@ export function createServices(
     maintenances: () => maintenanceMemories.known(caches.maintenances.list()),
     directory: createClusterDirectory(),
   };
+  const guestWatches = createGuestWatches({
+    ...options,
+    cached: caches.clusters,
+    directory: clusters.directory,
+  });
   return {
     ...options,
     caches,
@@ -112,7 +118,8 @@ export function createServices(
     reports: createReportWriter(options),
     memories: createObjectMemories(),
     clusterLocks: createClusterLocks(),
-    guestWatches: createGuestWatches({ ...options, cached: caches.clusters, directory: clusters.directory }),
+    guestWatches,
+    harmKeeper: createHarmKeeper(guestWatches, clusters.cluster),
     kubernetesNodes: new Map(),
     leadership: options.elector ?? SOLE_LEADERSHIP,
     isNamespaced: options.namespaces.length > 0,

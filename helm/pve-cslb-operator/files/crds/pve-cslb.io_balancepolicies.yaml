@@ -891,6 +891,12 @@ spec:
                   description: The ID of the last approved plan that was started.
                   type: string
                   maxLength: 64
+                harmCopy:
+                  description: >-
+                    A copy of the PveCluster's harmed guests, for the operator alone. It lists them
+                    again if the PveCluster is deleted and created again.
+                  type: string
+                  maxLength: 6144
                 lastEvaluationTime:
                   description: When the cluster was last evaluated, or the status refreshed.
                   type: string
