@@ -61,6 +61,15 @@ function createNodeControl(
     installKernel(name: string, release: string): void {
       const node = nodeOf(name);
       node.installedKernels = [...node.installedKernels, release];
+      node.halfInstalledKernel = undefined;
+    },
+    /** Leaves a kernel half configured, and the package of its series unpacked, until the next `installKernel`. */
+    halfInstallKernel(name: string, release: string): void {
+      nodeOf(name).halfInstalledKernel = release;
+    },
+    /** Makes the node's own API answer as a standalone host. The other nodes notice nothing. */
+    setDetached(node: string, isDetached: boolean): void {
+      nodeOf(node).isDetached = isDetached;
     },
     /** Forces the cluster to have or lack quorum. Pass undefined to compute quorum from the votes again. */
     setQuorate(quorate: boolean | undefined): void {

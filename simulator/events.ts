@@ -20,13 +20,16 @@ export function applyEvent(control: Control, event: ScenarioEvent): void {
 }
 
 function applyToNodes(control: Control, event: ScenarioEvent): void {
-  const { installKernel, maintenance, slowNode, freezeStatistics, failStarts } = event;
+  const { installKernel, halfInstallKernel, detach, maintenance, slowNode, freezeStatistics, failStarts } =
+    event;
   if (event.nodeOffline !== undefined) control.setNodeOffline(event.nodeOffline);
   if (event.nodeOnline !== undefined) control.setNodeOnline(event.nodeOnline);
   if (event.reboot !== undefined) control.reboot(event.reboot);
   if (event.panic !== undefined) control.panic(event.panic);
   if (event.failBoot !== undefined) control.failBoot(event.failBoot);
   if (installKernel) control.installKernel(installKernel.node, installKernel.release);
+  if (halfInstallKernel) control.halfInstallKernel(halfInstallKernel.node, halfInstallKernel.release);
+  if (detach) control.setDetached(detach.node, detach.on);
   if (event.quorum !== undefined) control.setQuorate(event.quorum ? undefined : false);
   if (maintenance) control.setMaintenance(maintenance.node, maintenance.on);
   if (slowNode) control.setSlow(slowNode.node, slowNode.delayMs);

@@ -49,6 +49,10 @@ const FIELDS = record(
     /** Makes the node stay offline after its next reboot, until a `nodeOnline` event. */
     failBoot: NAME,
     installKernel: record({ node: NAME, release: KERNEL }, {}),
+    /** Leaves a kernel half installed, until the next `installKernel` event. */
+    halfInstallKernel: record({ node: NAME, release: KERNEL }, {}),
+    /** Makes the node's own API answer as a standalone host, as it does without corosync. */
+    detach: NODE_TOGGLE,
     /** Raises a Ceph health warning, such as `OSD_NEARFULL`. `none` clears the warning. */
     cephWarning: value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' }),
     quorum: FLAG,

@@ -116,6 +116,8 @@ function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string |
       event.freezeStatistics ??
       event.failStarts ??
       event.installKernel ??
+      event.halfInstallKernel ??
+      event.detach ??
       event.backupJob ??
       event.harm ??
       event.bootFault

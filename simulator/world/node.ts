@@ -23,6 +23,8 @@ export interface Node extends NodeSpecification {
   slowMs: number;
   /** Whether the node's statistics daemon (pvestatd) hangs. */
   statisticsFrozen: boolean;
+  /** Whether `pve-cluster` runs without corosync, so that the node knows of no other node and no statistics. */
+  isDetached: boolean;
   startFaults: readonly StartFault[];
   /** One sample a minute for the last hour, oldest first. */
   readonly history: NodeSample[];
@@ -41,6 +43,8 @@ export interface Node extends NodeSpecification {
   /** The release of the kernel that runs. */
   kernel: string;
   installedKernels: readonly string[];
+  /** The release of a kernel whose installation has failed halfway. */
+  halfInstalledKernel: string | undefined;
   /** When the node went offline. Meaningless while it is online. */
   offlineSince: number;
   /** The 1, 5 and 15 minute load averages, as of `loadTime`. */
@@ -101,6 +105,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
     agentMode: 'active',
     slowMs: 0,
     statisticsFrozen: false,
+    isDetached: false,
     startFaults: [],
     history: [],
     bootTime: start - specification.uptimeMs,
@@ -112,6 +117,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
     osdsRepairedAt: undefined,
     kernel: profile.kernel,
     installedKernels: newKernel === undefined ? [profile.kernel] : [profile.kernel, newKernel],
+    halfInstalledKernel: undefined,
     offlineSince: 0,
     loadAverage: [0, 0, 0],
     loadTime: start,

@@ -1,8 +1,9 @@
+import { knownNodes } from '../common/node-entry.ts';
 import { AUDIT, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
 function status(call: Call) {
   const { cluster } = call;
-  const nodes = [...cluster.nodes.values()];
+  const nodes = knownNodes(call);
   // Without quorum, the responding node reports all other nodes as offline.
   const isOnline = (name: string) =>
     cluster.node(name).online && (cluster.quorate || name === call.localNode.name);
@@ -51,6 +52,8 @@ function replication(call: Call) {
 
 /** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */
 function members({ cluster }: Call) {
+  // A standalone host has no corosync.conf.
+  if (cluster.nodes.size === 1) return [];
   return [...cluster.nodes.values()].map(({ name, number, ip }) => ({
     node: name,
     name,

@@ -4,7 +4,7 @@ import type { Cluster } from '../../world/cluster.ts';
 import type { Node } from '../../world/node.ts';
 import { usedBytesOn } from '../../world/storage-use.ts';
 import { guestEntry, lockAndTags, visibleGuests } from '../common/guest-entry.ts';
-import { hasStatistics, nodeEntry } from '../common/node-entry.ts';
+import { hasStatistics, knownNodes, nodeEntry } from '../common/node-entry.ts';
 import { type Call, get, type Route } from '../common/route.ts';
 import { zoneStatuses } from '../nodes/sdn-status.ts';
 
@@ -57,7 +57,7 @@ function pools(call: Call) {
 function nodes(call: Call) {
   const { cluster } = call;
   const showsHa = usesHa(cluster);
-  return [...cluster.nodes.values()].map((node) => ({
+  return knownNodes(call).map((node) => ({
     ...nodeEntry(call, node),
     'cgroup-mode': hasStatistics(cluster, node) ? 2 : undefined,
     hastate: showsHa ? node.haState : undefined,
@@ -66,7 +66,7 @@ function nodes(call: Call) {
 
 function storages(call: Call) {
   const { cluster } = call;
-  return [...cluster.nodes.values()].flatMap((node) =>
+  return knownNodes(call).flatMap((node) =>
     cluster
       .storagesOn(node.name)
       .filter(

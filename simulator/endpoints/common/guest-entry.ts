@@ -22,7 +22,7 @@ export function guestEntry(call: Call, guest: Guest) {
     node: guest.node,
   };
   const statistics = guest.statistics;
-  if (!statistics || !hasStatistics(cluster, cluster.node(statistics.node)))
+  if (!statistics || call.localNode.isDetached || !hasStatistics(cluster, cluster.node(statistics.node)))
     return { ...identity, status: 'unknown' };
   return {
     ...identity,

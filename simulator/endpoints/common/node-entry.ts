@@ -12,7 +12,7 @@ const EXPIRY_MS = 300_000;
 export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unknown>> {
   const { cluster } = call;
   const identity = { id: `node/${node.name}`, node: node.name, type: 'node' };
-  const statistics = hasStatistics(cluster, node) ? node.statistics : undefined;
+  const statistics = hasStatistics(cluster, node) && !call.localNode.isDetached ? node.statistics : undefined;
   if (!statistics) return { ...identity, status: node.online ? 'unknown' : 'offline' };
   const audited = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
   const sizes = { maxcpu: node.cpus, maxmem: node.memoryBytes, maxdisk: ROOT_DISK_BYTES };
@@ -29,6 +29,11 @@ export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unkno
     ...(audited ? sizes : {}),
     ...(audited && node.online ? usage : {}),
   };
+}
+
+/** Returns the nodes that the responding node knows. */
+export function knownNodes({ cluster, localNode }: Call): readonly Node[] {
+  return localNode.isDetached ? [localNode] : [...cluster.nodes.values()];
 }
 
 /** Whether the cluster has unexpired statistics for the node and its guests. */

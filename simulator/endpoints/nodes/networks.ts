@@ -104,6 +104,12 @@ export const networkRoutes: readonly Route[] = [
   ...sdnStatusRoutes,
   get('/cluster/sdn/vnets', vnets, { parameters: { running: FLAG, pending: FLAG } }),
   get('/cluster/sdn/zones', zones, { parameters: { running: FLAG, pending: FLAG } }),
+  // No scenario has subnets, controllers or fabrics.
+  get('/cluster/sdn/vnets/{vnet}/subnets', () => [], { parameters: { running: FLAG, pending: FLAG } }),
+  get('/cluster/sdn/controllers', () => [], { parameters: { running: FLAG, pending: FLAG } }),
+  get('/cluster/sdn/fabrics/all', () => ({ fabrics: [], nodes: [] }), {
+    parameters: { running: FLAG, pending: FLAG },
+  }),
   get('/nodes/{node}/network', list, {
     parameters: { type: { type: 'string', values: TYPES, optional: true } },
   }),

@@ -6,14 +6,18 @@ import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
  * (docs/development/proxmox-api.md §14.4).
  */
 function versions({ node }: Call) {
-  const { profile, kernel, installedKernels } = node;
+  const { profile, kernel, installedKernels, halfInstalledKernel } = node;
   const [major = '9'] = profile.version.split('.');
   const kernels = newestFirst(installedKernels).flatMap((release) => {
     const version = release.replace(/-pve$/, '');
-    const series = version.split('.').slice(0, 2).join('.');
+    const series = seriesOf(release);
+    // PVE omits a kernel package in any state but `Installed`.
+    const isUnpacked = halfInstalledKernel !== undefined && seriesOf(halfInstalledKernel) === series;
     return [
       installed(`proxmox-kernel-${release}-signed`, version, 'Proxmox Kernel Image (signed)', 'kernel'),
-      installed(`proxmox-kernel-${series}`, version, 'Latest Proxmox Kernel Image', 'kernel'),
+      ...(isUnpacked
+        ? []
+        : [installed(`proxmox-kernel-${series}`, version, 'Latest Proxmox Kernel Image', 'kernel')]),
     ];
   });
   return [
@@ -28,6 +32,10 @@ function versions({ node }: Call) {
     installed('proxmox-kernel-helper', `${major}.0.4`, 'Function for various kernel maintenance tasks.'),
     installed('pve-qemu-kvm', `${profile.qemu}-1`, 'Full virtualization on x86 hardware'),
   ];
+}
+
+function seriesOf(release: string): string {
+  return release.split('.').slice(0, 2).join('.');
 }
 
 /** Builds a package entry. `OldVersion` is the installed version, and `Version` is the available one. */

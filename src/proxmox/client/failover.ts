@@ -6,6 +6,7 @@ import { nodeOfPath } from '../responses/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
 import { createConcurrencyLimit } from './concurrency-limit.ts';
 import { endpointFailure } from './connection-failure.ts';
+import { rejectingDetachedMembers } from './detached-member.ts';
 import { createEndpointSelector } from './endpoint-selector.ts';
 import { type HttpResponse, isSuccess } from './http-response.ts';
 import type { Exchange, ExchangeRequest, Transport } from './transport.ts';
@@ -47,6 +48,8 @@ export function createFailover(
   const { clock, logger, observer } = options;
   const endpoints = createEndpointSelector(options.endpoints, clock);
   const limits = new Map<string, ReturnType<typeof createConcurrencyLimit>>();
+
+  const exchangeWithMember = rejectingDetachedMembers(exchangeObserved);
 
   function markFailed(endpoint: string, error: OperatorError): void {
     const { code, message } = error;
@@ -100,7 +103,7 @@ export function createFailover(
       const { maySend, ...request } = call;
       if (maySend?.() === false)
         throw new NotSentError(`${call.method} ${call.path} may not be sent any more.`);
-      const exchange = await exchangeObserved({ ...request, endpoint }, signal);
+      const exchange = await exchangeWithMember({ ...request, endpoint }, signal);
       if (exchange.kind === 'Answered') {
         const isHealthy = !isFromFailedEndpoint(exchange.response);
         if (isHealthy && endpoints.responded(endpoint)) logger.info({ endpoint }, 'Regained endpoint');

@@ -16,6 +16,15 @@ export type ClusterReads = Awaited<ReturnType<typeof readClusterWide>>;
  * response is malformed.
  */
 export async function readClusterWide(reader: BoundReader) {
+  const reads = await readOnce(reader);
+  const nodes = reads.resources.filter(({ type }) => type === 'node');
+  const isDetached =
+    nodes.length === 1 && nodes[0]?.status === 'unknown' && reads.status.corosync.nodes.length > 1;
+  // A member without corosync may have answered some calls, before its /cluster/status ruled it out as an endpoint.
+  return isDetached ? await readOnce(reader) : reads;
+}
+
+async function readOnce(reader: BoundReader) {
   const managed = readHaResources(reader);
   const [resources, status, tasks, haState, configured, placement, options, replication] = await Promise.all([
     reader.read(clusterResources, '/cluster/resources'),

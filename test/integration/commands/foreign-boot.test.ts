@@ -123,6 +123,19 @@ describe('cslb reboot', function () {
   this.timeout(300_000);
   const labs = liveLabs();
 
+  it('keeps a node at its gate while the only endpoint answers as a standalone host', async () => {
+    const night = await openBadNight(labs.folder);
+    let waits = 0;
+    function onWait(): undefined {
+      if (night.steps().length > 0) waits += 1;
+      night.control.setDetached('pve1', waits > 0 && waits < 5);
+    }
+    const { code, text } = await night.run({ onWait }).finally(() => night.simulator.stop());
+    expect(code, text).to.equal(0);
+    expect(text).to.include('answers as a standalone host');
+    expect(night.steps()).to.deep.equal(['before pve2', 'after pve2']);
+  });
+
   it('starts a guest without onboot within a minute of the moment that its node starts the others', async () => {
     const night = await openBadNight(labs.folder);
     const { code, text } = await night.run().finally(() => night.simulator.stop());

@@ -204,6 +204,17 @@ export const declaredShapes: Readonly<Record<string, object>> = {
     type: 'array',
     items: record({ vnet: TEXT, type: TEXT, zone: TEXT }, ['vnet']),
   }),
+  'GET /cluster/sdn/vnets/{vnet}/subnets': data({
+    type: 'array',
+    items: record({ subnet: TEXT }, ['subnet']),
+  }),
+  'GET /cluster/sdn/controllers': data({
+    type: 'array',
+    items: record({ controller: TEXT }, ['controller']),
+  }),
+  'GET /cluster/sdn/fabrics/all': data(
+    record({ fabrics: { type: 'array' }, nodes: { type: 'array' } }, ['fabrics', 'nodes']),
+  ),
   'GET /cluster/sdn/zones': data({
     type: 'array',
     items: record({ zone: TEXT, type: TEXT }, ['zone', 'type']),
