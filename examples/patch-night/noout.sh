@@ -4,6 +4,15 @@
 set -eu
 
 case "${1:-}" in
-  set | unset) ssh -o BatchMode=yes "root@${CSLB_NODE:?}" ceph osd "$1-group" noout "$CSLB_NODE" ;;
+  set | unset) ;;
   *) echo "Usage: $0 set|unset" >&2 && exit 2 ;;
 esac
+
+on_node() { ssh -o BatchMode=yes "root@${CSLB_NODE:?}" "$@"; }
+
+on_node ceph osd "$1-group" noout "${CSLB_NODE:?}" && exit 0
+
+# Ceph rejects the name of a node that has never had an OSD. Such a node needs no flag.
+tree=$(on_node ceph osd tree)
+if printf '%s\n' "$tree" | grep -Eq " host +$CSLB_NODE( |\$)"; then exit 1; fi
+echo "$CSLB_NODE has no OSDs, so it needs no noout."
