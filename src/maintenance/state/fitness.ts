@@ -60,6 +60,8 @@ export function assessFitness(
     obstacles: obstacles.filter((each) => each !== undefined),
     notes: present([
       ...describeNetworkChanges(node, fitness),
+      fitness.doubtfulKernelPackage !== undefined &&
+        `${node} does not list ${fitness.doubtfulKernelPackage} as installed, so its newest kernel may be half installed: check \`dpkg --audit\` there.`,
       ...accepted.map(describe),
       moving.length > 0 &&
         `With shutdown_policy=failover, HA gives the stopped guests of ${node} to other nodes during the reboot: ${nameGuests(moving.map(({ guest }) => guest))}.`,

@@ -157,13 +157,13 @@ function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions) {
 }
 
 function absentNodes(preconditions: RebootPreconditions) {
-  const absent = unavailableNodes(preconditions)
-    .filter(({ mayBeOff }) => !mayBeOff)
-    .map(({ name, detail }) => `${name} (${detail})`);
-  return (
-    absent.length > 0 &&
-    `Not available: ${abbreviateList(absent)}. ${advise(preconditions.program, 'BringNodeBack')}`
-  );
+  const absent = unavailableNodes(preconditions).filter(({ mayBeOff }) => !mayBeOff);
+  if (absent.length === 0) return false;
+  return present([
+    `Not available: ${abbreviateList(absent.map(({ name, detail }) => `${name} (${detail})`))}.`,
+    // A node whose statistics are stale is up, and its detail says what to check.
+    absent.some(({ isStale }) => !isStale) && advise(preconditions.program, 'BringNodeBack'),
+  ]).join(' ');
 }
 
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
@@ -176,7 +176,12 @@ function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: R
       // A node that is still shutting down does not count as off, because the quorum still includes its vote.
       const isOff = absent.availability === 'Offline' || absent.byRequest === true;
       const isAllowed = absent.name !== node && matchesAnyGlob(nodesThatMayBeOff, absent.name);
-      return { name: absent.name, detail: absent.detail, mayBeOff: isOff && isAllowed };
+      return {
+        name: absent.name,
+        detail: absent.detail,
+        mayBeOff: isOff && isAllowed,
+        isStale: absent.statsProblem === 'Stale',
+      };
     });
 }
 

@@ -141,7 +141,7 @@ function onlineNode(
     return stale(
       version8Nodes.length > 0 && isNewer
         ? `/cluster/resources has no statistics of it: if the endpoint is ${version8Nodes.join(' or ')}, which runs Proxmox VE 8, update pve-manager there or use another node`
-        : 'its statistics are stale: /cluster/resources has had none for minutes; check pvestatd on it',
+        : 'its statistics are stale: /cluster/resources has none; check pvestatd on it if this persists',
     );
   }
   if (isOperatorError(status)) return unreadable(`its status could not be read: ${asPhrase(status.message)}`);

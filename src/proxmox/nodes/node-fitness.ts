@@ -9,7 +9,7 @@ import { readHaResources } from '../inventory/ha-rules.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { guestPath } from '../responses/guest-responses.ts';
 import { apiPath, type BoundReader, ifReadable, unlessError } from '../responses/reader.ts';
-import { ANYTHING, list, record } from '../responses/schema.ts';
+import { readPendingSdn } from './pending-sdn.ts';
 import { readUnfinishedPackages } from './reboot.ts';
 import type { HaOnReboot } from './shutdown-impact.ts';
 import { readServedStorages } from './storage-servers.ts';
@@ -26,18 +26,21 @@ interface ServedStorage {
 export interface NodeFitness {
   /** The packages that an upgrade has not finished installing. */
   readonly unfinishedPackages: readonly string[];
+  /** The package of the newest series of kernels, if it is half installed or a user has done without it. */
+  readonly doubtfulKernelPackage: string | undefined;
   /** The storages that go down with the node. */
   readonly servedStorages: readonly ServedStorage[];
   /** The stopped guests that HA gives to another node if this one is away for over a minute. */
   readonly recoveredGuests: readonly { readonly guest: Guest; readonly hasLocalVolumes: boolean }[];
   /** Set if the boot activates changes of /etc/network/interfaces. The names may be incomplete. */
   readonly networkChanges: { readonly interfaces: readonly string[] } | undefined;
-  /** The SDN zones and VNets whose pending changes the boot commits for the whole cluster. */
+  /** The names of the SDN objects whose pending changes the boot commits for the whole cluster. */
   readonly sdnChanges: readonly string[];
 }
 
 export const FIT_NODE: NodeFitness = {
   unfinishedPackages: [],
+  doubtfulKernelPackage: undefined,
   servedStorages: [],
   recoveredGuests: [],
   networkChanges: undefined,
@@ -73,7 +76,7 @@ export async function readFitness(reader: BoundReader, question: FitnessQuestion
     readStorageUsers(reader, question),
     readRecoveredGuests(reader, question),
   ]);
-  return { ...pending, unfinishedPackages: packages ?? [], servedStorages, recoveredGuests };
+  return { ...FIT_NODE, ...pending, ...packages, servedStorages, recoveredGuests };
 }
 
 /** The configuration keys of the volumes that a VM or a container needs in order to run. */
@@ -134,30 +137,17 @@ async function readRecoveredGuests(reader: BoundReader, { node, inventory, haOnR
   );
 }
 
-/** GET /cluster/sdn/zones and /cluster/sdn/vnets with `pending=1`. An entry has a `state` only if it has changed. */
-const sdnEntries = list(record(ANYTHING));
-
-async function readPendingNetwork(reader: BoundReader, { node, inventory }: FitnessQuestion) {
+async function readPendingNetwork(reader: BoundReader, { node, inventory, scope }: FitnessQuestion) {
   const host = inventory.cluster.nodes.find(({ name }) => name === node);
   // Before Proxmox VE 9, a boot commits no SDN changes.
   const commitsSdn = host?.availability !== 'Online' || !(Number.parseInt(host.stats.pveVersion, 10) < 9);
-  async function readPendingSdn(kind: 'zone' | 'vnet') {
-    if (!commitsSdn) return [];
-    // SDN is optional, and so is the privilege to read it.
-    const found = await ifReadable(
-      reader.read(sdnEntries, `/cluster/sdn/${kind}s`, { pending: 1 }),
-      reader.signal,
-    );
-    return (found?.data ?? []).filter(({ state }) => state !== undefined).map((entry) => String(entry[kind]));
-  }
-  const [listed, ...sdn] = await Promise.all([
+  const [listed, sdnChanges] = await Promise.all([
     unlessError(reader.get(apiPath('nodes', node, 'network'), { type: 'eth' }), 'NotImplemented'),
-    readPendingSdn('zone'),
-    readPendingSdn('vnet'),
+    commitsSdn ? readPendingSdn(reader, { withDetails: scope === 'All' }) : [],
   ]);
   return {
     networkChanges: listed?.changes && { interfaces: changedInterfaces(listed.changes) },
-    sdnChanges: sdn.flat(),
+    sdnChanges,
   };
 }
 

@@ -1,4 +1,5 @@
 import { unique } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
 import {
   type ProxmoxClient,
   toWriteResult,
@@ -88,12 +89,37 @@ const KERNEL_PACKAGE = /^(?:proxmox|pve)-kernel-(\d+\.\d+\.\d+-[\w.-]*pve)(?:-si
 /** The states in which dpkg has nothing left to do for a package. */
 const SETTLED_STATES: readonly unknown[] = ['Installed', 'NotInstalled', 'ConfigFiles', undefined];
 
-/** Returns the packages that are in the middle of an installation. Proxmox lists only its important ones. */
-export async function readUnfinishedPackages(reader: BoundReader, node: string): Promise<readonly string[]> {
+/** Matches the package that depends on the latest kernel of a series, such as `proxmox-kernel-6.17`. */
+const SERIES_PACKAGE = /^(?:proxmox|pve)-kernel-\d+\.\d+$/;
+
+/**
+ * Returns the packages that are in the middle of an installation. Proxmox lists only its important packages, and
+ * omits half-installed kernels. A failed kernel update therefore shows only in that the package of its series is gone.
+ */
+export async function readUnfinishedPackages(reader: BoundReader, node: string) {
   const { data } = await reader.read(packages, apiPath('nodes', node, 'apt', 'versions'));
-  return unique(
-    data.filter(({ CurrentState }) => !SETTLED_STATES.includes(CurrentState)).map(({ Package }) => Package),
-  );
+  const unfinished = data.filter(({ CurrentState }) => !SETTLED_STATES.includes(CurrentState));
+  const installed = data
+    .filter(({ CurrentState }) => CurrentState === 'Installed')
+    .map(({ Package }) => Package);
+  const missing = missingSeriesPackage(installed);
+  // `proxmox-ve` depends on the package of one series, so no intact node has none at all.
+  const isCertain = installed.includes('proxmox-ve') && !installed.some((name) => SERIES_PACKAGE.test(name));
+  return {
+    unfinishedPackages: unique(present([...unfinished.map(({ Package }) => Package), isCertain && missing])),
+    doubtfulKernelPackage: isCertain ? undefined : missing,
+  };
+}
+
+/** Returns the package of the newest kernel's series, if it is not among the installed packages. */
+function missingSeriesPackage(installed: readonly string[]): string | undefined {
+  const releaseOf = (name: string) => KERNEL_PACKAGE.exec(name)?.[1] ?? '';
+  const newest = installed
+    .filter((name) => KERNEL_PACKAGE.test(name))
+    .sort((one, other) => compareVersions(releaseOf(one), releaseOf(other)))
+    .at(-1);
+  const series = newest?.split('.').slice(0, 2).join('.');
+  return series === undefined || installed.includes(series) ? undefined : series;
 }
 
 export async function readKernels(reader: BoundReader, node: string): Promise<NodeKernels> {

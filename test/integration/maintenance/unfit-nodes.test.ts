@@ -34,6 +34,20 @@ const notesOf = (world: HostWorld) =>
 const untilReboot = (world: HostWorld, minutes = 5) =>
   world.pass(minutes * MINUTE_MS, () => world.rebooted().length > 0);
 
+describe('a node whose statistics are stale', function () {
+  this.timeout(300_000);
+  const open = hostWorlds();
+
+  it('delays the reboot of another node, without the advice to bring a node back that is up', async () => {
+    const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
+    world.simulator.control.freezeStatistics('pve2', true);
+    await world.pass(MINUTE_MS);
+    world.edit({ suspend: false });
+    await world.pass(MINUTE_MS);
+    expect(world.ready()?.message).to.include('check pvestatd').and.not.to.include('Bring it back');
+  });
+});
+
 describe('a node with half-installed packages', function () {
   this.timeout(300_000);
   const open = hostWorlds();
@@ -49,6 +63,24 @@ describe('a node with half-installed packages', function () {
     expect(world.stalled()?.message).to.include('`dpkg --configure -a`');
     world.simulator.control.clearFaults();
     expect(await untilReboot(world)).to.equal(true);
+  });
+
+  it('is not rebooted while its only series of kernels is half installed, which Proxmox omits from its list', async () => {
+    const world = await open(outdatedCluster([]), PVE1);
+    world.simulator.control.halfInstallKernel('pve1', '7.0.14-31-pve');
+    expect(await untilReboot(world)).to.equal(false);
+    expect(world.ready()?.message).to.include('might not boot: proxmox-kernel-7.0.');
+    world.simulator.control.installKernel('pve1', '7.0.14-31-pve');
+    expect(await untilReboot(world)).to.equal(true);
+  });
+
+  it('only gets a note if an older series of kernels is intact, because a kernel may be installed by hand', async () => {
+    const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
+    world.simulator.control.installKernel('pve1', '6.17.2-1-pve');
+    world.simulator.control.halfInstallKernel('pve1', '7.0.14-31-pve');
+    await world.pass(MINUTE_MS);
+    expect(notesOf(world)).to.include('pve1 does not list proxmox-kernel-7.0 as installed');
+    expect(blockersOf(world)).to.equal('');
   });
 
   it('does not reboot if its upgrade begins during its drain', async () => {
@@ -140,6 +172,23 @@ describe('when a node has network changes that nobody has applied,', function ()
       .to.include('activates network changes of vmbr0')
       .and.include('changes of office for');
     expect(notesOf(world)).not.to.include('secret2');
+  });
+
+  it('the preview names pending changes of SDN subnets, controllers and fabrics', async () => {
+    const world = await open(outdatedCluster([]), { ...PVE1, suspend: true });
+    const answers = {
+      vnets: [{ vnet: 'lab' }],
+      'vnets/lab/subnets': [{ subnet: 'lan-10.0.0.0-24', state: 'new' }],
+      controllers: [{ controller: 'evpn1', state: 'deleted' }, { controller: 'bgp1' }],
+      'fabrics/all': {
+        fabrics: [{ id: 'mesh', state: 'changed' }],
+        nodes: [{ pending: { fabric_id: 'ring' }, state: 'new' }],
+      },
+    };
+    for (const [path, data] of Object.entries(answers))
+      answerWith(world.simulator, new RegExp(`^/cluster/sdn/${path}$`), data);
+    await world.pass(MINUTE_MS);
+    expect(notesOf(world)).to.include('changes of lan-10.0.0.0-24, evpn1, mesh, ring for');
   });
 
   it("the node's status names the changes during the reboot, even if they were made during the drain", async () => {

@@ -151,7 +151,7 @@ describe('inventory', () => {
       expect(node(await readInventory(reader, signal), 'pve2')?.availability).to.equal('Online');
     });
 
-    it('without statistics for minutes: stale', async () => {
+    it('without statistics: stale, for a time that is not known', async () => {
       const responses = clusterResponses();
       const entry = nodeEntry(responses, 'pve2');
       entry.status = 'unknown';
@@ -159,6 +159,8 @@ describe('inventory', () => {
 
       expect(node(await inventoryOf(responses), 'pve2')).to.deep.include({
         availability: 'Unknown',
+        detail:
+          'its statistics are stale: /cluster/resources has none; check pvestatd on it if this persists',
         statsProblem: 'Stale',
       });
     });
