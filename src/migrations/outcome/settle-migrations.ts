@@ -122,7 +122,7 @@ interface PollResult {
 
 async function settleEntry(context: MigrationContext, entry: MigrationEntry): Promise<void> {
   if (context.memory.entries.get(entry.id)?.neverSent) {
-    const message = 'Not sent: the operator could not confirm its status write or its leadership.';
+    const message = 'Not sent: its record, or the right to migrate guests, could not be confirmed.';
     const endTime = Date.parse(entry.intentTime);
     await recordEnd(context, entry, { outcome: 'NotStarted', message, endTime });
     return;

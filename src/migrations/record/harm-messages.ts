@@ -61,7 +61,7 @@ const HARM_KINDS: Readonly<Record<HarmedGuest['state'], HarmKind>> = {
 };
 
 /** Returns the state as a phrase that follows the guest's name, such as "is stopped and locked on pve2". */
-export function describeState(
+function describeState(
   { state, locked, node }: HarmOnNode,
   tense: 'phrase' | 'pastPhrase' = 'phrase',
 ): string {
