@@ -87,6 +87,14 @@ describe("kubectl cslb reboot with the user's own steps", function () {
     expect(logged().slice(2)).to.have.members(['pve1', 'pve2']);
   });
 
+  it('only watches a reboot without gates after a long pause, and exits with 3 for the node rebooted before it', async () => {
+    await world.run('reboot pve2 pve3 --yes --no-wait');
+    await world.pass(3_600_000, () => rebooted().length > 0);
+    const { code, text } = await world.run('reboot pve2 pve3', { clockAheadMs: 86_400_000 });
+    expect([code, rebooted()], text).to.deep.equal([3, ['pve2', 'pve3']]);
+    expect(text).to.include('the reboot of pve2 dates from before the pause');
+  });
+
   it('asks before each reboot with --confirm-each, and exits with 2 at the first no', async () => {
     const { code, stderr } = await world.run('reboot --yes --confirm-each', { typed: ['y', 'n'] });
     expect(code).to.equal(2);

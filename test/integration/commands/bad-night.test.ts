@@ -2,15 +2,20 @@
 
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { guestsOn } from '../../support/maintenance/harm-world.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { guestsOn, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
-import { ACCEPTED_DOWNTIME, patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { ACCEPTED_DOWNTIME, loggedSteps, patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
 
+const SKEWED = ordinaryCluster(guestsOn(vm, [4], { memory: '12Gi', demand: { cpu: 0.8, memory: '10Gi' } }));
 const NIGHT = ['reboot', 'pve2', '--yes', ...ACCEPTED_DOWNTIME];
 
 describe('On a bad patch night,', function () {
   this.timeout(300_000);
   const open = patchNightLabs();
+  const labs = liveLabs();
+  const openWithOperator = harmWorlds();
 
   it('cslb reboot continues with a failed node that has been back for less than five minutes', async () => {
     const { cslb, control, clock, down, hurryWhile } = await open();
@@ -40,8 +45,7 @@ describe('On a bad patch night,', function () {
   });
 
   it('cslb balance on another machine migrates nothing at a gate, and balances again once the lock is old', async () => {
-    const busy = guestsOn(vm, [4], { memory: '12Gi', demand: { cpu: 0.8, memory: '10Gi' } });
-    const { cslb, cluster, clock, steps, folder } = await open(ordinaryCluster(busy));
+    const { cslb, cluster, clock, steps, folder } = await open(SKEWED);
     await cslb(['reboot', 'pve3', '--yes', ...steps.flags], { stopsWhen: () => steps.takeRuns().length > 0 });
     const balance = () => cslb(`balance --strategy Optimize --state ${join(folder, 'timer.json')}`);
     const migrations = () => cluster.tasks().filter(({ type }) => type === 'qmigrate');
@@ -51,6 +55,18 @@ describe('On a bad patch night,', function () {
     await clock.advance(3_600_000);
     await balance();
     expect(migrations()).not.to.deep.equal([]);
+  });
+
+  it("an operator's policy migrates nothing while cslb reboot waits at a gate", async () => {
+    const world = await openWithOperator(SKEWED, { suspend: true, nodes: ['pve1'], onlyIf: 'Always' });
+    await world.minutes(1);
+    const cslb = standaloneCommand(world.simulator, labs.folder, world.pass);
+    const steps = loggedSteps(labs.folder);
+    const hasMigrated = () => world.simulator.cluster.tasks().some(({ type }) => type === 'qmigrate');
+    await cslb(['reboot', 'pve3', '--yes', ...steps.flags], { stopsWhen: () => steps.takeRuns().length > 0 });
+    world.balance({ interval: '5m', stabilization: { window: '0s' } });
+    expect(await world.minutes(20, hasMigrated)).to.equal(false);
+    expect(await world.minutes(30, hasMigrated)).to.equal(true);
   });
 
   it('the preview for two nodes without a QDevice does not offer to accept the risk', async () => {

@@ -1,6 +1,10 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { ACCEPTED_DOWNTIME, patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
+/** What that release stored when it was interrupted just after the first gate of pve3. */
+const RELEASED_STATE = new URL('../../fixtures/state-files/3a1ffec9-gate-passed.json', import.meta.url);
 const HOUR_MS = 3_600_000;
 
 describe('cslb reboot that finds the maintenance of an earlier command', function () {
@@ -69,6 +73,20 @@ describe('cslb reboot that finds the maintenance of an earlier command', functio
     await clock.advance(24 * HOUR_MS);
     const { code, text } = await cslb(night);
     expect([code, down(), steps.takeRuns()], text).to.deep.equal([2, [], ['before pve2', 'after pve2']]);
+  });
+
+  it('continues from a state file of 3a1ffec9 within the night, and reboots no node from it a day later @extended', async () => {
+    const { cslb, steps, clock, reboots, folder } = await open();
+    const file = join(folder, 'released.json');
+    await cslb(`balance --state ${file}`);
+    const { identity } = JSON.parse(readFileSync(file, 'utf8'));
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(RELEASED_STATE, 'utf8')), identity }));
+    const night = ['reboot', 'pve3', '--state', file, ...steps.flags];
+    expect((await cslb([...night, '--dry-run'])).text).to.include('continues the maintenance');
+    await clock.advance(24 * HOUR_MS);
+    const { code, text } = await cslb(night);
+    expect([code, reboots(), steps.takeRuns()], text).to.deep.equal([2, [], []]);
+    expect(text).to.include('24 hours ago');
   });
 
   it('says in a dry run for other nodes that the real command would start nothing @extended', async () => {
