@@ -70,6 +70,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     containers: migration.containers,
     localDisks: migration.localDisks,
     ...(migration.replicatedDisks && { replicatedDisks: true }),
+    ...(migration.bandwidthLimit !== undefined && {
+      bandwidthLimitBytes: sizeOf(migration.bandwidthLimit, 'migration.bandwidthLimit'),
+    }),
     ...(migration.ignoreTies && { ignoredTies: migration.ignoreTies }),
     placement: placementOf(spec.placement),
     minimumGain: fractionOf(spec.stabilization.minimumGain, 'stabilization.minimumGain'),

@@ -1,5 +1,7 @@
 import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
 import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
+import { describeContainerDowntime } from '../balancing/copy-time.ts';
+import { formatBytes } from '../lib/bytes.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 
 /** A maintenance's preview in words, for the terminal and the web UI. */
@@ -65,7 +67,7 @@ export function viewPreview({
         ...words,
         guests: guests
           .filter((guest) => guest.node === name && guest.outcome === outcome)
-          .map((guest) => nameOf(guest) + (guest.via ? VIA[guest.via] : '')),
+          .map((guest) => nameOf(guest) + describeWay(guest)),
       }))
       .filter((outcome) => outcome.guests.length > 0),
     causes: causesOf(guests.filter(({ node }) => node === name)),
@@ -83,6 +85,13 @@ export function viewPreview({
     blockers: some.map(({ message }) => message),
   }));
   return { turns, remedies };
+}
+
+/** Says how a guest moves, as a suffix for its name. An older operator reports no size. */
+function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest): string {
+  if (copiedBytes === undefined || copySeconds === undefined) return via ? VIA[via] : '';
+  const downtime = outcome === 'Restart' ? `, down for ${describeContainerDowntime(copySeconds)}` : '';
+  return ` (copies ${formatBytes(copiedBytes)}${downtime})`;
 }
 
 function causesOf(guests: readonly PreviewedGuest[]): readonly string[] {

@@ -73,6 +73,10 @@ export interface NodeMaintenanceSpec {
    */
   readonly guestsThatMayShutDown?: readonly number[];
   /**
+   * A running container goes down with its node instead of moving, if copying its local disks would take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown. The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit`. With `afterwards: Return`, both copies count. By default, there is no limit.
+   */
+  readonly maxContainerCopyTime?: string;
+  /**
    * Overrides fields of the policy's `migration`, for this maintenance's migrations only.
    */
   readonly migration?: {
@@ -588,6 +592,14 @@ export interface PreviewedGuest {
    * Whether it takes a copy of disks, their replicas, or Proxmox HA.
    */
   readonly via?: 'Copy' | 'Replica' | 'HA';
+  /**
+   * The configured size of the local disks that its migration copies.
+   */
+  readonly copiedBytes?: number;
+  /**
+   * Roughly how long that copy takes. A running container is down meanwhile.
+   */
+  readonly copySeconds?: number;
   /**
    * Why the guest is shut down instead of moved.
    */

@@ -1,3 +1,5 @@
+import { formatBytes } from '../../lib/bytes.ts';
+import { describeContainerDowntime, diskCopyOf } from '../copy-time.ts';
 import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
 import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
@@ -7,7 +9,7 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { followerBlock } from '../rules/ha-placement.ts';
-import { hasOwnTies, tieBlockEverywhere } from './node-ties.ts';
+import { hasOwnTies, privateNetworksOf, tieBlockEverywhere } from './node-ties.ts';
 import { keptTogether } from './placement-block.ts';
 import { ownTargetBlock } from './target-block.ts';
 import { isLocal, localDisks } from './volumes.ts';
@@ -87,8 +89,23 @@ function setUpBlock(
     counted(keptTogether(guest, index)) ??
     counted(ha && haBlock(ha, status, index)) ??
     counted(examination && examinationBlock(examination, guest, index)) ??
-    counted(decisiveTieBlock(guest, index))
+    counted(decisiveTieBlock(guest, index)) ??
+    longCopyBlock(guest, index)
   );
+}
+
+/** Applies `containerCopyLimit`. A container is exempt if other guests would have to stay and go down with it. */
+function longCopyBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  const { containerCopyLimit: limit, ignoredTies } = index.settings;
+  const examination = examined(guest);
+  if (!limit || !examination || guest.type !== 'lxc' || guest.status !== 'running') return undefined;
+  if (!limit.appliesTo[guest.ha ? 'ha' : 'others'] || limit.exemptVmids.includes(guest.vmid))
+    return undefined;
+  const copy = diskCopyOf([guest], index);
+  if (copy === undefined || copy.seconds <= limit.maxSeconds) return undefined;
+  if (companionsOf(guest, index).length + privateNetworksOf(guest, ignoredTies).length > 0) return undefined;
+  const longCopy = { size: formatBytes(copy.bytes), downtime: describeContainerDowntime(copy.seconds) };
+  return { kind: 'LocalDisk', volumes: localDisks(examination, index), longCopy };
 }
 
 /**

@@ -29,6 +29,9 @@ export interface BalanceSettings extends HasTerms {
    * false.
    */
   readonly replicatedDisks?: boolean | undefined;
+  /** The policy's limit for each migration, in bytes per second. Planning uses it to estimate how long a copy takes. */
+  readonly bandwidthLimitBytes?: number | undefined;
+  readonly containerCopyLimit?: ContainerCopyLimit;
   /**
    * The kinds of node dependencies (`NodeTie`) to ignore. They neither block a migration nor cause a warning.
    */
@@ -84,6 +87,14 @@ export interface BalanceSettings extends HasTerms {
   readonly zfsCacheBytes?: number;
   /** The relative CPU speeds of nodes. The first matching entry applies, and the default speed is 1. */
   readonly cpuSpeeds?: readonly CpuSpeed[];
+}
+
+/** Keeps a running container on its node if its disks take too long to copy, so that a reboot shuts it down instead. */
+interface ContainerCopyLimit {
+  readonly maxSeconds: number;
+  /** Whether the limit applies to the containers that HA manages, and to the others. */
+  readonly appliesTo: { readonly ha: boolean; readonly others: boolean };
+  readonly exemptVmids: readonly number[];
 }
 
 export interface CpuSpeed {

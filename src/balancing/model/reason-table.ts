@@ -143,14 +143,28 @@ export const GUEST_REASONS = reasonTable({
     ({ volume }: { volume: GuestVolume }) =>
       `Proxmox does not copy its ${describeVolume(volume)}, which is ${volume.fixed === 'LinkedClone' ? 'a linked clone' : 'a disk of another VMID'}`,
   ),
-  /** `isReplicated` is set if the guest's replication targets have all of its local disks. */
+  /**
+   * `isReplicated` is set if the guest's replication targets have all of its local disks. `longCopy` is set if copies
+   * are allowed, but this copy takes too long. It has the size and the downtime as phrases.
+   */
   LocalDisk: reason(
     'Lasting',
     'Permission',
-    ({ volumes, isReplicated }: { volumes: readonly GuestVolume[]; isReplicated?: true }) =>
-      isReplicated
+    ({
+      volumes,
+      isReplicated,
+      longCopy,
+    }: {
+      volumes: readonly GuestVolume[];
+      isReplicated?: true;
+      longCopy?: { size: string; downtime: string };
+    }) => {
+      if (longCopy)
+        return `copying its ${longCopy.size} of disks would keep it down for ${longCopy.downtime}`;
+      return isReplicated
         ? 'it has disks on local storage, and may only go to their replicas with migration.replicatedDisks: true'
-        : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`,
+        : `it has disks on local storage (${abbreviateList(unique(volumes.map(({ storage, volume }) => storage ?? volume)).sort())}), which are only copied with migration.localDisks: true`;
+    },
   ),
 });
 

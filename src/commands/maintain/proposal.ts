@@ -5,19 +5,30 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
+import { describeContainerDowntime } from '../../balancing/copy-time.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
-import { countOf } from '../../lib/text/listing.ts';
+import { abbreviateList, countOf } from '../../lib/text/listing.ts';
+import { maxCopySeconds } from '../../maintenance/drain/shutdown-consent.ts';
 import type { NewSpec } from './maintenance-home.ts';
 
 /** The fields with which a NodeMaintenance gets past guests that cannot leave. */
 type RemedySettings = Pick<
   NodeMaintenanceSpec,
-  'migration' | 'guestsThatCannotMove' | 'haGuestsThatCannotMove' | 'guestsThatMayShutDown'
+  | 'migration'
+  | 'guestsThatCannotMove'
+  | 'haGuestsThatCannotMove'
+  | 'guestsThatMayShutDown'
+  | 'maxContainerCopyTime'
 >;
 
 /** The remedies that are a setting of the maintenance itself. */
-export type SettingRemedy = MovePermission | 'ShutDownGuests' | 'ShutDownHaGuests' | 'ShutDownToFit';
+export type SettingRemedy =
+  | MovePermission
+  | 'ShutDownGuests'
+  | 'ShutDownHaGuests'
+  | 'ShutDownToFit'
+  | 'LimitCopies';
 
 /** Finds the settings that a cluster needs for a maintenance, and says what they cost. */
 
@@ -40,6 +51,10 @@ interface SettingTraits {
   readonly ifUnused: string;
   affects(guest: PreviewedGuest, named: readonly number[]): boolean;
 }
+
+/** With its stop and its start, a container that is copied for this long is down about as long as a node that reboots. */
+const COPY_LIMIT = { maxContainerCopyTime: '3m' } as const;
+const SHUTDOWNS: readonly SettingRemedy[] = ['ShutDownGuests', 'ShutDownHaGuests'];
 
 export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
   RestartContainers: {
@@ -100,6 +115,16 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     ifUnused: 'no VM has to go down for lack of room',
     affects: ({ vmid, outcome }, named) => outcome === 'Shutdown' && named.includes(vmid),
   },
+  LimitCopies: {
+    field: () => `maxContainerCopyTime: ${COPY_LIMIT.maxContainerCopyTime}`,
+    sets: () => COPY_LIMIT,
+    needsConsent: false,
+    noun: 'container',
+    cost: 'a container goes down with its node if that is shorter than copying its disks',
+    ifUnused: 'no copy takes that long',
+    // A preview lists these containers among the guests that are shut down.
+    affects: () => false,
+  },
 };
 
 function settingOf(permission: MovePermission): Pick<SettingTraits, 'field' | 'sets'> {
@@ -144,12 +169,18 @@ interface Trial extends Selection {
   readonly preview: PreviewStatus;
 }
 
+/** Chooses the settings of a maintenance by previewing it. */
+export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
+  const fewest = await findFewestSettings(wish, previewOf);
+  return proposalOf(await withoutLongCopies(fewest, wish, previewOf), wish);
+}
+
 /**
  * Finds the fewest settings with which a preview has no blocker that a setting removes. It begins with the moves that
  * flags permit, so that no guest goes down which could move. A setting that affects no guest may still be needed, so
  * it is dropped only if another preview does without it.
  */
-export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
+async function findFewestSettings(wish: Wish, previewOf: Previewer): Promise<Trial> {
   const first = await addMissing({ chosen: wish.accepted.filter(isPermission), named: [] }, wish, previewOf);
   const { chosen, named, preview } = first;
   const needed: Selection = {
@@ -159,9 +190,41 @@ export async function propose(wish: Wish, previewOf: Previewer): Promise<Mainten
     ),
   };
   const isAllNeeded = needed.chosen.length === chosen.length && needed.named.length === named.length;
-  if (isAllNeeded || preview.blockers.some(needsPerson)) return proposalOf({ ...needed, preview }, wish);
+  if (isAllNeeded || preview.blockers.some(needsPerson)) return { ...needed, preview };
   const second = await addMissing(needed, wish, previewOf);
-  return proposalOf(second.preview.blockers.some(needsPerson) ? first : second, wish);
+  return second.preview.blockers.some(needsPerson) ? first : second;
+}
+
+/** If guests may go down anyway, shuts down the containers that a copy would keep down for longer. */
+async function withoutLongCopies(trial: Trial, wish: Wish, previewOf: Previewer): Promise<Trial> {
+  const allowed = SHUTDOWNS.filter((each) => trial.chosen.includes(each) || wish.accepted.includes(each));
+  const before = longCopiesIn(trial.preview, wish.spec).length;
+  if (allowed.length === 0 || before === 0) return trial;
+  const chosen = unique<SettingRemedy>([...trial.chosen, ...allowed, 'LimitCopies']);
+  const limited = await addMissing({ chosen, named: trial.named }, wish, previewOf);
+  const countBlockers = ({ preview }: Trial) => preview.blockers.filter(needsPerson).length;
+  const helps = longCopiesIn(limited.preview, wish.spec).length < before;
+  if (!helps || !isWhollyRead(limited.preview.blockers) || countBlockers(limited) > countBlockers(trial))
+    return trial;
+  const unused = allowed.filter((each) => !trial.chosen.includes(each) && !usedBy(limited).includes(each));
+  return { ...limited, chosen: limited.chosen.filter((each) => !unused.includes(each)) };
+}
+
+/** Returns the containers that a copy of their disks keeps down for longer than their node's reboot would. */
+function longCopiesIn({ guests }: PreviewStatus, spec: NewSpec): readonly PreviewedGuest[] {
+  const maxSeconds = maxCopySeconds({ ...spec, ...COPY_LIMIT });
+  if (maxSeconds === undefined || !rebootsNodes(spec.action)) return [];
+  return guests.filter(({ outcome, copySeconds = 0 }) => outcome === 'Restart' && copySeconds > maxSeconds);
+}
+
+/** Names the flags that would spare containers a long copy, unless the user has given them. */
+export function describeShorterWay(
+  { preview, used }: MaintenanceProposal,
+  { spec, accepted }: Wish,
+): string | undefined {
+  const names = unique(longCopiesIn(preview, spec).map(({ vmid, name }) => `${vmid} ${name}`));
+  if (names.length === 0 || [...used, ...accepted].includes('ShutDownGuests')) return undefined;
+  return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;
 }
 
 /** Previews the maintenance, adds the settings that its blockers name, and repeats that until none is missing. */
@@ -248,10 +311,23 @@ export function describeCost(
   setting: SettingRemedy,
   { preview: { guests, nodes }, named }: MaintenanceProposal,
 ): string {
-  const { affects, noun, cost } = SETTINGS[setting];
+  const { affects, noun } = SETTINGS[setting];
+  const cost = (setting === 'RestartContainers' && describeLongestRestart(guests)) || SETTINGS[setting].cost;
   const { size } = new Set(guests.filter((guest) => affects(guest, named)).map(({ vmid }) => vmid));
   if (size === 0) return cost;
   return `${nodes.some(({ omitted }) => omitted) ? 'at least ' : ''}${countOf(size, noun)}: ${cost}`;
+}
+
+/** Returns undefined if no running container has its disks copied. */
+function describeLongestRestart(guests: readonly PreviewedGuest[]): string | undefined {
+  const copied = guests.filter(({ outcome, via }) => outcome === 'Restart' && via === 'Copy');
+  if (copied.length === 0) return undefined;
+  const seconds = Math.max(...copied.map(({ copySeconds = 0 }) => copySeconds));
+  const longest =
+    seconds > 0
+      ? `; the longest takes ${describeContainerDowntime(seconds)} at 1 Gbit/s or your bandwidthLimit`
+      : '';
+  return `down for a stop, any copy of disks and a start at every move${longest}`;
 }
 
 /** Says which flags the maintenance does without, and why. */

@@ -22,6 +22,7 @@ import type { GateSteps } from './gates/gate-options.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import {
   describeCost,
+  describeShorterWay,
   describeUnusedFlags,
   hasBlockedGuests,
   type MaintenanceProposal,
@@ -134,7 +135,11 @@ async function startRound(
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     noteLines(present([goal !== 'Export' && home.describeOwnDowntime?.(preview)])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
-    noteLines([...describeUnusedFlags(proposal, order.accepted), ...alternatives(proposal, wish)]),
+    noteLines([
+      ...describeUnusedFlags(proposal, order.accepted),
+      ...alternatives(proposal, wish),
+      ...present([describeShorterWay(proposal, wish)]),
+    ]),
     isBlocked ? noteLines([BLOCKED]) : [],
   ]);
   const once = reboots ? oneRound(preview.time) : {};

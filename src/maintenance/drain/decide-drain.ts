@@ -8,6 +8,7 @@ import { assessObstacles, type WaitReason } from '../state/obstacles.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
+import { withCopyLimit } from './shutdown-consent.ts';
 
 /** Where a decision gets its facts from: the cluster as it is, or as a preview predicts it. */
 export interface DrainSource extends PlanSource {
@@ -72,14 +73,19 @@ export async function decideDrain(question: RoomQuestion, source: DrainSource): 
   };
 }
 
-/** Plans the drain. If Kubernetes does not let a guest go down that was chosen to make room, it chooses others. */
+/**
+ * Plans the drain. If Kubernetes does not let a guest go down that was chosen to make room, it chooses others. If it
+ * refuses a container whose copy takes long, that container moves after all.
+ */
 async function planWithKubernetes(
   question: RoomQuestion,
   source: DrainSource,
   spared: readonly number[],
   choicesLeft = MAX_CHOICES,
 ): Promise<PlannedGuests & { readonly kubernetes: KubernetesShutdown }> {
-  const planned = await planGuests(question, source, spared);
+  const { spec, survey } = question;
+  const settings = withCopyLimit(question.settings, { spec, haOnReboot: survey.impact.haOnReboot }, spared);
+  const planned = await planGuests({ ...question, settings }, source, spared);
   const checked = await source.checkShutdown(
     planned.bound.map(({ guest }) => guest),
     planned.drain.cluster,
@@ -87,10 +93,10 @@ async function planWithKubernetes(
   const kubernetes = withoutOwnShutdown(checked, question.survey.ownGuests ?? []);
   const refused = planned.bound
     .filter(
-      ({ guest: { vmid }, why }) =>
-        why.reason === 'NoRoom' && kubernetes.kept.has(vmid) && !spared.includes(vmid),
+      ({ guest, why }) => why.reason === 'NoRoom' || (settings.containerCopyLimit && guest.type === 'lxc'),
     )
-    .map(({ guest }) => guest.vmid);
+    .map(({ guest }) => guest.vmid)
+    .filter((vmid) => kubernetes.kept.has(vmid) && !spared.includes(vmid));
   if (refused.length === 0 || choicesLeft === 1) return { ...planned, kubernetes };
   return await planWithKubernetes(question, source, [...spared, ...refused], choicesLeft - 1);
 }

@@ -4,6 +4,8 @@ import { type Horizon, mobilityOf } from '../../balancing/constraints/mobility.t
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { ALL_PERMISSIONS, withoutPermissions } from '../../balancing/model/permissions.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
+import { parseDuration } from '../../lib/duration.ts';
+import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import type { HaOnReboot } from '../../proxmox/nodes/shutdown-impact.ts';
 
 /** Decides which guests a maintenance's spec lets go down with their node. */
@@ -41,6 +43,30 @@ export function mayShutDown({ vmid, ha }: Guest, spec: NodeMaintenanceSpec, haOn
   const setting = ha === undefined ? spec.guestsThatCannotMove : spec.haGuestsThatCannotMove;
   const isAllowed = setting === 'Shutdown' || spec.guestsThatMayShutDown?.includes(vmid) === true;
   return isAllowed && (ha === undefined || haOnReboot === 'Freeze');
+}
+
+/** Returns how long one copy of a container's disks may take. A container that returns is copied twice. */
+export function maxCopySeconds({
+  maxContainerCopyTime = '',
+  afterwards,
+}: Partial<Pick<NodeMaintenanceSpec, 'maxContainerCopyTime' | 'afterwards'>>): number | undefined {
+  const milliseconds = parseDuration(maxContainerCopyTime);
+  return milliseconds === undefined ? undefined : milliseconds / 1_000 / (afterwards === 'Return' ? 2 : 1);
+}
+
+/** Applies `maxContainerCopyTime` to the containers that may go down with their node. The others still move. */
+export function withCopyLimit(
+  settings: PlanSettings,
+  { spec, haOnReboot }: Omit<ConsentScope, 'index'>,
+  exemptVmids: readonly number[],
+): PlanSettings {
+  const maxSeconds = maxCopySeconds(spec);
+  if (maxSeconds === undefined) return settings;
+  const appliesTo = {
+    ha: spec.haGuestsThatCannotMove === 'Shutdown' && haOnReboot === 'Freeze',
+    others: spec.guestsThatCannotMove === 'Shutdown',
+  };
+  return { ...settings, containerCopyLimit: { maxSeconds, appliesTo, exemptVmids } };
 }
 
 export function consentToMakeRoom(guest: Guest, scope: ConsentScope): Consent {

@@ -5,6 +5,7 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
+import { diskCopyOf } from '../../balancing/copy-time.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
@@ -249,12 +250,17 @@ function filledTargets(node: string, { plan }: LivePlan): NodeTurn['targets'] {
     .map(({ name, planned }) => ({ node, name, memory: formatPercent(planned?.memoryUsedShare) }));
 }
 
-function disksOf(guest: Guest, index: ClusterIndex): Pick<PreviewedGuest, 'via'> {
+function disksOf(
+  guest: Guest,
+  index: ClusterIndex,
+): Pick<PreviewedGuest, 'via' | 'copiedBytes' | 'copySeconds'> {
   const examination = examined(guest);
   const disks = examination ? localDisks(examination, index) : [];
   if (disks.length === 0) return {};
   const isReplicated = guest.replicationTargets !== undefined && disks.every(({ replicated }) => replicated);
-  return { via: isReplicated ? 'Replica' : 'Copy' };
+  if (isReplicated) return { via: 'Replica' };
+  const copy = diskCopyOf([guest], index);
+  return { via: 'Copy', ...(copy && { copiedBytes: copy.bytes, copySeconds: copy.seconds }) };
 }
 
 function unknownNetworks(drain: LivePlan): readonly string[] {

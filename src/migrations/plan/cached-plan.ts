@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
+import { withCopyCosts } from '../../balancing/copy-time.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { isDrained } from '../../balancing/model/exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -106,8 +107,10 @@ export async function makeCachedPlan(
     const hasChanged =
       replans < MAX_REPLANS &&
       (await reread(decisiveGuests(plan, cluster, settings), minAgeMs, (vmid) => targets.has(vmid)));
-    if (!hasChanged)
-      return { plan: withTieWarnings(plan, withExaminations(cluster, examinations), settings), examinations };
+    if (hasChanged) continue;
+    const examined = withExaminations(cluster, examinations);
+    const warned = withTieWarnings(plan, examined, settings);
+    return { plan: withCopyCosts(warned, examined, settings), examinations };
   }
 }
 

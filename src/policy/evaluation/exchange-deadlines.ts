@@ -1,5 +1,6 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
+import { migrationSpeed } from '../../balancing/copy-time.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { sum, sumBy } from '../../lib/collections.ts';
@@ -13,8 +14,6 @@ import { nextGap } from '../windows.ts';
  * in between, the node would stay worse off until the next one (docs/development/decisions/exchanges.md).
  */
 
-/** The assumed speed of a migration, unless `bandwidthLimit` is lower. It is that of a 1 Gbit/s network. */
-const BYTES_PER_SECOND = 100 * 2 ** 20;
 /** The time that a migration takes besides copying, until the statistics let the next one start. */
 const OVERHEAD_MS = 60_000;
 
@@ -34,8 +33,7 @@ export function exchangeDeadlines(
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
-  const { bandwidthLimitBytes = BYTES_PER_SECOND } = migrationLimits(spec);
-  const speed = Math.min(bandwidthLimitBytes, BYTES_PER_SECOND);
+  const speed = migrationSpeed(migrationLimits(spec));
   const durationMs = (step: PlannedMigration) => OVERHEAD_MS + (1_000 * bytesToCopy(step, index)) / speed;
   return new Map(exchanges.map(({ first, steps }) => [first, gap.closes - sumBy(steps, durationMs)]));
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
+import { balancePolicy } from '../../support/lab/lab-objects.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
@@ -41,6 +42,56 @@ describe('cslb reboot', function () {
     const { code, text } = await cslb('reboot pve1 pve2 --yes');
     expect(code, text).to.equal(0);
     expect(tasksOf('stopall').map(({ node }) => node)).to.deep.equal(['pve1', 'pve2']);
+  });
+
+  describe('with a container of 150Gi and a policy that copies local disks', () => {
+    const GUESTS = [
+      container(202, 'pve2', 4, onZfs('150Gi', 'files')),
+      container(203, 'pve2', 1, onZfs('4Gi', 'dns')),
+    ];
+    const policyWith = (more: object = {}) =>
+      labs.save(
+        'policy.yaml',
+        JSON.stringify(
+          balancePolicy(
+            { name: 'lab', namespace: 'lab' },
+            { strategy: 'Optimize', migration: { containers: 'Restart', localDisks: true }, ...more },
+          ),
+        ),
+      );
+
+    it('shows the size and the downtime of each copy, and the flag that avoids the long copy', async () => {
+      const { cslb } = await open(GUESTS);
+      const { text } = await cslb(`reboot pve2 --dry-run --policy ${policyWith()}`);
+      expect(text).to.include(
+        '202 files (copies 150Gi, down for about 26m), 203 dns (copies 4Gi, down for about 1m)',
+      );
+      expect(text).to.include(
+        'Copying keeps 202 files down for longer than a reboot takes: --shut-down-guests',
+      );
+      expect(text).not.to.include('under a minute');
+    });
+
+    it('shuts that container down with --shut-down-guests, and still moves the small container', async () => {
+      const { cslb, cluster } = await open(GUESTS);
+      const { code, text } = await cslb(
+        `reboot pve2 --yes --restart-containers --shut-down-guests --policy ${policyWith()}`,
+      );
+      expect(code, text).to.equal(0);
+      expect(text).to.include('202 files: copying its 150Gi of disks would keep it down for about 26m.');
+      expect(text).not.to.include('is not used');
+      const places = cluster.guests().map(({ vmid, node, status }) => [vmid, node === 'pve2', status]);
+      expect(places).to.deep.equal([
+        [202, true, 'running'],
+        [203, false, 'running'],
+      ]);
+    });
+
+    it('is matched by `cslb plan`, which shows the same size and downtime for a planned migration', async () => {
+      const { cslb } = await open(GUESTS);
+      const { text } = await cslb(`plan --policy ${policyWith({ placement: { drainNodes: ['pve2'] } })}`);
+      expect(text).to.include('It copies 150Gi of disks, with a downtime of about 26m.');
+    });
   });
 
   describe('in a guest of the cluster', () => {

@@ -43,7 +43,7 @@ describe('on three nodes that are too full to empty, a maintenance', function ()
 
   it("previews one shutdown with its cause, and the targets' resulting memory usage", async () => {
     expect(await planOf(REBOOT)).to.match(
-      /migrate live 106 metrics \(copies disks\) restart 208 dns \(copies disks\) shut down 206 db why down 206 db: the other nodes lack at least 1\.\dGi of memory below relieveAbove to take all guests\. fills memory pve\d to 8\d\.\d%/,
+      /migrate live 106 metrics \(copies \d+Gi\) restart 208 dns \(copies \d+Gi, down for about \dm\) shut down 206 db why down 206 db: the other nodes lack at least 1\.\dGi of memory below relieveAbove to take all guests\. fills memory pve\d to 8\d\.\d%/,
     );
   });
 

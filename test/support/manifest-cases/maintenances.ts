@@ -7,7 +7,7 @@ export const MAINTENANCES: readonly ManifestCase[] = [
   {
     title: 'a maintenance with every setting',
     manifest: maintenance(
-      'nodes: [pve1, "pve-rack?-*"], action: Reboot, onlyIf: Always, guestsThatCannotMove: Shutdown, haGuestsThatCannotMove: Shutdown, guestsThatMayShutDown: [104, 105], migration: {containers: Restart, localDisks: true, replicatedDisks: true, ignoreTies: [Snippet], concurrency: {perNode: 2}, bandwidthLimit: 100Mi, timeout: 4h}, stoppedGuestsWithOnboot: Wait, afterwards: Return, nodesThatMayBeOff: [pve9, "spare-*"], nodesThatMayBeDegraded: [pve1], storagesThatMayBeOff: [tank], ignoredCephWarnings: [SLOW_OPS], windows: [{schedule: 0 1 * * 6, duration: 2h20m, timeZone: Europe/Berlin}], timeouts: {drain: 2h, reboot: 20m}, suspend: true',
+      'nodes: [pve1, "pve-rack?-*"], action: Reboot, onlyIf: Always, guestsThatCannotMove: Shutdown, haGuestsThatCannotMove: Shutdown, guestsThatMayShutDown: [104, 105], maxContainerCopyTime: 3m, migration: {containers: Restart, localDisks: true, replicatedDisks: true, ignoreTies: [Snippet], concurrency: {perNode: 2}, bandwidthLimit: 100Mi, timeout: 4h}, stoppedGuestsWithOnboot: Wait, afterwards: Return, nodesThatMayBeOff: [pve9, "spare-*"], nodesThatMayBeDegraded: [pve1], storagesThatMayBeOff: [tank], ignoredCephWarnings: [SLOW_OPS], windows: [{schedule: 0 1 * * 6, duration: 2h20m, timeZone: Europe/Berlin}], timeouts: {drain: 2h, reboot: 20m}, suspend: true',
     ),
   },
   {
@@ -111,6 +111,12 @@ export const MAINTENANCES: readonly ManifestCase[] = [
     manifest: maintenance('nodes: [pve3], action: Drain, guestsThatMayShutDown: [104]'),
     refusedWith:
       'spec must have `guestsThatMayShutDown` only with the action Reboot, such as {action: Reboot, guestsThatMayShutDown: [104]}',
+  },
+  {
+    title: "a maintenance whose limit for a container's copy is no duration",
+    manifest: maintenance('nodes: [pve3], action: Reboot, maxContainerCopyTime: 20Gi'),
+    refusedWith:
+      "spec.maxContainerCopyTime must be a duration such as '3m' or '1h30m', at least 1s and at most 168h",
   },
   {
     title: 'a maintenance whose migrations time out too soon',

@@ -206,6 +206,19 @@ spec:
                     type: integer
                     minimum: 100
                     maximum: 999999999
+                maxContainerCopyTime:
+                  description: >-
+                    A running container goes down with its node instead of moving, if copying its local disks would
+                    take longer than this and `guestsThatCannotMove` or `haGuestsThatCannotMove` allows the shutdown.
+                    The estimate assumes 100 MiB/s, or a lower `migration.bandwidthLimit`. With `afterwards: Return`,
+                    both copies count. By default, there is no limit.
+                  type: string
+                  maxLength: 20
+                  x-kubernetes-validations:
+                    - rule: >-
+                        self.matches('^([0-9]{1,6}([.][0-9]{1,3})?(ms|s|m|h))+$')
+                        && duration(self) >= duration('1s') && duration(self) <= duration('168h')
+                      message: must be a duration such as '3m' or '1h30m', at least 1s and at most 168h
                 migration:
                   description: >-
                     Overrides fields of the policy's `migration`, for this maintenance's migrations only.
@@ -750,6 +763,16 @@ spec:
                             type: string
                             enum: [Copy, Replica, HA]
                             maxLength: 7
+                          copiedBytes:
+                            description: The configured size of the local disks that its migration copies.
+                            type: integer
+                            minimum: 0
+                            maximum: 9007199254740991
+                          copySeconds:
+                            description: Roughly how long that copy takes. A running container is down meanwhile.
+                            type: integer
+                            minimum: 0
+                            maximum: 9007199254740991
                           reason:
                             description: Why the guest is shut down instead of moved.
                             type: string

@@ -1,0 +1,63 @@
+import { formatBytes } from '../lib/bytes.ts';
+import { sum } from '../lib/collections.ts';
+import { formatDuration } from '../lib/duration.ts';
+import { copiedBytes } from './constraints/volumes.ts';
+import type { Cluster, Guest } from './model/cluster.ts';
+import type { BalanceSettings, Plan, PlannedMigration } from './model/plan.ts';
+import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
+
+/** Estimates what a migration of local disks costs (docs/development/decisions/long-copies.md). */
+
+/** The speed of a 1 Gbit/s network. Proxmox does not report the speed of the migration network. */
+const ASSUMED_BYTES_PER_SECOND = 100 * 2 ** 20;
+const STOP_AND_START_SECONDS = 20;
+
+/** The local disks that a migration copies. The size is the configured one, of which ZFS sends only the used part. */
+export interface DiskCopy {
+  readonly bytes: number;
+  readonly seconds: number;
+}
+
+type HasBandwidthLimit = Pick<BalanceSettings, 'bandwidthLimitBytes'>;
+
+/** Returns the assumed speed of a migration, in bytes per second. */
+export function migrationSpeed({
+  bandwidthLimitBytes = ASSUMED_BYTES_PER_SECOND,
+}: HasBandwidthLimit): number {
+  return Math.min(bandwidthLimitBytes, ASSUMED_BYTES_PER_SECOND);
+}
+
+/** Returns undefined if no disk of a known size is copied. */
+export function diskCopyOf(guests: readonly Guest[], index: ClusterIndex): DiskCopy | undefined {
+  const bytes = sum(copiedBytes(guests, index).values());
+  return bytes === 0 ? undefined : { bytes, seconds: Math.ceil(bytes / migrationSpeed(index.settings)) };
+}
+
+/** Says how long a container is down whose disks take this long to copy, such as `about 26m`. */
+export function describeContainerDowntime(copySeconds: number): string {
+  const minutes = Math.max(1, Math.round((copySeconds + STOP_AND_START_SECONDS) / 60));
+  return `about ${formatDuration(minutes * 60_000)}`;
+}
+
+/** Adds to each migration's reason how much disk it copies, and how long that keeps a container down. */
+export function withCopyCosts(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
+  if (plan.migrations.length === 0 || !settings.localDisks) return plan;
+  const index = indexCluster(cluster, settings);
+  const migrations = plan.migrations.map((migration) => {
+    const cost = describeCopy(migration, index);
+    if (cost === undefined) return migration;
+    const { purpose, reason } = migration;
+    return { ...migration, ...(purpose && { purpose: `${purpose} ${cost}` }), reason: `${reason} ${cost}` };
+  });
+  return { ...plan, migrations };
+}
+
+function describeCopy(migration: PlannedMigration, index: ClusterIndex): string | undefined {
+  const guests = [migration, ...migration.companions].flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  const copy = diskCopyOf(guests, index);
+  if (copy === undefined) return undefined;
+  const containers = guests.filter(({ type, status }) => type === 'lxc' && status !== 'stopped');
+  const whileDown = diskCopyOf(containers, index);
+  const downtime = whileDown ? `, with a downtime of ${describeContainerDowntime(whileDown.seconds)}` : '';
+  return `It copies ${formatBytes(copy.bytes)} of disks${downtime}.`;
+}
