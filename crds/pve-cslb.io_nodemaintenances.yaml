@@ -1169,6 +1169,12 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 20
+                harmCopy:
+                  description: >-
+                    A copy of the PveCluster's harmed guests, for the operator alone. It lists them
+                    again if the PveCluster is deleted and created again.
+                  type: string
+                  maxLength: 6144
                 lastEvaluationTime:
                   description: When migrations were last planned.
                   type: string

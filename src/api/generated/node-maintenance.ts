@@ -333,6 +333,10 @@ export interface NodeMaintenanceStatus {
   readonly turn?: TurnRecord;
   readonly reboot?: RebootIntent;
   /**
+   * A copy of the PveCluster's harmed guests, for the operator alone. It lists them again if the PveCluster is deleted and created again.
+   */
+  readonly harmCopy?: string;
+  /**
    * When migrations were last planned.
    */
   readonly lastEvaluationTime?: string;

@@ -76,6 +76,9 @@ export async function reconcileMaintenance(
       if (!cluster) return REQUEUE_UNTIL_PROBED;
       rejectOtherCluster(record.object, cluster.identity);
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
+      // A read of a harmed guest that fails must not keep a reboot from being followed.
+      if (!reboots && !cluster.notReady)
+        await options.harmKeeper.keep({ ...shared, ...cluster }, clusterKeyOf(object), record);
       const maintenance = connectedContext(shared, cluster, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);

@@ -41,7 +41,10 @@ describe('a PveCluster that is deleted and created again', () => {
     return world;
   }
 
-  for (const [owner, tier] of [['Policy', '']] as const) {
+  for (const [owner, tier] of [
+    ['Policy', ''],
+    ['Drain', ' @extended'],
+  ] as const) {
     it(`lists the harmed guest again and keeps a ${owner.toLowerCase()} stalled, even under a new operator${tier}`, async () => {
       const world = await openHarmed(owner);
       const harmed = world.harmed();
