@@ -1048,6 +1048,16 @@ spec:
                       description: The node's CPU flags, separated by spaces.
                       type: string
                       maxLength: 3072
+                    heartbeats:
+                      description: The VMs whose balloon drivers reported, and must report again after a boot.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The VMID of a VM.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
                     cephDaemons:
                       description: The Ceph daemons that must run again after a boot.
                       type: array
@@ -1133,6 +1143,16 @@ spec:
                       description: The node's CPU flags before the reboot, separated by spaces.
                       type: string
                       maxLength: 3072
+                    heartbeats:
+                      description: The VMs whose balloon drivers reported, and must report again after the reboot.
+                      type: array
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: The VMID of a VM.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
                     cephDaemons:
                       description: The Ceph daemons that must run again after the reboot.
                       type: array
@@ -1417,13 +1437,13 @@ spec:
                         maxLength: 16
                 hardToMigrate:
                   description: >-
-                    VMs that do not move for balance because a migration did not converge or paused them for
-                    over a second. The newest are kept, and come first.
+                    Guests that do not move for balance because a migration did not converge, paused them for
+                    over a second, or may have harmed them. The newest are kept, and come first.
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A VM that is hard to migrate.
+                    description: A guest that is hard to migrate.
                     type: object
                     required: [vmid, until]
                     properties:

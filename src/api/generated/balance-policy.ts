@@ -607,9 +607,9 @@ export interface BalancePolicyStatus {
     readonly maintenanceUid: string;
   }[];
   /**
-   * VMs that do not move for balance because a migration did not converge or paused them for over a second. The newest are kept, and come first.
+   * Guests that do not move for balance because a migration did not converge, paused them for over a second, or may have harmed them. The newest are kept, and come first.
    *
-   * Items: A VM that is hard to migrate.
+   * Items: A guest that is hard to migrate.
    */
   readonly hardToMigrate?: {
     /**

@@ -349,9 +349,9 @@ export interface NodeMaintenanceStatus {
    */
   readonly history?: readonly HistoryEntry[];
   /**
-   * VMs that do not move for balance because a migration did not converge or paused them for over a second. The newest are kept, and come first.
+   * Guests that do not move for balance because a migration did not converge, paused them for over a second, or may have harmed them. The newest are kept, and come first.
    *
-   * Items: A VM that is hard to migrate.
+   * Items: A guest that is hard to migrate.
    */
   readonly hardToMigrate?: {
     /**
@@ -687,6 +687,12 @@ export interface TurnRecord {
    */
   readonly cpuFlags?: string;
   /**
+   * The VMs whose balloon drivers reported, and must report again after a boot.
+   *
+   * Items: The VMID of a VM.
+   */
+  readonly heartbeats?: readonly number[];
+  /**
    * The Ceph daemons that must run again after a boot.
    *
    * Items: The name of a daemon, such as `osd.3`.
@@ -747,6 +753,12 @@ export interface RebootIntent {
    * The node's CPU flags before the reboot, separated by spaces.
    */
   readonly cpuFlags?: string;
+  /**
+   * The VMs whose balloon drivers reported, and must report again after the reboot.
+   *
+   * Items: The VMID of a VM.
+   */
+  readonly heartbeats?: readonly number[];
   /**
    * The Ceph daemons that must run again after the reboot.
    *

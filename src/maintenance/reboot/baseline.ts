@@ -4,6 +4,7 @@ import { lackingFlags } from '../../balancing/constraints/cpu-compatibility.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { hasFreshHeartbeat } from '../../migrations/watch/look-at-guest.ts';
 import { toReading } from '../../proxmox/responses/reader.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
@@ -14,7 +15,7 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
 type Baseline = Pick<
   RebootIntent,
-  'storages' | 'interfaces' | 'bridges' | 'zones' | 'cephDaemons' | 'cpuFlags'
+  'storages' | 'interfaces' | 'bridges' | 'zones' | 'cephDaemons' | 'cpuFlags' | 'heartbeats'
 >;
 
 /** How many guests are read for the names of their bridges. */
@@ -27,11 +28,12 @@ export async function readBaseline(
   cluster: Cluster,
 ): Promise<Baseline> {
   const { proxmox, signal } = context;
-  const [physical, active, sdn, ceph] = await Promise.all([
+  const [physical, active, sdn, ceph, heartbeats] = await Promise.all([
     proxmox.readInterfaces(node, signal),
     bridgeNames(context, node, cluster).then((names) => proxmox.readActiveBridges(node, names, signal)),
     proxmox.readZoneStates(node, signal),
     proxmox.readCephDaemons(node, nodeNames(cluster), signal),
+    readHeartbeats(context, node, cluster),
   ]);
   const interfaces = fitting(physical.present, 'interfaces');
   const bridges = fitting(active, 'bridges');
@@ -48,7 +50,26 @@ export async function readBaseline(
     ...(zones.length > 0 && { zones }),
     ...(cephDaemons.length > 0 && { cephDaemons }),
     ...(cpuFlags !== '' && cpuFlags.length <= LIMITS['reboot.cpuFlags'] && { cpuFlags }),
+    ...(heartbeats.length > 0 && { heartbeats }),
   };
+}
+
+/** Returns the VMIDs of the node's VMs whose balloon drivers report. A VM that hangs in its boot reads `running` too. */
+async function readHeartbeats(
+  { proxmox, signal }: MaintenanceContext,
+  node: string,
+  { guests }: Cluster,
+): Promise<readonly number[]> {
+  const vms = guests
+    .filter((guest) => guest.node === node && guest.type === 'qemu' && guest.status === 'running')
+    .slice(0, LIMITS['reboot.guests']);
+  const found = await Promise.all(
+    vms.map(async (vm) => {
+      const reading = await proxmox.readGuest(vm, signal);
+      return reading.kind === 'Present' && hasFreshHeartbeat(reading) ? [vm.vmid] : [];
+    }),
+  );
+  return found.flat();
 }
 
 /** Copies the baseline out of a record that has more fields. */
@@ -59,6 +80,7 @@ export function baselineOf({
   zones,
   cephDaemons,
   cpuFlags,
+  heartbeats,
 }: Baseline): Baseline {
   return {
     storages,
@@ -67,12 +89,13 @@ export function baselineOf({
     ...(zones && { zones }),
     ...(cephDaemons && { cephDaemons }),
     ...(cpuFlags !== undefined && { cpuFlags }),
+    ...(heartbeats && { heartbeats }),
   };
 }
 
 function fitting(
   names: readonly string[],
-  field: Exclude<keyof Baseline, 'storages' | 'cpuFlags'>,
+  field: Exclude<keyof Baseline, 'storages' | 'cpuFlags' | 'heartbeats'>,
 ): readonly string[] {
   return names
     .filter(({ length }) => length <= LIMITS[`reboot.${field}[]`])

@@ -19,7 +19,7 @@ export async function watchStartedGuests(
   { cluster, proxmoxTime }: Inventory,
   down: readonly number[],
 ): Promise<void> {
-  const { node: target, guests = [], intentTime } = reboot;
+  const { node: target, guests = [], heartbeats = [], intentTime } = reboot;
   const startTime = formatTime(Date.parse(intentTime) - MAX_NODE_CLOCK_SKEW_MS);
   const lists = watch.lists();
   const started = cluster.guests
@@ -32,7 +32,10 @@ export async function watchStartedGuests(
       const restartTime = restartTimeOf(guest, reboot, proxmoxTime);
       const since = restartTime ?? proxmoxTime;
       const isNew = restartTime === undefined ? down.includes(vmid) : proxmoxTime - since < WATCH_MS;
-      return isNew ? [{ vmid, type, name, node, target, startTime, since: formatTime(since) }] : [];
+      const heartbeat = heartbeats.includes(vmid) && { heartbeat: true };
+      return isNew
+        ? [{ vmid, type, name, node, target, startTime, since: formatTime(since), ...heartbeat }]
+        : [];
     });
   if (started.length > 0) await watch.store((record) => withWatched(record, started));
 }

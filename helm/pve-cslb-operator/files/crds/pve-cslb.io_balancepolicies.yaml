@@ -1681,13 +1681,13 @@ spec:
                         maxLength: 36
                 hardToMigrate:
                   description: >-
-                    VMs that do not move for balance because a migration did not converge or paused them for
-                    over a second. The newest are kept, and come first.
+                    Guests that do not move for balance because a migration did not converge, paused them for
+                    over a second, or may have harmed them. The newest are kept, and come first.
                   type: array
                   maxItems: 128
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A VM that is hard to migrate.
+                    description: A guest that is hard to migrate.
                     type: object
                     required: [vmid, until]
                     properties:
