@@ -1,9 +1,11 @@
 import { findCondition } from '../../api/condition-updates.ts';
+import { waitingGate } from '../../api/gates.ts';
+import type { GateStatus } from '../../api/generated/node-maintenance.ts';
+import { entryOf } from '../../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
-import { createGateKeeper } from './gates/gate-keeper.ts';
+import { createGateKeeper, type KeeperSession } from './gates/gate-keeper.ts';
 import type { GateSteps } from './gates/gate-options.ts';
 import type { StepFailure } from './gates/take-step.ts';
-import type { MaintenanceSession } from './maintenance-home.ts';
 import { createProgressDisplay } from './progress-display.ts';
 
 /** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
@@ -18,7 +20,7 @@ const POLL_MS = 2_000;
 
 /** Shows a maintenance's progress, and takes the user's steps at its gates, until it is complete or stalled. */
 export async function followMaintenance(
-  session: MaintenanceSession,
+  session: KeeperSession,
   name: string,
   steps: GateSteps,
 ): Promise<WatchEnd> {
@@ -26,6 +28,7 @@ export async function followMaintenance(
   const keeper = createGateKeeper(session, steps);
   const display = createProgressDisplay(io);
   let isUnreachable = false;
+  let attended: GateStatus | undefined;
   try {
     for (;;) {
       const object = await session.home.read(name);
@@ -37,8 +40,14 @@ export async function followMaintenance(
         display.update(object);
         const end = endOf(object);
         const failure = keeper.failure();
+        if (failure && attended && hasBootedDuringStep(object, attended))
+          return {
+            kind: 'Stalled',
+            message: `${failure.message} ${attended.node} has booted since: check it.`,
+          };
         if (end?.kind === 'Stalled' && failure) return { kind: 'StepFailed', failure };
         if (end) return end;
+        attended = waitingGate(object) ?? attended;
         await keeper.attend(object, display.standBack);
       }
       await io.clock.sleep(POLL_MS, stop);
@@ -49,6 +58,11 @@ export async function followMaintenance(
   } finally {
     display.end();
   }
+}
+
+/** Whether a boot has ended the wait at the gate, so that no answer counts any more, and the node's guests run. */
+function hasBootedDuringStep({ status = {} }: StoredMaintenance, { name, node }: GateStatus): boolean {
+  return name === 'BeforeReboot' && !status.reboot && entryOf(status, node)?.missedGate === true;
 }
 
 function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Stalled'): boolean {

@@ -28,7 +28,7 @@ export interface GateKeeper {
   failure(): StepFailure | undefined;
 }
 
-interface KeeperSession extends Omit<MaintenanceSession, 'home'> {
+export interface KeeperSession extends Omit<MaintenanceSession, 'home'> {
   readonly home: Pick<MaintenanceHome, 'read' | 'request'>;
 }
 
