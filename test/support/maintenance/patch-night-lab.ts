@@ -11,7 +11,7 @@ const HURRIED_WAIT_MS = 480_000;
 const PASSTHROUGH = { config: { hostpci0: '0000:01:00.0' } } as const;
 
 /** A reboot of pve2 shuts down VM 103, which has no `onboot`, and moves container 204 away from its backup job. */
-export const TIED_CLUSTER = ordinaryCluster([vm(103, 'pve2', 2, PASSTHROUGH), container(204, 'pve2', 1)], {
+const TIED_CLUSTER = ordinaryCluster([vm(103, 'pve2', 2, PASSTHROUGH), container(204, 'pve2', 1)], {
   backupJobs: [{ id: 'nightly', node: 'pve2', guests: [103, 204] }],
 });
 
