@@ -20,6 +20,7 @@ export interface PolicyAnnouncer extends MigrationAnnouncer {
   unhonouredTags(plan: Plan): void;
   balanced(message: string): void;
   ruleConflict(message: string): void;
+  movedBack(message: string): void;
   exhausted(message: string): void;
   failed(failure: ErrorOutcome): void;
 }
@@ -106,6 +107,10 @@ export function createPolicyAnnouncer(
     ruleConflict(message) {
       emit('Warning', 'RuleConflict', 'Evaluate', message);
       logger.warn({ detail: message }, 'Cannot satisfy the placement');
+    },
+    movedBack(message) {
+      emit('Warning', 'GuestMovedBack', 'Evaluate', message);
+      logger.warn({ detail: message }, 'Another user keeps moving guests back');
     },
     exhausted(message) {
       emit('Warning', 'StrategyExhausted', 'Evaluate', message);

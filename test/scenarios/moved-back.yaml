@@ -7,11 +7,11 @@ steps:
   - moveGuest: {vmid: 101, target: pve1}
   - wait: {within: 10m, conditions: {Ready: True Migrating}}
   - run: 12m
-  - task: {type: qmigrate, vmid: 101, node: pve2, user: terraform@pve, duration: 1s}
+  - task: {type: qmigrate, vmid: 101, node: pve3, user: terraform@pve, duration: 1s}
   - moveGuest: {vmid: 101, target: pve1}
   - wait: {within: 10m, blocked: {MovedBack: 1}}
   - run: 10m
 expect:
-  tasks: [101 pve1 pve2 OK, 101 pve1 pve2 OK]
+  tasks: [101 pve1 pve2 OK, 101 pve1 pve3 OK]
   history: [101 Succeeded, 101 Succeeded]
   events: [GuestMovedBack]

@@ -622,6 +622,29 @@ export interface BalancePolicyStatus {
     readonly until: string;
   }[];
   /**
+   * Guests that another user has moved back after the policy had moved them. Once a user has done that twice with one guest, that user's guests in this list move only for a drain. The newest are kept, and come first.
+   *
+   * Items: A guest that was moved back.
+   */
+  readonly movedBack?: {
+    /**
+     * The guest's VMID.
+     */
+    readonly vmid: number;
+    /**
+     * The Proxmox user who last moved the guest back.
+     */
+    readonly user: string;
+    /**
+     * How often the guest was moved back.
+     */
+    readonly count: number;
+    /**
+     * When the guest was last moved back. The entry expires seven days later.
+     */
+    readonly time: string;
+  }[];
+  /**
    * Guests in cooldown after a migration or failure. Nothing migrates while the list is full.
    */
   readonly cooldowns?: readonly CooldownEntry[];

@@ -10,6 +10,7 @@ import { outlivingEntries, stillDisplaced } from '../../migrations/record/displa
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
+import { countMovesBack } from '../../migrations/record/moved-back.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
@@ -48,7 +49,18 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
-  const updated = withEndedMigrations({ spec, status: record.status, inventory }, recordedUser, now);
+  const { movedBack: counted = [], ...ended } = withEndedMigrations(
+    { spec, status: record.status, inventory },
+    recordedUser,
+    now,
+  );
+  const movedBack = countMovesBack(counted, {
+    own: ended.history ?? [],
+    others: others.history,
+    inventory,
+    recordedUser,
+  });
+  const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
   const before = mergeHardToMigrate(
     withDisplaced(updated, spec, inventory, others),
     others.hardToMigrate,

@@ -6,6 +6,7 @@ import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { normalizeCooldowns } from '../../migrations/record/cooldowns.ts';
 import { liveCounts } from '../../migrations/record/daily-migrations.ts';
 import { liveDepartures } from '../../migrations/record/departures.ts';
+import { abandonedGuests, describeMovedBack, type MovedBack } from '../../migrations/record/moved-back.ts';
 import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { handledRequests, isBalancing } from '../policy.ts';
@@ -42,9 +43,21 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   memory.ended.clear();
   memory.knownApproval = proposal.approved ? proposal.id : undefined;
   publishFindings(context, findings);
+  announceMovedBack(context, policy.status.movedBack, before.movedBack);
   if (startsRun(findings)) startProposedRun(context, policy.spec, findings);
   else host?.releaseCluster();
   return inventory;
+}
+
+/** Warns about the guests that the policy has stopped moving since its last evaluation. */
+function announceMovedBack(
+  { announce }: EvaluationContext,
+  earlier: MovedBack = [],
+  present: MovedBack = [],
+): void {
+  const known = new Set(abandonedGuests(earlier).map(({ vmid }) => vmid));
+  const added = abandonedGuests(present).filter(({ vmid }) => !known.has(vmid));
+  for (const message of describeMovedBack(added)) announce.movedBack(message);
 }
 
 function startProposedRun(

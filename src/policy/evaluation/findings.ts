@@ -13,6 +13,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { displacedCondition, outlivingEntries } from '../../migrations/record/displaced.ts';
 import { describeFailingTargets } from '../../migrations/record/failing-targets.ts';
 import { describePossiblyHarmed } from '../../migrations/record/harm-messages.ts';
+import { abandonedGuests, describeMovedBack } from '../../migrations/record/moved-back.ts';
 import type { Policy } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
@@ -80,6 +81,7 @@ export function withFindings(
       ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
       ...present([describePossiblyHarmed(watch.lists().possiblyHarmedGuests ?? [])]),
       ...describeFailingTargets(cluster),
+      ...describeMovedBack(abandonedGuests(findings.before.movedBack ?? [])),
       ...(host?.notes(live) ?? []),
     ],
     terms: settings.terms,

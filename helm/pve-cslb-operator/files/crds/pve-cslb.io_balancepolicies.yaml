@@ -1701,6 +1701,38 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
+                movedBack:
+                  description: >-
+                    Guests that another user has moved back after the policy had moved them. Once a user has done
+                    that twice with one guest, that user's guests in this list move only for a drain. The newest
+                    are kept, and come first.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A guest that was moved back.
+                    type: object
+                    required: [vmid, user, count, time]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      user:
+                        description: The Proxmox user who last moved the guest back.
+                        type: string
+                        maxLength: 64
+                      count:
+                        description: How often the guest was moved back.
+                        type: integer
+                        minimum: 1
+                        maximum: 1000
+                      time:
+                        description: When the guest was last moved back. The entry expires seven days later.
+                        type: string
+                        format: date-time
+                        maxLength: 20
                 cooldowns:
                   description: >-
                     Guests in cooldown after a migration or failure. Nothing migrates while the list is full.

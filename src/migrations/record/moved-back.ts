@@ -1,0 +1,107 @@
+import type { BalancePolicyStatus, HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { descending, indexBy, maxBy } from '../../lib/collections.ts';
+import { DAY_MS } from '../../lib/duration.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { movedGuests } from './companions.ts';
+
+/**
+ * Maintains `status.movedBack`, which counts how often other users have undone a policy's migrations. A tool such
+ * as Terraform does that without end, so the policy gives way. Times use the Proxmox clock.
+ */
+
+export type MovedBack = NonNullable<BalancePolicyStatus['movedBack']>;
+
+/** How long an entry lasts after its guest was last moved back. A week also catches a tool that runs once a day. */
+const RETENTION_MS = 7 * DAY_MS;
+/** A person may well move a guest back once. */
+const MIN_COUNT = 2;
+
+export interface MovedBackInput {
+  /** The policy's own ended migrations. */
+  readonly own: readonly HistoryEntry[];
+  /** The ended migrations of other policies and of maintenances, which undo nothing. */
+  readonly others: readonly HistoryEntry[];
+  readonly inventory: Pick<Inventory, 'cluster' | 'endedMigrations' | 'proxmoxTime'>;
+  /** The Proxmox user that only we migrate as, if there is one. */
+  readonly recordedUser: string | undefined;
+}
+
+/** Returns the entries without the expired ones, and with the migrations that were undone since. */
+export function countMovesBack(entries: MovedBack, input: MovedBackInput): MovedBack {
+  const { proxmoxTime } = input.inventory;
+  const isLive = (timeMs: number) => Math.abs(proxmoxTime - timeMs) < RETENTION_MS;
+  const live = indexBy(
+    entries.filter(({ time }) => isLive(Date.parse(time))),
+    ({ vmid }) => vmid,
+  );
+  const added = undoneMigrations(input).flatMap(({ vmid, user, endTime, migrationEnd }) => {
+    const before = live.get(vmid);
+    // Each of our migrations can be undone only once.
+    if (!isLive(migrationEnd) || (before && Date.parse(before.time) >= migrationEnd)) return [];
+    const count = Math.min((before?.count ?? 0) + 1, POLICY_LIMITS['movedBack[].count']);
+    return [
+      { vmid, user: shorten(user, POLICY_LIMITS['movedBack[].user']), count, time: formatTime(endTime) },
+    ];
+  });
+  return [...indexBy([...live.values(), ...added], ({ vmid }) => vmid).values()]
+    .sort(descending(({ time }) => Date.parse(time)))
+    .slice(0, POLICY_LIMITS.movedBack);
+}
+
+/** Finds the guests that another user has taken back to the node from which the policy last moved them. */
+function undoneMigrations({ own, others, inventory, recordedUser }: MovedBackInput) {
+  const moves = [...own, ...others]
+    .filter(({ outcome }) => outcome === 'Succeeded')
+    .flatMap((entry) => movedGuests(entry).map(({ vmid }) => ({ vmid, entry })));
+  const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
+  const tasks = Map.groupBy(inventory.endedMigrations, ({ vmid }) => vmid);
+  return inventory.cluster.guests.flatMap(({ vmid, node }) => {
+    const ours = maxBy(byVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
+    if (ours === undefined || !own.includes(ours) || ours.source !== node) return [];
+    const migrationEnd = Date.parse(ours.endTime);
+    const last = maxBy(tasks.get(vmid) ?? [], ({ endTime }) => endTime);
+    // Our own task may be listed under an admin's name, but it left the node on which the guest is now.
+    if (last === undefined || last.user === recordedUser || last.source === node) return [];
+    return last.endTime > migrationEnd
+      ? [{ vmid, user: last.user, endTime: last.endTime, migrationEnd }]
+      : [];
+  });
+}
+
+/**
+ * Returns the guests that the policy no longer moves. Once a user has moved any guest back repeatedly, one move
+ * back is enough for that user's other guests. Otherwise every guest would first migrate twice.
+ */
+export function abandonedGuests(entries: MovedBack): MovedBack {
+  const users = new Set(entries.filter(({ count }) => count >= MIN_COUNT).map(({ user }) => user));
+  return entries.filter(({ user }) => users.has(user));
+}
+
+function endOf({ time }: MovedBack[number]): string {
+  return formatTime(Date.parse(time) + RETENTION_MS);
+}
+
+/** Marks the guests that the policy no longer moves, for the planner. */
+export function markMovedBack(cluster: Cluster, entries: MovedBack): Cluster {
+  const abandoned = indexBy(abandonedGuests(entries), ({ vmid }) => vmid);
+  if (abandoned.size === 0) return cluster;
+  const guests = cluster.guests.map((guest) => {
+    const entry = abandoned.get(guest.vmid);
+    return entry ? { ...guest, movedBack: { user: entry.user, until: endOf(entry) } } : guest;
+  });
+  return { ...cluster, guests };
+}
+
+/** Returns one warning for each user who has moved these guests back. */
+export function describeMovedBack(abandoned: MovedBack): readonly string[] {
+  return [...Map.groupBy(abandoned, ({ user }) => user)].map(([user, entries]) => {
+    const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
+    const until = entries.map(endOf).sort()[0];
+    return `${user} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
+  });
+}
