@@ -1194,7 +1194,7 @@ spec:
                     A copy of the PveCluster's harmed guests, for the operator alone. It lists them
                     again if the PveCluster is deleted and created again.
                   type: string
-                  maxLength: 6144
+                  maxLength: 2048
                 lastEvaluationTime:
                   description: When migrations were last planned.
                   type: string

@@ -1,5 +1,4 @@
 import type { HarmedGuest } from '../api/generated/pve-cluster.ts';
-import { POLICY_LIMITS } from '../api/generated/status-limits.ts';
 import { ACCEPT_HARM } from '../api/resource.ts';
 import { readStatus } from '../api/validation/validate-manifest.ts';
 import { parseFields } from '../lib/fields.ts';
@@ -40,13 +39,13 @@ export function selectHarm(
 }
 
 /** Returns the text of `status.harmCopy`, or undefined without harm. If not all guests fit, the oldest harmed stay. */
-export function formatHarmCopy(copy: HarmCopy): string | undefined {
+export function formatHarmCopy(copy: HarmCopy, maxLength: number): string | undefined {
   const { clusterUid, identity, lists } = copy;
   const last = unacceptedGuests(lists).at(-1);
   if (!last) return undefined;
   const text = JSON.stringify({ clusterUid, identity, ...selectHarm(lists) });
-  if (text.length <= POLICY_LIMITS.harmCopy) return text;
-  return formatHarmCopy({ ...copy, lists: selectHarm(lists, ({ vmid }) => vmid !== last.vmid) });
+  if (text.length <= maxLength) return text;
+  return formatHarmCopy({ ...copy, lists: selectHarm(lists, ({ vmid }) => vmid !== last.vmid) }, maxLength);
 }
 
 /** Returns undefined if there is no copy, or if its text has been damaged. */

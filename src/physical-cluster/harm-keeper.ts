@@ -67,6 +67,7 @@ export function createHarmKeeper(
       context: KeeperContext,
       key: string,
       record: StatusStore<S>,
+      limits: { readonly harmCopy: number },
     ): Promise<void> {
       const { identity } = context;
       const cluster = cachedCluster(key);
@@ -76,7 +77,8 @@ export function createHarmKeeper(
       const clusterUid = cluster.metadata.uid;
       // The lists are empty if the PveCluster has been deleted during the look.
       if (cachedCluster(key)?.metadata.uid !== clusterUid) return;
-      const harmCopy = formatHarmCopy({ clusterUid, identity, lists: watches.listsOf(key, identity) });
+      const lists = watches.listsOf(key, identity);
+      const harmCopy = formatHarmCopy({ clusterUid, identity, lists }, limits.harmCopy);
       if (harmCopy !== record.status.harmCopy) await record.store((status) => ({ ...status, harmCopy }));
     },
   };

@@ -45,6 +45,7 @@ const KINDS = [
     paths: [
       'away',
       'displaced',
+      'harmCopy',
       'hold.cordoned',
       'nodes',
       'nodes[].guests',

@@ -36,6 +36,7 @@ export const POLICY_LIMITS = {
 export const MAINTENANCE_LIMITS = {
   'away': 256,
   'displaced': 128,
+  'harmCopy': 2048,
   'hold.cordoned': 32,
   'nodes': 64,
   'nodes[].guests': 8,

@@ -1,5 +1,6 @@
 import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
@@ -90,7 +91,7 @@ function isDeletedAndIdle({ metadata, status }: StoredPolicy): boolean {
 async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Promise<ReconcileResult> {
   const { record, host, notReady, watch } = context;
   await backfillSpecDigest(record);
-  if (!notReady) await reconcile.harmKeeper.keep(context, clusterKeyOf(record.object), record);
+  if (!notReady) await reconcile.harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
   if (isRetryRequested(record.policy)) await watch.store(withReopenedNodes);
   await followMigrations(context, notReady);
   const harm = watch.describeHarm();

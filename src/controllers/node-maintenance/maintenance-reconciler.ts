@@ -1,4 +1,5 @@
 import { initialConditions } from '../../api/condition-updates.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isKnownAction } from '../../api/maintenance-actions.ts';
 import { REBOOT } from '../../api/resource.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
@@ -78,7 +79,12 @@ export async function reconcileMaintenance(
       if (!reboots && hasUnprobedClusters(record.object, options.clusters)) return REQUEUE_UNTIL_PROBED;
       // A read of a harmed guest that fails must not keep a reboot from being followed.
       if (!reboots && !cluster.notReady)
-        await options.harmKeeper.keep({ ...shared, ...cluster }, clusterKeyOf(object), record);
+        await options.harmKeeper.keep(
+          { ...shared, ...cluster },
+          clusterKeyOf(object),
+          record,
+          MAINTENANCE_LIMITS,
+        );
       const maintenance = connectedContext(shared, cluster, ended);
       await retryIfRequested(maintenance);
       const milliseconds = await takeMaintenanceSteps(maintenance);

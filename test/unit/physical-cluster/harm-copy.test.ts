@@ -14,7 +14,7 @@ const COPY = { clusterUid: 'old', identity: 'lab', lists: { harmedGuests: [GUEST
 describe("the copy of a PveCluster's harmed guests", () => {
   it('keeps the oldest guests if not all fit into the status field', () => {
     const harmedGuests = Array.from({ length: 64 }, (_, at) => ({ ...GUEST, vmid: 100 + at }));
-    const text = formatHarmCopy({ ...COPY, lists: { harmedGuests } });
+    const text = formatHarmCopy({ ...COPY, lists: { harmedGuests } }, POLICY_LIMITS.harmCopy);
     const kept = parseHarmCopy(text)?.lists.harmedGuests ?? [];
     expect(text).to.have.length.of.at.most(POLICY_LIMITS.harmCopy);
     expect(kept).to.have.length.above(20).and.deep.equal(harmedGuests.slice(0, kept.length));
