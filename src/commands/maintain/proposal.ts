@@ -89,7 +89,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     flag: 'shut-down-guests',
     needsConsent: true,
     noun: 'guest',
-    cost: 'down while the node reboots, and 5 minutes longer without onboot',
+    cost: 'down while the node reboots',
     ifUnused: 'no guest without HA is bound to its node',
     affects: ({ vmid, outcome, via }, named) =>
       outcome === 'Shutdown' && via !== 'HA' && !named.includes(vmid),
@@ -111,7 +111,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     flag: 'shut-down-to-fit',
     needsConsent: true,
     noun: 'guest',
-    cost: 'could migrate if the other nodes had room; down while the node reboots, and 5 minutes longer without onboot or HA',
+    cost: 'could migrate if the other nodes had room; down while the node reboots',
     ifUnused: 'no VM has to go down for lack of room',
     affects: ({ vmid, outcome }, named) => outcome === 'Shutdown' && named.includes(vmid),
   },
