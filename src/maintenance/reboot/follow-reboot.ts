@@ -19,6 +19,7 @@ import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries
 import { advance, failNode, report } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { followTurn } from './follow-turn.ts';
+import { recordInterruptedGuests } from './interrupted-guests.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { withRunningGuests } from './running-guests.ts';
@@ -122,6 +123,7 @@ async function executeStep(
       );
     }
     case 'Booted': {
+      await recordInterruptedGuests(context);
       context.memory.timedOutNode = undefined;
       context.memory.bridgeNames = undefined;
       const booted = inState(await asBooted(context, node), 'Settling', now);

@@ -1,15 +1,12 @@
 import { isGateAhead, isPassing, waitingGate } from '../../api/gates.ts';
 import type { MaintainedNode, RebootIntent, TurnRecord } from '../../api/generated/node-maintenance.ts';
-import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isBeforeReboot, isInMaintenance } from '../../api/node-states.ts';
-import { partition } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { dropRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import type { Shutdown } from '../../proxmox/nodes/shutdowns.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import { MAX_AWAY_MS } from '../drain/return-guests.ts';
 import { withoutGate } from '../gates/gate-outcome.ts';
@@ -20,6 +17,7 @@ import { withoutLastReboot } from '../state/node-defects.ts';
 import { activeNode, entryOf, inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { baselineOf } from './baseline.ts';
+import { type Boot, readBoot } from './interrupted-guests.ts';
 import { beginTurn, turnAfter, withoutTurn, withPresentGuests, withTurn } from './turn-record.ts';
 
 /** Notices that the node whose turn it is has booted without the maintenance's request. */
@@ -90,14 +88,6 @@ async function findTurn(context: MaintenanceContext, inventory: Inventory): Prom
   return status.reboot && node.watchTime !== undefined ? turnAfter(status.reboot, node.watchTime) : undefined;
 }
 
-interface Boot {
-  readonly bootTime: number;
-  /** The last shutdown before the boot. Undefined if the node has crashed or lost power. */
-  readonly shutdown: Shutdown | undefined;
-  /** The VMIDs of the guests that went down with the node. */
-  readonly guests: readonly number[];
-}
-
 type Power =
   | { readonly kind: 'Unchanged' }
   | { readonly kind: 'ShuttingDown' }
@@ -123,21 +113,7 @@ async function readPower(
   // Just after a boot, another endpoint's clock could make that same boot look like a new one.
   const toleranceMs = turn.hasBooted && !last ? MAX_NODE_CLOCK_SKEW_MS : BOOT_TOLERANCE_MS;
   if (bootTime <= since + toleranceMs) return { kind: 'Unchanged' };
-  // HA stops its guests before the node's shutdown has a task, and knows by itself which of them have to run.
-  const [managed, others] = partition(
-    cluster.guests.filter((guest) => guest.node === node && !guest.template),
-    ({ ha }) => ha !== undefined,
-  );
-  const guests = [
-    ...(await proxmox.readInterruptedGuests({ guests: others, running, since, shutdowns, bootTime }, signal)),
-    ...[...managed, ...cluster.unreadable].map(({ vmid }) => vmid).filter((vmid) => running.includes(vmid)),
-  ];
-  return {
-    kind: 'Booted',
-    bootTime,
-    shutdown: shutdowns.findLast(({ startTime }) => startTime < bootTime),
-    guests: guests.sort((one, other) => one - other).slice(0, MAINTENANCE_LIMITS['reboot.guests']),
-  };
+  return { kind: 'Booted', ...(await readBoot(context, turn, { bootTime, shutdowns }, cluster)) };
 }
 
 function whyDown({ node, guests = [] }: TurnRecord, fact: string, reason: WaitReason['reason']): WaitReason {

@@ -86,6 +86,15 @@ describe('cslb reboot, if somebody else reboots the node in its turn,', function
     expectFollowed(await night.run({ onWait }), 2);
   });
 
+  it('starts a guest that a user has started and shut down with a second reboot, while the command was paused', async () => {
+    await night.run({ onWait: () => night.tasks('stopall').length > 0 });
+    await night.clock.advance(10 * MINUTE);
+    night.control.actAsUser(103, 'start');
+    await night.clock.advance(MINUTE);
+    await rebootByHand();
+    expectFollowed(await night.run(), 2);
+  });
+
   it('follows a power failure while the command is paused', async () => {
     await night.run({ onWait: () => night.steps().length > 0 });
     night.control.setNodeOffline('pve2');
