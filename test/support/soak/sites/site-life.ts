@@ -11,7 +11,7 @@ import type { SocketlessCluster } from './socketless-cluster.ts';
 export type SiteLife = ReturnType<typeof createSiteLife>;
 
 export const TEMPLATE_VMID = 8000;
-export const FIRST_RUNNER_VMID = 9000;
+const FIRST_RUNNER_VMID = 9000;
 const MAX_RUNNERS = 12;
 const BY_HAND = {
   withLocalDisks: false,
