@@ -197,7 +197,9 @@ async function findFewestSettings(wish: Wish, previewOf: Previewer): Promise<Tri
 
 /** If guests may go down anyway, shuts down the containers that a copy would keep down for longer. */
 async function withoutLongCopies(trial: Trial, wish: Wish, previewOf: Previewer): Promise<Trial> {
-  const allowed = SHUTDOWNS.filter((each) => trial.chosen.includes(each) || wish.accepted.includes(each));
+  // A user who asks for copies, and for no shutdown, gets as few shutdowns as possible.
+  const proposed = wish.accepted.includes('CopyLocalDisks') ? [] : trial.chosen;
+  const allowed = SHUTDOWNS.filter((each) => proposed.includes(each) || wish.accepted.includes(each));
   const before = longCopiesIn(trial.preview, wish.spec).length;
   if (allowed.length === 0 || before === 0) return trial;
   const chosen = unique<SettingRemedy>([...trial.chosen, ...allowed, 'LimitCopies']);
@@ -223,7 +225,8 @@ export function describeShorterWay(
   { spec, accepted }: Wish,
 ): string | undefined {
   const names = unique(longCopiesIn(preview, spec).map(({ vmid, name }) => `${vmid} ${name}`));
-  if (names.length === 0 || [...used, ...accepted].includes('ShutDownGuests')) return undefined;
+  if (names.length === 0 || used.includes('LimitCopies') || accepted.includes('ShutDownGuests'))
+    return undefined;
   return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;
 }
 
