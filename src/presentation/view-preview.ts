@@ -1,6 +1,6 @@
 import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
 import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
-import { describeContainerDowntime } from '../balancing/copy-time.ts';
+import { describeContainerDowntime } from '../balancing/constraints/copy-time.ts';
 import { formatBytes } from '../lib/bytes.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 

@@ -1,5 +1,4 @@
 import { formatBytes } from '../../lib/bytes.ts';
-import { describeContainerDowntime, diskCopyOf } from '../copy-time.ts';
 import { type GuestBlock, traitsOfGuestBlock } from '../model/block.ts';
 import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
@@ -9,6 +8,7 @@ import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { followerBlock } from '../rules/ha-placement.ts';
+import { describeContainerDowntime, diskCopyOf } from './copy-time.ts';
 import { hasOwnTies, privateNetworksOf, tieBlockEverywhere } from './node-ties.ts';
 import { keptTogether } from './placement-block.ts';
 import { ownTargetBlock } from './target-block.ts';

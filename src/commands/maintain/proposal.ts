@@ -5,7 +5,7 @@ import type {
 } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
-import { describeContainerDowntime } from '../../balancing/copy-time.ts';
+import { describeContainerDowntime } from '../../balancing/constraints/copy-time.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';

@@ -3,9 +3,9 @@ import type {
   PreviewedGuest,
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
+import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
-import { diskCopyOf } from '../../balancing/copy-time.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';

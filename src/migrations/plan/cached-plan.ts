@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { withCopyCosts } from '../../balancing/constraints/copy-time.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
-import { withCopyCosts } from '../../balancing/copy-time.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { isDrained } from '../../balancing/model/exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';

@@ -1,6 +1,6 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { migrationSpeed } from '../../balancing/constraints/copy-time.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
-import { migrationSpeed } from '../../balancing/copy-time.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { sum, sumBy } from '../../lib/collections.ts';

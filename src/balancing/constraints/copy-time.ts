@@ -1,10 +1,10 @@
-import { formatBytes } from '../lib/bytes.ts';
-import { sum } from '../lib/collections.ts';
-import { formatDuration } from '../lib/duration.ts';
-import { copiedBytes } from './constraints/volumes.ts';
-import type { Cluster, Guest } from './model/cluster.ts';
-import type { BalanceSettings, Plan, PlannedMigration } from './model/plan.ts';
-import { type ClusterIndex, indexCluster } from './rules/cluster-index.ts';
+import { formatBytes } from '../../lib/bytes.ts';
+import { sum } from '../../lib/collections.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import type { Cluster, Guest } from '../model/cluster.ts';
+import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
+import { copiedBytes } from './volumes.ts';
 
 /** Estimates what a migration of local disks costs (docs/development/decisions/long-copies.md). */
 
