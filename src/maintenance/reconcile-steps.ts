@@ -210,7 +210,13 @@ async function awaitMigrations(
     ...inState(draining, 'Draining', now, { ...(guests && { guests }), notes }),
     ...(!guests && guestsOf(node)),
   };
-  return await report(context, { node: node.name, entry, requeueMs });
+  // A drain that stands still for ten minutes would look stuck.
+  const trial = migrations.length === 0 ? context.migrations.memory.run?.trialReason : undefined;
+  const why: WaitReason | undefined =
+    trial === undefined
+      ? undefined
+      : { reason: 'Maintaining', message: `${node.name} is being drained. ${trial}.` };
+  return await report(context, { node: node.name, why, entry, requeueMs });
 }
 
 /** Starts the maintenance of the first waiting node that is not blocked. */

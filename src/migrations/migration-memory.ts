@@ -78,6 +78,8 @@ export interface Run {
    * migration that waits only because of the concurrency limits.
    */
   readonly waitReason?: string | undefined;
+  /** Like `waitReason`, for a migration that waits until a guest has passed its whole watch on a suspect node. */
+  readonly trialReason?: string | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number | undefined;
   /** The VMIDs of the guests that have to prove a target. The wait ends early once one of them has. */

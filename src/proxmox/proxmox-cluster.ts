@@ -4,7 +4,12 @@ import { type ClusterProbe, probe } from './access/probe.ts';
 import { cacheTokenExpiry } from './access/token-expiry.ts';
 import type { ProxmoxClient } from './client/client.ts';
 import { createConcurrencyLimit } from './client/concurrency-limit.ts';
-import { readDepartureTime, readDownCause, readRestartCause } from './guests/down-cause.ts';
+import {
+  readDepartureTime,
+  readDownCause,
+  readLastStartTime,
+  readRestartCause,
+} from './guests/down-cause.ts';
 import { createExaminationCache } from './guests/examination-cache.ts';
 import { examineGuest } from './guests/examine-guest.ts';
 import { type GuestToExamine, readGuest, readVirtualMachines } from './guests/guest.ts';
@@ -127,6 +132,8 @@ export function createProxmoxCluster(
       period: Parameters<typeof readRestartCause>[2],
       signal: AbortSignal,
     ) => readRestartCause(readerOf(signal), guest, period),
+    readLastStartTime: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
+      readLastStartTime(readerOf(signal), guest, since),
     readDepartureTime: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
       readDepartureTime(readerOf(signal), guest, since),
     wasShutDown: (node: string, since: number, signal: AbortSignal) =>

@@ -397,6 +397,10 @@ export interface Incident {
    * Whether the node went down with the guest, without a shutdown.
    */
   readonly nodeWentDown?: boolean;
+  /**
+   * Whether a later guest of the other type has run there for ten minutes. The incident then counts only for guests of its own type.
+   */
+  readonly otherTypePassed?: boolean;
 }
 /**
  * A watched guest.

@@ -50,6 +50,7 @@ export function createPolicyContext(
   let commandNode: LockedNode | undefined;
   const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
   const watch = reconcile.guestWatches.of(clusterKey, cluster);
+  const retryPhrase = `\`kubectl cslb run ${name} -n ${namespace} --retry-nodes\``;
   return {
     ...reconcile,
     ...cluster,
@@ -59,7 +60,11 @@ export function createPolicyContext(
     planning: operatorPlanning({ ...reconcile, proxmox }, reconcile.planner, namespace),
     sharesUserWithAdmins: false,
     async readInventory(signal, until) {
-      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
+      const inventory = withHarmfulNodes(
+        await proxmox.readInventory(signal, until),
+        watch.lists(),
+        retryPhrase,
+      );
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
       commandNode = byCommands.length > 0 ? await readLockedNode(proxmox, inventory, signal) : undefined;

@@ -19,6 +19,7 @@ import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { retryPhrase } from '../state/maintenance.ts';
 import type {
   BaseMaintenanceContext,
   MaintainedCluster,
@@ -54,11 +55,12 @@ export function createMaintenanceContext(
   const { record, clock } = base;
   const { proxmox, identity, peers, watch, workloads } = cluster;
   const context = { ...base, ...cluster, ended };
+  const retry = retryPhrase(base.host.terms);
   const migrations: MigrationContext = {
     ...context,
     purpose: 'Maintenance',
     async readInventory(signal, until) {
-      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists());
+      const inventory = withHarmfulNodes(await proxmox.readInventory(signal, until), watch.lists(), retry);
       return { ...inventory, cluster: workloads?.identify(inventory.cluster) ?? inventory.cluster };
     },
     record: {

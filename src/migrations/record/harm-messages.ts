@@ -105,13 +105,19 @@ function describeFate(guest: HarmedGuest): string {
   return `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`;
 }
 
+/** A guest cannot lock itself, so a lock rules out that it has powered itself off. */
+function doubtOf(state: HarmedGuest['state'], locked: boolean | undefined): string | undefined {
+  const { doubt } = HARM_KINDS[state];
+  return locked && state !== 'Frozen' ? undefined : doubt;
+}
+
 /** Says what has happened to a guest, and what to do about it. */
 export function describeHarmedGuest(guest: HarmedGuest): string {
-  const { node, target, state, detail, nodeWentDown, follows } = guest;
+  const { node, target, state, locked, detail, nodeWentDown, follows } = guest;
   const command = repairCommand(guest);
   const doubt = nodeWentDown
     ? `${target} went down with it: \`journalctl -b -1 -e\` there may show why.`
-    : HARM_KINDS[state].doubt;
+    : doubtOf(state, locked);
   return present([
     describeFate(guest),
     detail === undefined ? doubt : `It did not start (${detail}).`,

@@ -1,7 +1,7 @@
 import type { Incident, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { CLUSTER_LIMITS } from '../../api/generated/status-limits.ts';
 import type { ClusterNode } from '../../balancing/model/cluster.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from './failing-targets.ts';
@@ -55,17 +55,26 @@ export function withProof(record: WatchRecord, guest: WatchedGuest, time: number
   return { ...record, provenNodes };
 }
 
-/** Notes that a guest is well at the end of its watch. That ends the incidents on its node from before it arrived. */
+/**
+ * Notes that a guest is well at the end of its watch. That ends the incidents of its type on its node from before it
+ * arrived. Those of the other type stay, but no longer count against guests like this one.
+ */
 export function withPassedWatch(record: WatchRecord, guest: WatchedGuest): WatchRecord {
-  if (!isUndisturbedArrival(guest)) return record;
   const { incidents = [] } = record;
-  const kept = incidents.filter(
-    ({ node, type, time }) =>
-      node !== guest.node || type !== guest.type || Date.parse(time) >= Date.parse(guest.since),
-  );
-  if (kept.length === incidents.length) return record;
+  const isEarlier = ({ node, time }: Incident) =>
+    node === guest.node && Date.parse(time) < Date.parse(guest.since);
+  if (!isUndisturbedArrival(guest) || !incidents.some(isEarlier)) return record;
+  const kept = incidents.flatMap((incident) => {
+    if (!isEarlier(incident)) return [incident];
+    return incident.type === guest.type ? [] : [{ ...incident, otherTypePassed: true }];
+  });
   // The guests that have waited for this one may follow at once.
   return withProof({ ...record, incidents: kept }, guest, Date.parse(guest.since) + WATCH_MS);
+}
+
+/** Whether harm to a guest of this type on the incident's node would be in a row with the incident. */
+export function countsAgainst(incident: Incident, type: GuestType): boolean {
+  return incident.type === type || !incident.otherTypePassed;
 }
 
 /** Returns the incidents that still count. */
@@ -91,33 +100,54 @@ export function withReopenedNodes(record: WatchRecord): WatchRecord {
   return { ...record, harmedGuests: openHarm(record), incidents: [...last.values()] };
 }
 
-/** Returns the inventory in which a node that is known to harm guests receives none. */
-export function withHarmfulNodes(inventory: Inventory, record: WatchRecord): Inventory {
+/**
+ * Returns the inventory in which a node that is known to harm guests receives none.
+ *
+ * @param retryPhrase Names the command that opens such a node. `cslb balance` has none.
+ */
+export function withHarmfulNodes(inventory: Inventory, record: WatchRecord, retryPhrase?: string): Inventory {
   const { cluster, proxmoxTime } = inventory;
   if (!record.harmedGuests?.length && !record.incidents?.length) return inventory;
   const nodes = cluster.nodes.map((node) => {
-    const cause = whyClosed(record, node, proxmoxTime);
-    return cause === undefined
-      ? node
-      : { ...node, closedReason: `receives no guests for up to a day, because ${cause}` };
+    const closure = closureOf(record, node, proxmoxTime);
+    if (!closure) return node;
+    const remedies = present([closure.remedy, retryPhrase && `run ${retryPhrase}`]).join(', or ');
+    const closedReason = `receives no guests for up to a day, because ${closure.cause}; to end that, ${remedies}`;
+    return { ...node, closedReason };
   });
   return { ...inventory, cluster: { ...cluster, nodes } };
 }
 
-function whyClosed(record: WatchRecord, node: BootedNode, now: number): string | undefined {
+/** Why a node is closed, and what opens it. Both are phrases. */
+interface Closure {
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+function closureOf(record: WatchRecord, node: BootedNode, now: number): Closure | undefined {
   const incidents = incidentsSinceRepair(record, node, now);
-  const vmids = abbreviateList(incidents.map(({ vmid }) => vmid));
-  const remedy = 'rebooting the node after its repair, or the annotation retry-nodes, ends that';
-  if (incidents.some(({ nodeWentDown }) => nodeWentDown))
-    return `it went down with guests that had just arrived (${vmids}); ${remedy}`;
-  if (isFailingRepeatedly({ failures: incidents.length }))
-    return `guests were harmed there in a row (${vmids}); ${remedy}`;
+  const vmidsOf = (list: readonly Incident[]) => abbreviateList(list.map(({ vmid }) => vmid));
+  const remedy = 'reboot the node after its repair';
+  const wentDown = incidents.findLast(({ nodeWentDown }) => nodeWentDown);
+  if (wentDown) {
+    const ownBootUntil = Date.parse(wentDown.time) + OWN_BOOT_WITHIN_MS;
+    return {
+      cause: `it went down with guests that had just arrived (${vmidsOf(incidents)})`,
+      remedy: now < ownBootUntil ? `${remedy}, but not before ${formatTime(ownBootUntil)}` : remedy,
+    };
+  }
+  const last = incidents.at(-1);
+  const inARow = incidents.filter((incident) => last && countsAgainst(incident, last.type));
+  if (isFailingRepeatedly({ failures: inARow.length }))
+    return { cause: `guests were harmed there in a row (${vmidsOf(inARow)})`, remedy };
   const guest = record.harmedGuests?.find(
     (each) => suspectedNode(each) === node.name && !hasBootedSince(node, Date.parse(each.harmTime), now),
   );
   return (
-    guest &&
-    `guest ${guest.vmid} was harmed there; starting or stopping that guest, or rebooting the node, ends that`
+    guest && {
+      cause: `guest ${guest.vmid} was harmed there`,
+      remedy: `start or stop that guest, or ${remedy}`,
+    }
   );
 }
 

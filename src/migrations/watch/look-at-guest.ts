@@ -18,6 +18,8 @@ const MAX_HEARTBEAT_AGE_MS = 30_000;
 const MAX_BOOT_MS = 480_000;
 /** A guest's arrival is a start task on the target, whose clock may be ahead of the source's. */
 const ARRIVAL_MARGIN_MS = 15_000;
+/** A VM may still report for this long after the task that resets it has started. */
+const RESET_MARGIN_MS = 15_000;
 /** Uptimes and the time of a response have whole seconds, and a response may be slow. */
 const SAME_PROCESS_MS = 4_000;
 
@@ -38,7 +40,8 @@ export async function lookAtGuest(
     const finding = await locateGuest(context, guest, reading?.kind === 'Absent');
     return { finding, heartbeatTime: last?.heartbeatTime, proxmoxTime };
   }
-  const { heartbeatTime, startTime, proxmoxTime } = reading;
+  // A QEMU that hangs does not show its last heartbeat.
+  const { heartbeatTime = last?.heartbeatTime, startTime, proxmoxTime } = reading;
   const finding = await withOtherCauses(context, guest, await judge(context, guest, reading, last));
   return { finding, heartbeatTime, wellSince: finding.kind === 'Well' ? startTime : undefined, proxmoxTime };
 }
@@ -91,7 +94,8 @@ async function judgeRunning(
     !isSilent && isSameProcess(reading, last) ? 'None' : await readRestart(context, guest, reading);
   if (hasCrashed(guest, reading, restart)) return suspect(reading, { state: 'Restarted', locked }, 0);
   const wasRestarted = restart !== 'None';
-  if (isSilent && !(wasRestarted && listedAs === undefined)) {
+  const mayBeBooting = wasRestarted && listedAs === undefined;
+  if (isSilent && (!mayBeBooting || (await hasReportedSinceStart(context, guest, reading, last)))) {
     const isFrozen = !isSilenceExplained(guest, reading, last);
     return isFrozen ? suspect(reading, { state: 'Frozen', locked }, CONFIRM_MS.frozen) : { kind: 'Busy' };
   }
@@ -117,6 +121,19 @@ function readRestart(
   // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
   const upSince = haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
   return proxmox.readRestartCause(guest, { since, upSince }, signal);
+}
+
+/** Whether a VM has booted after a user's restart, which then no longer explains its silence. */
+async function hasReportedSinceStart(
+  { proxmox, signal }: LookContext,
+  guest: ListedGuest,
+  reading: PresentGuest,
+  last: Sighting | undefined,
+): Promise<boolean> {
+  const heartbeatTime = reading.heartbeatTime ?? last?.heartbeatTime;
+  if (heartbeatTime === undefined) return false;
+  const startTime = await proxmox.readLastStartTime(guest, Date.parse(guest.startTime), signal);
+  return startTime !== undefined && heartbeatTime > startTime + RESET_MARGIN_MS;
 }
 
 /** Whether a running guest has crashed, and no user has dealt with it since. */

@@ -4,7 +4,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { isFailingRepeatedly } from '../record/failing-targets.ts';
 import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backoff.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
-import { liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
+import { countsAgainst, liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
 
 /**
@@ -84,10 +84,10 @@ function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined
  * Returns the other guests' incidents that make evidence of this one: those on the same node, or enough on any nodes
  * within one watch to suggest a cluster-wide cause.
  */
-function incidentsInARow(record: WatchRecord, { node, vmid, time }: Incident): readonly Incident[] {
+function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incident): readonly Incident[] {
   const now = Date.parse(time);
   const others = liveIncidents(record, now).filter((each) => each.vmid !== vmid);
-  const onNode = others.filter((each) => each.node === node);
+  const onNode = others.filter((each) => each.node === node && countsAgainst(each, type));
   if (isFailingRepeatedly({ failures: onNode.length + 1 })) return onNode;
   const recent = others.filter((each) => now - Date.parse(each.time) <= WATCH_MS);
   return recent.length + 1 >= CLUSTER_THRESHOLD ? recent : [];

@@ -118,6 +118,21 @@ function effectOf({ type, status }: TaskEntry): 'Boot' | 'Stop' | 'Reboot' | 'Re
 }
 
 /**
+ * Returns when the guest was last started, reset or resumed, in Proxmox time. Undefined if that was before `since`, or
+ * if a stop has been requested afterwards.
+ */
+export async function readLastStartTime(
+  reader: BoundReader,
+  guest: GuestOnNode,
+  since: number,
+): Promise<number | undefined> {
+  const tasks = (await readTasksSince(reader, guest, since)).filter((task) => effectOf(task) !== undefined);
+  const newest = maxBy(tasks, ({ starttime }) => starttime);
+  if (!newest || effectOf(newest) === 'Stop' || effectOf(newest) === 'Leave') return undefined;
+  return newest.starttime * 1_000;
+}
+
+/**
  * Returns when the last migration that took the guest off its node ended, in Proxmox time. That is infinite while the
  * task runs, and undefined if the guest left without one, as it does when HA recovers it.
  */

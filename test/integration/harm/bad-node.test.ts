@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import { balancingWorlds } from '../../support/maintenance/balancing-world.ts';
 import { guestsOn, type HarmWorld, harmWorlds } from '../../support/maintenance/harm-world.ts';
 import { outdatedCluster } from '../../support/maintenance/host-world.ts';
@@ -82,7 +83,9 @@ describe('a policy that fills a node which harms its arrivals', () => {
 
         world.accept(world.policyStalled()?.message);
         await world.minutes(12);
-        expect(world.policyReady()?.message).to.contain('pve3 receives no guests');
+        expect(world.policyReady()?.message)
+          .to.contain('pve3 receives no guests')
+          .and.contain('`kubectl cslb run lab -n lab --retry-nodes`');
         expect(
           world
             .migrations()
@@ -139,6 +142,20 @@ describe('a maintenance that fills a node which harms its arrivals @extended', (
     await world.untilHarmed();
     await world.minutes(3);
     expect(world.victims()).to.have.lengthOf(1);
+  });
+
+  it('says why it waits for ten minutes if a VM has powered off on the target earlier', async () => {
+    const world = await open(outdatedCluster(guestsOn(vm, [8, 12])), { ...DRAIN, suspend: true });
+    world.control.addHarm({ effect: 'power-off', when: 'arrival', after: '1m', times: 1 });
+    world.balance({ maxMigrationsPerDay: 1 });
+    await world.untilListed(30);
+    world.edit({ suspend: false });
+    await world.minutes(6);
+    const ready = findCondition(world.maintenance().status?.conditions, 'Ready');
+    expect(ready).to.include({ status: 'True' });
+    expect(ready?.message).to.contain('has to run on pve3 for 10 minutes first');
+    await world.finish(30);
+    expect(world.isComplete()).to.equal(true);
   });
 
   it('loses one VM to a kernel that freezes VMs, although a container has arrived well before it', async () => {

@@ -142,3 +142,40 @@ describe('when a migrated VM has left its target between two runs, cslb balance'
     expect(stderr).to.contain('has crashed and was started again');
   });
 });
+
+describe('when a target panics between two runs, cslb balance @extended', () => {
+  const labs = liveLabs();
+  const run = ({ env, clock }: LiveLab, args = ARGS) => runCslb(args, { env, clock: clock() });
+
+  it('exits with 1 until the harm is accepted, and then plans no migration to the node until it is rebooted', async () => {
+    const lab = await labs.start();
+    const { control } = lab.simulator;
+    expect((await run(lab)).code).to.equal(0);
+    control.panic('pve3');
+    await lab.advance(900_000);
+    const { code, stderr } = await run(lab);
+    expect(code).to.equal(1);
+    expect(stderr).to.contain('pve3 went down with it');
+
+    const [, command = ''] = /`cslb (balance [^`]*)`/.exec(stderr) ?? [];
+    expect((await run(lab, command.split(' '))).code).to.equal(0);
+    await lab.advance(3_600_000);
+    const closed = await run(lab);
+    expect(closed.code).to.equal(0);
+    expect(closed.stdout.replaceAll(/\s+/g, ' '))
+      .to.contain('to end that, reboot the node after its repair')
+      .and.not.contain('retry-nodes');
+
+    // The guest's load on pve1 gives the next plans a reason to fill pve3.
+    control.moveGuest(101, 'pve1');
+    control.actAsUser(101, 'start');
+    await lab.advance(900_000);
+    const plan = async () => (await run(lab, [...ARGS, '--dry-run'])).stdout;
+    expect(await plan())
+      .to.contain('→ pve2')
+      .and.not.contain('→ pve3');
+    control.reboot('pve3');
+    await lab.advance(900_000);
+    expect(await plan()).to.contain('→ pve3');
+  });
+});

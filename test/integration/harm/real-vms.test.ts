@@ -54,3 +54,23 @@ describe('a migrated VM whose QEMU is busy with a snapshot', () => {
     expect(await world.untilHarmed(4)).to.equal(true);
   });
 });
+
+describe('a migrated VM that a user restarts, and that takes three minutes to boot', () => {
+  const open = harmWorlds();
+
+  for (const [action, effect] of [
+    ['reset', 'freeze'],
+    ['reboot', 'hang'],
+  ] as const) {
+    it(`is not listed while it boots after a ${action}, but is if it suffers a ${effect} afterwards`, async () => {
+      const cluster = outdatedCluster([vm(100, 'pve1', 4, { boot: '3m' })]);
+      const world = await open(cluster, { action: 'Drain', nodes: ['pve1'] });
+      await world.finish(10);
+      world.control.actAsUser(100, action);
+      expect(await world.untilHarmed(4.5)).to.equal(false);
+      world.control.harmGuest(100, effect);
+      await world.untilHarmed(4);
+      expect(world.harmed().map(({ state }) => state)).to.deep.equal(['Frozen']);
+    });
+  }
+});

@@ -241,6 +241,7 @@ export function createFakeProxmoxCluster(clock: Clock, nodes: readonly string[])
       await called('readRestartCause', signal, guest.node);
       return 'None';
     },
+    readLastStartTime: async () => undefined,
     readDepartureTime: async () => now(),
     wasShutDown: async (node, since) =>
       power.reboots.some((each) => each.node === node && each.time >= since),

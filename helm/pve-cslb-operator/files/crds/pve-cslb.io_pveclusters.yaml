@@ -623,6 +623,11 @@ spec:
                       nodeWentDown:
                         description: Whether the node went down with the guest, without a shutdown.
                         type: boolean
+                      otherTypePassed:
+                        description: >-
+                          Whether a later guest of the other type has run there for ten minutes. The
+                          incident then counts only for guests of its own type.
+                        type: boolean
                 watchedGuests:
                   description: >-
                     Guests that have been migrated, or started after a reboot, within the last ten

@@ -92,10 +92,15 @@ describe('withProof', () => {
 });
 
 describe('withPassedWatch', () => {
-  it("ends only the incidents of the guest's node and type from before its arrival", () => {
-    const kept = [incident({ node: 'pve3' }), incident({ type: 'lxc' }), incident({ time: timeAt(0) })];
+  it("ends only the incidents of the guest's node from before its arrival", () => {
+    const kept = [incident({ node: 'pve3' }), incident({ time: timeAt(0) })];
     expect(withPassedWatch({ incidents: [incident(), ...kept] }, watched()).incidents).to.deep.equal(kept);
   });
+
+  it("keeps a container's incident after a VM has passed, and notes that the VM has", () =>
+    expect(withPassedWatch({ incidents: [incident({ type: 'lxc' })] }, watched()).incidents).to.deep.equal([
+      incident({ type: 'lxc', otherTypePassed: true }),
+    ]));
 });
 
 describe('withIncident', () => {
@@ -130,6 +135,32 @@ describe('withHarmfulNodes', () => {
       expect(closedReasons(withReopenedNodes(record))).to.deep.equal([]);
     });
   }
+
+  for (const [otherTypePassed, count] of [
+    [false, 1],
+    [true, 0],
+  ] as const)
+    it(`${count ? 'closes' : 'leaves open'} a node that has harmed a container and then a VM, if ${count ? 'no' : 'a'} VM has passed between them`, () => {
+      const incidents = [incident({ type: 'lxc', otherTypePassed }), incident({ vmid: 99 })];
+      expect(closedReasons({ incidents })).to.have.lengthOf(count);
+    });
+
+  for (const [title, record, seconds, retryPhrase, remedy] of [
+    ['names only a reboot if there is no retry command', TWO, 0, undefined, 'after its repair'],
+    ['names the retry command', TWO, 0, '`retry`', 'after its repair, or run `retry`'],
+    [
+      'says from when a reboot counts after a panic',
+      WENT_DOWN,
+      -1_801,
+      undefined,
+      `before ${timeAt(-1_800)}`,
+    ],
+    ['names no time once any reboot counts after a panic', WENT_DOWN, -1_800, undefined, 'after its repair'],
+  ] as const)
+    it(title, () => {
+      const { cluster } = withHarmfulNodes(inventoryAt(seconds, { pve2: LONG_AGO }), record, retryPhrase);
+      expect(cluster.nodes[0]?.closedReason?.slice(-remedy.length)).to.equal(remedy);
+    });
 
   it('leaves a node with one incident open', () =>
     expect(closedReasons({ incidents: [incident()] })).to.deep.equal([]));

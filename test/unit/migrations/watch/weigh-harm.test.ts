@@ -63,6 +63,17 @@ describe('withHarm after earlier incidents', () => {
       [incident({ time: timeAt(59 - 86_400) })],
       HINT,
     ],
+    ['takes a VM after a container for evidence', [incident({ type: 'lxc' })], EVIDENCE],
+    [
+      'takes a VM after a container for a hint if another VM has passed between them',
+      [incident({ type: 'lxc', otherTypePassed: true })],
+      HINT,
+    ],
+    [
+      'takes a second VM for evidence although a container has passed between them',
+      [incident({ otherTypePassed: true })],
+      EVIDENCE,
+    ],
     ['takes the same guest again for a hint', [incident({ vmid: 101 })], HINT],
     ['takes a second guest on another node for a hint', [incident({ node: 'pve3', time: timeAt(0) })], HINT],
     ['takes a third guest on any node within ten minutes for evidence', elsewhere(-540), EVIDENCE],

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import {
   type DownCause,
   readDownCause,
+  readLastStartTime,
   readRestartCause,
 } from '../../../../src/proxmox/guests/down-cause.ts';
 import { bind } from '../../../../src/proxmox/responses/reader.ts';
@@ -139,4 +140,20 @@ describe('why a running guest has been restarted', () => {
       );
     });
   }
+});
+
+describe("the time of a guest's last start", () => {
+  const [start, reset] = [task(5, 'qmstart', 'OK'), task(60, 'qmreset', 'OK')];
+  for (const [title, tasks, seconds] of [
+    ['is unknown without a task', [], undefined],
+    ['is that of its reset', [start, reset], 60],
+    ['is not that of a failed reset', [start, task(60, 'qmreset', 'got timeout')], 5],
+    ['is not that of a snapshot', [reset, task(90, 'qmsnapshot', 'OK')], 60],
+    ['is unknown while a reboot shuts the guest down', [reset, task(90, 'qmreboot')], undefined],
+    ['is unknown after a shutdown that has timed out', [reset, task(90, 'qmshutdown', 'timeout')], undefined],
+  ] as const)
+    it(title, async () => {
+      const reader = bind(fakeReader({ '/nodes/pve2/tasks': tasks.toReversed() }), signal);
+      expect(await readLastStartTime(reader, GUEST, SINCE)).to.equal(seconds && SINCE + seconds * 1_000);
+    });
 });
