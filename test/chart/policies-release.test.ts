@@ -27,10 +27,10 @@ describe('a release of clusters and policies', () => {
       clusters: { lab: { credentials: { tokenId: 'a@pve!b', tokenSecret: 'c' }, spec: SPEC } },
       policies: { lab: POLICY, other: { spec: { ...POLICY.spec, clusterRef: { name: 'north' } } } },
     });
-    expect(notes).to.include(`1 PveCluster and 2 BalancePolicies are in namespace ${namespace}.`);
     expect(notes).to.include(
-      'BalancePolicy other needs the PveCluster north, which this release does not create',
+      `This release manages 1 PveCluster and 2 BalancePolicies in namespace ${namespace}.`,
     );
+    expect(notes).to.include('BalancePolicy other uses the PveCluster north from outside this release');
     const commands = notes.match(/kubectl .*/g) ?? [];
     expect(commands).to.have.lengthOf(3);
     for (const command of commands) {

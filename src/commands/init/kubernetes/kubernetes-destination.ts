@@ -133,10 +133,14 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
           ],
         );
       }
-      printSection(io, 'Nothing migrates in mode DryRun. Next, let plans run once you approve them:', [
-        `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
-        `kubectl cslb status ${name} ${scope}`,
-      ]);
+      printSection(
+        io,
+        `Nothing migrates in mode DryRun. Next, apply your own manifest of BalancePolicy ${name}. Or keep this policy, and let its plans run once you approve them:`,
+        [
+          `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '{"spec":{"mode":"Approve"}}'`,
+          `kubectl cslb status ${name} ${scope}`,
+        ],
+      );
     },
     undo: `kubectl delete balancepolicy/${name} pvecluster/${name} secret/${secretName} ${scope}`,
   };
