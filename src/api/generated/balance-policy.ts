@@ -578,7 +578,7 @@ export interface BalancePolicyStatus {
    */
   readonly migrations?: readonly MigrationEntry[];
   /**
-   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 576 KiB.
+   * Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total. The oldest are dropped if the status exceeds 592 KiB.
    */
   readonly history?: readonly HistoryEntry[];
   /**

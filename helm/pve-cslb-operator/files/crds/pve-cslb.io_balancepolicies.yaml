@@ -1538,7 +1538,7 @@ spec:
                 history:
                   description: >-
                     Finished migrations, newest first, up to `spec.historyLimit` and 48 `companions` in total.
-                    The oldest are dropped if the status exceeds 576 KiB.
+                    The oldest are dropped if the status exceeds 592 KiB.
                   type: array
                   maxItems: 200
                   x-kubernetes-list-type: atomic
