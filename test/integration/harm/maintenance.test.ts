@@ -130,7 +130,8 @@ describe('a drain', () => {
     world.control.failNextMigration(100, 'migration problems', 'failed to clear migrate lock', 'locked');
     await expectNeverComplete(world, 5);
     expect(world.status().history?.[0]?.outcome).to.equal('Failed');
-    expect(world.status().history?.[0]?.message).to.contain('`qm unlock 100`');
+    expect(world.status().history?.[0]?.message).to.contain('locked');
+    expect(world.stalled()?.message).to.contain('`qm unlock 100`');
     world.control.unlockGuest(100);
     expect(await world.finish(5)).to.equal(true);
   });

@@ -39,7 +39,7 @@ async function arrivalOf(type: 'qemu' | 'lxc', reading: Partial<Present>, cause:
   );
 }
 
-/** The wording of each result that is not a remedy. */
+/** The wording of each result that is not a message. */
 const RESULTS: Readonly<Record<string, string>> = { Up: 'counts as unharmed', Unclear: 'is not judged yet' };
 
 describe('after its migration, a guest', () => {
@@ -59,32 +59,32 @@ describe('after its migration, a guest', () => {
       'Up',
     ],
     ['is about to be started by HA', 'lxc', { status: 'stopped', ...HA }, UNEXPLAINED, 'Unclear'],
-    ['failed to start under HA', 'lxc', { status: 'stopped', ...HA }, FAILED, 'pct start 100'],
-    ['failed to start', 'lxc', { status: 'stopped' }, FAILED, 'pct start 100'],
-    ['stopped right after its start', 'qemu', { status: 'stopped' }, UNEXPLAINED, 'qm start 100'],
-    ['was not resumed', 'qemu', { status: 'paused' }, UNEXPLAINED, 'qm resume 100'],
+    ['failed to start under HA', 'lxc', { status: 'stopped', ...HA }, FAILED, 'was found stopped'],
+    ['failed to start', 'lxc', { status: 'stopped' }, FAILED, 'was found stopped'],
+    ['stopped right after its start', 'qemu', { status: 'stopped' }, UNEXPLAINED, 'was found stopped'],
+    ['was not resumed', 'qemu', { status: 'paused' }, UNEXPLAINED, 'was found paused'],
     [
       'was not resumed although HA reports it as started',
       'qemu',
       { status: 'paused', ...HA },
       UNEXPLAINED,
-      'qm resume 100',
+      'was found paused',
     ],
     ['is stopped for a backup', 'qemu', { status: 'stopped', lock: 'backup' }, UNEXPLAINED, 'Up'],
-    ['has an I/O error', 'qemu', { status: 'io-error' }, UNEXPLAINED, 'qm resume 100'],
-    ['has panicked', 'qemu', { status: 'guest-panicked' }, UNEXPLAINED, 'qm stop 100 && qm start 100'],
+    ['has an I/O error', 'qemu', { status: 'io-error' }, UNEXPLAINED, 'was paused by an I/O error'],
+    ['has panicked', 'qemu', { status: 'guest-panicked' }, UNEXPLAINED, 'was halted by an error in QEMU'],
     [
       'is left paused and locked',
       'qemu',
       { status: 'paused', lock: 'migrate' },
       UNEXPLAINED,
-      'qm unlock 100 && qm resume 100',
+      'was found paused and locked',
     ],
   ];
   for (const [what, type, reading, cause, expected] of cases) {
-    it(`${RESULTS[expected] ?? `counts as down, with the remedy '${expected}',`} if it ${what}`, async () => {
+    it(`${RESULTS[expected] ?? `counts as down, with the message '${expected}',`} if it ${what}`, async () => {
       const arrival = await arrivalOf(type, reading, cause);
-      if (arrival.kind === 'Down') expect(arrival.message).to.contain(`run \`${expected}\``);
+      if (arrival.kind === 'Down') expect(arrival.message).to.contain(`The guest ${expected} on pve2.`);
       else expect(arrival.kind).to.equal(expected);
     });
   }

@@ -11,4 +11,15 @@ describe('describeHarmedGuest', () => {
   ] as const)
     it(`${isDoubted ? 'suggests' : 'does not suggest'} a power-off for a guest that ${title}`, () =>
       expect(describeHarmedGuest(harmed(changes)).includes('powers itself off')).to.equal(isDoubted));
+
+  for (const [changes, command] of [
+    [{ type: 'lxc', detail: 'no bridge' }, 'pct start 101'],
+    [{ state: 'Stopped' }, 'qm start 101'],
+    [{ state: 'Paused' }, 'qm resume 101'],
+    [{ state: 'IoError' }, 'qm resume 101'],
+    [{ state: 'Halted' }, 'qm stop 101 && qm start 101'],
+    [{ state: 'Paused', locked: true }, 'qm unlock 101 && qm resume 101'],
+  ] as const)
+    it(`advises \`${command}\` for a guest with ${JSON.stringify(changes)}`, () =>
+      expect(describeHarmedGuest(harmed(changes))).to.contain(`run \`${command}\` on pve2`));
 });

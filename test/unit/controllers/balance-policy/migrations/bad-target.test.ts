@@ -186,9 +186,10 @@ describe('a VM that stays paused after its migration', () => {
     await world.run(HOUR_MS, () => history(world).some(({ vmid }) => vmid === request?.vmid));
     const entry = history(world).find(({ vmid }) => vmid === request?.vmid);
     expect(entry).to.include({ outcome: 'Failed' });
-    expect(entry?.message).to.contain(`qm resume ${request?.vmid}`);
+    expect(entry?.message).to.contain('was found paused');
     await world.run(MINUTE_MS);
     expect(conditionOf(world, 'Stalled')).to.match(/^True.*GuestHarmed/);
+    expect(messageOf(world, 'Stalled')).to.contain(`qm resume ${request?.vmid}`);
   });
 });
 
