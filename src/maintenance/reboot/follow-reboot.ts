@@ -70,7 +70,12 @@ async function followSettling(
     const { toStart, unfinished, started } = await readStopped(context, reboot, inventory);
     // Guests start as soon as the node can run them, but its daemons and networks get more time to come up.
     const isSettled = facts.unfinished.length === 0;
-    await watchStartedGuests(context, reboot, inventory, isSettled ? started : []);
+    const { handedOver } = context.memory;
+    const known = handedOver?.intentTime === reboot.intentTime ? handedOver.vmids : [];
+    // The watch releases a guest that a user has stopped, which would otherwise be handed over in every reconcile.
+    const newlyDown = started.filter((vmid) => !known.includes(vmid));
+    await watchStartedGuests(context, reboot, inventory, isSettled ? started : newlyDown);
+    context.memory.handedOver = { intentTime: reboot.intentTime, vmids: started };
     const losses = isSettled ? await readLosses(context, reboot, inventory.cluster) : [];
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
     if (isAccepted || (isSettled && hasLostCpuFlags(reboot, inventory.cluster)))
