@@ -41,9 +41,14 @@ export async function lookAtGuest(
     return { finding, heartbeatTime: last?.heartbeatTime, proxmoxTime };
   }
   // A QEMU that hangs does not show its last heartbeat.
-  const { heartbeatTime = last?.heartbeatTime, startTime, proxmoxTime } = reading;
+  const { heartbeatTime = last?.heartbeatTime, proxmoxTime } = reading;
   const finding = await withOtherCauses(context, guest, await judge(context, guest, reading, last));
-  return { finding, heartbeatTime, wellSince: finding.kind === 'Well' ? startTime : undefined, proxmoxTime };
+  const wellSince = finding.kind === 'Well' ? processStartOf(reading) : undefined;
+  return { finding, heartbeatTime, wellSince, proxmoxTime };
+}
+
+function processStartOf({ uptimeSeconds, proxmoxTime }: PresentGuest): number | undefined {
+  return uptimeSeconds === undefined ? undefined : proxmoxTime - uptimeSeconds * 1_000;
 }
 
 function suspect({ haManaged }: PresentGuest, harm: GuestHarm, confirmMs: number): GuestFinding {
@@ -105,7 +110,8 @@ async function judgeRunning(
 }
 
 /** Whether the guest still has the process with which it was last found well. Its tasks then show no new start. */
-function isSameProcess({ startTime }: PresentGuest, last: Sighting | undefined): boolean {
+function isSameProcess(reading: PresentGuest, last: Sighting | undefined): boolean {
+  const startTime = processStartOf(reading);
   if (startTime === undefined || last?.wellSince === undefined) return false;
   return Math.abs(startTime - last.wellSince) <= SAME_PROCESS_MS;
 }

@@ -59,8 +59,8 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
       haManaged: Boolean(ha.managed) && ha.state !== 'ignored',
       haState: ha.managed ? (ha.state ?? undefined) : undefined,
       memoryBytes: mem ?? 0,
-      /** When the guest's process started. A live migration starts a new process. */
-      ...(typeof uptime === 'number' && uptime > 0 && { startTime: proxmoxTime - uptime * 1_000 }),
+      /** The age of the guest's process. A live migration starts a new process. */
+      ...(Number.isSafeInteger(uptime) && Number(uptime) > 0 && { uptimeSeconds: Number(uptime) }),
       /** When the VM's balloon driver last reported, on its node's clock. Only a running kernel reports. */
       ...(typeof heartbeat === 'number' && heartbeat > 0 && { heartbeatTime: heartbeat * 1_000 }),
       proxmoxTime,

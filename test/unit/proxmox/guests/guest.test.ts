@@ -24,7 +24,7 @@ describe('guest', () => {
       haManaged: true,
       haState: 'started',
       memoryBytes: 6757023744,
-      startTime: 1763000455000,
+      uptimeSeconds: 812345,
       heartbeatTime: 1763812796000,
       proxmoxTime: PROXMOX_TIME,
     });
