@@ -1,7 +1,7 @@
 import type { GateStatus, MaintainedNode, NodeMaintenance } from './generated/node-maintenance.ts';
 import { FAIL_GATE, PASS_GATE } from './resource.ts';
 
-/** The points at which a node waits for a user's own step (docs/development/decisions/maintenance-gates.md). */
+/** The points at which a node waits for a user's own hook (docs/development/decisions/maintenance-gates.md). */
 
 export type GateName = GateStatus['name'];
 export type GateAnswer = 'Pass' | 'Fail';
@@ -9,7 +9,7 @@ export type GateAnswer = 'Pass' | 'Fail';
 interface GateTraits {
   /** The state in which a node waits at the gate, and to which a retry returns it. */
   readonly state: MaintainedNode['state'];
-  /** Whether the node's Kubernetes nodes are uncordoned first, so that the step can wait for their pods. */
+  /** Whether the node's Kubernetes nodes are uncordoned first, so that the hook can wait for their pods. */
   readonly releasesCordons: boolean;
   /** The gate's name in a sentence. */
   readonly phrase: string;

@@ -29,7 +29,7 @@ import {
   stateLocation,
   takeSharedLock,
 } from './balance/run-state.ts';
-import { watchPolicy } from './balance/shared-state.ts';
+import { detectPolicyChange } from './balance/shared-state.ts';
 import type { Command, CommandIo, ExitCode, TextSink } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import { type LiveCluster, withLiveCluster } from './connection/live-cluster.ts';
@@ -80,7 +80,7 @@ export const balance: Command = {
     const source = file === undefined ? undefined : { file, text: await readText(file, io, YAML_FILE) };
     const policy = source && parsePolicy(source.file, source.text, io);
     const checkPolicy =
-      source && location.kind === 'Shared' ? watchPolicy(source.file, source.text) : undefined;
+      source && location.kind === 'Shared' ? detectPolicyChange(source.file, source.text) : undefined;
     const given = balancePolicy(options, policy?.spec).spec;
     const terms = balanceTerms({
       ...options.places,
@@ -186,7 +186,7 @@ async function balanceOnce(
     info: progressOutput,
     // A plan to approve goes where the question goes, even if stdout is redirected or silenced.
     plans: record.policy.spec.mode === 'Approve' ? warnings : progressOutput,
-    steps: screen ? undefined : progressOutput,
+    states: screen ? undefined : progressOutput,
     warnings,
     view: tableViewOf(io, screen ? style : plainStyle),
   };
@@ -222,8 +222,8 @@ async function balanceOnce(
       onNearMisses(entries) {
         misspelledEntries = entries;
       },
-      onStep(waiting) {
-        // From here on the run reports its own steps, and other lines would corrupt its live table.
+      onProgress(waiting) {
+        // From here on the run reports its own progress, and other lines would corrupt its live table.
         cluster.endProgress();
         progress.reportInFlight(record.status.migrations ?? []);
         screen?.update(waiting);

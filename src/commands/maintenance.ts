@@ -141,7 +141,7 @@ async function maintain(
       ? io.env.CSLB_SHARED_STATE || setUp.fileSettings?.['shared-state']
       : undefined);
   const location = stateLocation(values.state, mountPoint);
-  const isDryRun = wish !== undefined && wish.goal !== 'Watch';
+  const isDryRun = wish !== undefined && wish.goal !== 'Follow';
   const placeArgs = argumentsOf(values);
   const commandFor = (words: readonly string[]) =>
     ['cslb', ...[...words, ...placeArgs].map(shellQuote)].join(' ');
@@ -236,19 +236,19 @@ function rejectConflicts(action: MaintenanceAction, values: Values): void {
 /** A command that reboots its own node dies with it, and nothing would start the node's guests again. */
 function rejectOwnNode(
   { own, names }: Awaited<ReturnType<typeof findOwnNode>>,
-  { spec, steps: ownSteps }: LocalWish,
+  { spec, hooks }: LocalWish,
   commandFor: LocalRun['commandFor'],
 ): void {
   if (own === undefined || !matchesAnyGlob(spec.nodes, own)) return;
   const others = names.filter((name) => name !== own && matchesAnyGlob(spec.nodes, name));
-  const steps = present([
+  const instructions = present([
     others.length > 0 && `run \`${commandFor(['reboot', ...others])}\` here`,
     `run \`${commandFor(['reboot', own])}\` on another node or machine`,
   ]);
-  // Without the user's steps, these commands would reboot nodes that have not been updated.
-  const reminder = ownSteps.size > 0 ? ' Add your other options to each command.' : '';
+  // Without the user's hooks, these commands would reboot nodes that have not been updated.
+  const reminder = hooks.size > 0 ? ' Add your other options to each command.' : '';
   throw usageError(
-    `this command runs on ${own}, and cannot reboot its own node: ${steps.join(', and then ')}.${reminder}`,
+    `this command runs on ${own}, and cannot reboot its own node: ${instructions.join(', and then ')}.${reminder}`,
   );
 }
 

@@ -76,26 +76,26 @@ export async function cleanUp(context: ObjectContext, ending: Ending): Promise<C
   }
   const ended = new AbortController();
   try {
-    const step = await takeStep(connectedContext(context, cluster, ended.signal), ending);
+    const cleanup = await cleanUpConnected(connectedContext(context, cluster, ended.signal), ending);
     memory.failingSince = undefined;
-    return step;
+    return cleanup;
   } catch (error) {
     if (isOperatorError(error, 'Conflict')) throw error;
-    const step = await withoutProxmox(asSentence(messageOf(error)), false);
-    return step.kind === 'Blocked' ? { ...step, error } : step;
+    const cleanup = await withoutProxmox(asSentence(messageOf(error)), false);
+    return cleanup.kind === 'Blocked' ? { ...cleanup, error } : cleanup;
   } finally {
     ended.abort();
   }
 }
 
 /** Returns when to take the next step of an unfinished cleanup. */
-export function requeueOf(step: Exclude<Cleanup, { kind: 'Finished' }>): ReconcileResult {
-  return 'error' in step
-    ? { kind: 'Retry', error: step.error, withinMs: step.requeueMs }
-    : { kind: 'RequeueAfter', milliseconds: step.requeueMs };
+export function requeueOf(cleanup: Exclude<Cleanup, { kind: 'Finished' }>): ReconcileResult {
+  return 'error' in cleanup
+    ? { kind: 'Retry', error: cleanup.error, withinMs: cleanup.requeueMs }
+    : { kind: 'RequeueAfter', milliseconds: cleanup.requeueMs };
 }
 
-async function takeStep(context: ConnectedObjectContext, ending: Ending): Promise<Cleanup> {
+async function cleanUpConnected(context: ConnectedObjectContext, ending: Ending): Promise<Cleanup> {
   const { record, proxmox, clock } = context;
   if (record.status.hold) await recoverFromLock(context);
   if (ending === 'HandedOver' && hasOpenReboot(record.status)) return await handOverReboot(context);
@@ -143,7 +143,7 @@ async function awaitFailedNode(context: ConnectedObjectContext): Promise<Cleanup
     const cause = `Guests are still down: ${abbreviateList(guests)}. ${asSentence(node.message ?? `${node.name} has failed`)}`;
     return { ...blocked(context, undefined, cause, true), requeueMs: FAILED_POLL_MS };
   }
-  // A slow shutdown may still stop the guests, so keep watching the node for as long as it may recover.
+  // A slow shutdown may still stop the guests, so keep following the node for as long as it may recover.
   if (mayRecover) return { kind: 'Following', requeueMs: FAILED_POLL_MS };
   await record.store((status) => ({ ...status, reboot: { ...reboot, guests } }));
   return undefined;

@@ -17,11 +17,11 @@ import type { MaintenanceServices, ObjectContext } from './maintenance-services.
 export async function finishDeletion(context: ObjectContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
-  const step = await cleanUp(context, 'Deleting');
-  if (step.kind === 'Following') return requeueOf(step);
-  if (step.kind === 'Blocked' && !givesUpLock(context, step.release)) {
-    const { reason, stalled = false } = step.why;
-    const message = `${step.why.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
+  const cleanup = await cleanUp(context, 'Deleting');
+  if (cleanup.kind === 'Following') return requeueOf(cleanup);
+  if (cleanup.kind === 'Blocked' && !givesUpLock(context, cleanup.release)) {
+    const { reason, stalled = false } = cleanup.why;
+    const message = `${cleanup.why.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
@@ -31,10 +31,13 @@ export async function finishDeletion(context: ObjectContext): Promise<ReconcileR
       if (node && isRebooting(node)) return { ...status, node: node.name };
       return node ? withNode(status, inState(node, 'Waiting', clock.now())) : status;
     });
-    return requeueOf(step);
+    return requeueOf(cleanup);
   }
-  if (step.kind === 'Blocked')
-    context.logger.warn({ detail: step.why.message }, 'Could not release the lock of a deleted maintenance');
+  if (cleanup.kind === 'Blocked')
+    context.logger.warn(
+      { detail: cleanup.why.message },
+      'Could not release the lock of a deleted maintenance',
+    );
   // Another tool's finalizer may keep the object alive. Clear the status fields that block BalancePolicies.
   const isKept = finalizers.some((finalizer) => finalizer !== REBOOT);
   if (isKept) await record.store(withoutWork);

@@ -45,12 +45,12 @@ export async function followOrphan(
   if (!memory.last || !needsCleanup(memory.last.status)) return undefined;
 
   const context = orphanContext(memory.last, options, { signal, logger }, save);
-  const step = await cleanUp(context, 'Orphaned');
+  const cleanup = await cleanUp(context, 'Orphaned');
   stopSignal.throwIfAborted();
   const { object } = context.record;
-  if (step.kind === 'Finished' || !needsCleanup(object.status))
+  if (cleanup.kind === 'Finished' || !needsCleanup(object.status))
     return { kind: 'RequeueAfter', milliseconds: IMMEDIATE_REQUEUE_MS };
-  const blocked = step.kind === 'Blocked' ? step : undefined;
+  const blocked = cleanup.kind === 'Blocked' ? cleanup : undefined;
   const isStalled = blocked?.why.stalled === true;
   // A report lasts until the cleanup is finished, so that retries do not make the alert flap.
   if (isStalled || checkpoint?.problem !== undefined) {
@@ -65,7 +65,7 @@ export async function followOrphan(
     await save(object, problem);
   }
   memory.hasGivenUp = hasGivenUp(context, isStalled);
-  return memory.hasGivenUp && !checkpoint ? undefined : requeueOf(step);
+  return memory.hasGivenUp && !checkpoint ? undefined : requeueOf(cleanup);
 }
 
 /**

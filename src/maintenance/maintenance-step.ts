@@ -52,7 +52,7 @@ export type MaintenanceStep =
   /** The node waits again. Its guests are not restarted, because they may be running elsewhere by now. */
   | { readonly kind: 'SkipOffline'; readonly node: MaintainedNode }
   /** The node leaves `status.nodes`. */
-  | { readonly kind: 'Forget'; readonly node: MaintainedNode }
+  | { readonly kind: 'RemoveNode'; readonly node: MaintainedNode }
   | { readonly kind: 'StartNextNode'; readonly inventory: Inventory }
   | { readonly kind: 'ContinueNode'; readonly node: MaintainedNode; readonly inventory: Inventory }
   | {
@@ -86,7 +86,7 @@ export function nextMaintenanceStep(
   const awaitRecovery = (each: MaintainedNode): MaintenanceStep =>
     hasFailedReboot || matchesAnyGlob(spec.nodes, each.name)
       ? { kind: 'AwaitRecovery', why: release?.failure }
-      : { kind: 'Forget', node: each };
+      : { kind: 'RemoveNode', node: each };
   if (notReady) return failed ? awaitRecovery(failed) : { kind: 'Abort', error: notReady };
   if (!inventory) return { kind: 'ReadCluster' };
   if (!release && !needsHold(maintenance)) return { kind: 'ReleaseHold', inventory };
@@ -103,7 +103,7 @@ export function nextMaintenanceStep(
     return { kind: 'SkipOffline', node: started };
   if (failed && isMember(failed))
     return { kind: 'Recover', node: failed, inventory, otherwise: awaitRecovery(failed) };
-  if (!isMember(started)) return { kind: 'Forget', node: started };
+  if (!isMember(started)) return { kind: 'RemoveNode', node: started };
   return awaitBoot(maintenance, turn) ?? stepOfActiveNode(maintenance, started, inventory);
 }
 

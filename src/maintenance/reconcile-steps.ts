@@ -20,11 +20,11 @@ import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/r
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
 import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
+import { findNodeDefects } from './reboot/find-defects.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { followTurn, mayHaveBooted } from './reboot/follow-turn.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
-import { watchRebootedNodes } from './reboot/watch-nodes.ts';
 import { findCandidates } from './state/candidates.ts';
 import { whyHarmed } from './state/harm.ts';
 import {
@@ -35,7 +35,7 @@ import {
   WAITING_POLL_MS,
 } from './state/maintenance-context.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
-import { whyDefective, withoutWatch } from './state/node-defects.ts';
+import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import type { WaitReason } from './state/obstacles.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
@@ -83,7 +83,7 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         if (record.status.history?.length && inventory.quorate)
           await record.store((status) => withGuestPlaces(status, inventory.cluster));
         const turn = await followTurn(context, inventory);
-        await watchRebootedNodes(context, inventory);
+        await findNodeDefects(context, inventory);
         seen = { ...seen, inventory, turn };
         break;
       }
@@ -129,12 +129,12 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       return await abandonNode(context, (status) =>
         withNode(status, inState(step.node, 'Waiting', clock.now())),
       );
-    case 'Forget':
-      return await release(context, step.node);
+    case 'RemoveNode':
+      return await removeNode(context, step.node);
     case 'StartNextNode':
       return await startNextNode(context, step.inventory);
     case 'ContinueNode':
-      return await executeStep(context, step.node, await decide(context, step.node, step.inventory));
+      return await takeNodeStep(context, step.node, await decide(context, step.node, step.inventory));
     case 'ReachGate':
       return await reachGate(context, step.name, step.node, step.inventory);
     case 'FollowGate':
@@ -161,7 +161,7 @@ async function renewLock(context: MaintenanceContext, { name }: MaintainedNode):
 }
 
 /** Removes a node's entry from the status, once the maintenance no longer needs the node. */
-async function release(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
+async function removeNode(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
   return await abandonNode(context, ({ nodes = [], ...status }) => ({
     ...status,
     nodes: nodes.filter((each) => each.name !== name),
@@ -229,7 +229,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   await record.store((status) => ({
     // A passed gate counts only for the turn that has ended.
     ...withoutGate(status),
-    nodes: isOver ? candidates.nodes.map(withoutWatch) : candidates.nodes,
+    nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
   }));
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
@@ -237,7 +237,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   for (const node of candidates.waiting) {
     const decision = await decide(context, node, inventory);
     const { step, facts } = decision;
-    if (step.kind !== 'Wait') return await executeStep(context, node, decision);
+    if (step.kind !== 'Wait') return await takeNodeStep(context, node, decision);
     const { why } = step;
     const entry = inState(node, 'Waiting', clock.now(), { why, guests: facts.guests });
     await record.store((status) => withNode(status, entry));
@@ -270,7 +270,7 @@ function requeueDelayFor(context: MaintenanceContext, why: WaitReason | undefine
   return window.kind === 'Closed' ? Math.min(IDLE_POLL_MS, window.opens - clock.now()) : WAITING_POLL_MS;
 }
 
-async function executeStep(
+async function takeNodeStep(
   context: MaintenanceContext,
   node: MaintainedNode,
   decision: Decision,
@@ -292,7 +292,7 @@ async function executeStep(
       };
       return await report(context, { why, entry, requeueMs: requeueDelayFor(context, why) });
     }
-    case 'GiveBack': {
+    case 'ReturnToService': {
       const { why } = step;
       dropRun(migrations, why.message);
       const entry = inState(withDrainTime(node, false, now), 'Waiting', now, { why });
@@ -335,8 +335,10 @@ async function executeStep(
         : await reboot(context, node, decision);
     case 'Fail':
       return await failNode(context, node, step.why);
-    case 'Release':
-      return (await mayHaveBooted(context, node, inventory)) ? REBOOT_POLL_MS : await release(context, node);
+    case 'RemoveNode':
+      return (await mayHaveBooted(context, node, inventory))
+        ? REBOOT_POLL_MS
+        : await removeNode(context, node);
   }
 }
 

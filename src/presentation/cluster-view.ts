@@ -177,13 +177,13 @@ export interface PlanView {
   /** The plan's progress, such as `1 of 2 done, imbalance 61.5% → 8.1%` or `2 of 2 failed`. */
   readonly summary: string;
   /** The migrations that the status lists, which may be fewer than `count`. */
-  readonly steps: readonly StepView[];
+  readonly migrations: readonly MigrationView[];
   /** The name of the maintenance that owns the plan. Undefined for the policy's plan. */
   readonly maintenance?: string;
 }
 
 /** A planned migration with its current state. */
-export interface StepView extends Omit<MigrationEntry, 'id' | 'state' | 'identity' | 'intentTime'> {
+export interface MigrationView extends Omit<MigrationEntry, 'id' | 'state' | 'identity' | 'intentTime'> {
   readonly state: MigrationEntry['state'] | 'Waiting' | 'Succeeded' | 'Superseded' | 'Failed';
   readonly error?: string;
 }
@@ -235,10 +235,10 @@ export interface MaintainedNodeView {
   readonly message: string | undefined;
   /** The node's state in words, such as `is draining, guests left: 3`. */
   readonly state: string;
-  /** The number of completed steps, out of `steps`. */
+  /** The number of completed stages, out of `stages`. */
   readonly done: number;
-  readonly steps: number;
-  /** Whether the next step is in progress. */
+  readonly stages: number;
+  /** Whether the next stage is in progress. */
   readonly isActive: boolean;
   readonly isFailed: boolean;
   /** The node's kernels before and after its reboot. */

@@ -1,7 +1,7 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { ExplainedGuest } from '../balancing/diagnostics/explained-guests.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
-import type { ClusterView, StepView } from './cluster-view.ts';
+import type { ClusterView, MigrationView } from './cluster-view.ts';
 
 /** Returns a label such as `web-1 (104)`. */
 export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
@@ -47,8 +47,9 @@ export function migrationSinceReport(
   { plan, history, evaluated = '' }: Pick<ClusterView, 'plan' | 'history' | 'evaluated'>,
 ): string | undefined {
   const label = guestLabel(guest);
-  const step = plan?.steps.find((each) => movesGuest(guest.vmid, each));
-  if (step && isInFlight(step)) return `${label} is migrating from ${step.source} to ${step.target}.`;
+  const migration = plan?.migrations.find((each) => movesGuest(guest.vmid, each));
+  if (migration && isInFlight(migration))
+    return `${label} is migrating from ${migration.source} to ${migration.target}.`;
   const last = history?.entries.find((each) => movesGuest(guest.vmid, each));
   if (last?.source !== guest.node || Date.parse(last.endTime) < Date.parse(evaluated)) return undefined;
   return last.outcome === 'Succeeded'
@@ -56,6 +57,6 @@ export function migrationSinceReport(
     : `The migration of ${label} to ${last.target} did not succeed: ${last.message ?? last.outcome}`;
 }
 
-export function isInFlight({ state }: StepView): boolean {
+export function isInFlight({ state }: MigrationView): boolean {
   return state === 'Pending' || state === 'Running' || state === 'Queued' || state === 'Overdue';
 }

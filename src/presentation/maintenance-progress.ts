@@ -65,7 +65,7 @@ const MAX_NAMED_GUESTS = 12;
 /**
  * Sums up a maintenance in sentences: each node's kernels, the longest downtime, and where guests now are.
  *
- * @param history Its migrations, oldest first. The status keeps only the newest, so a watcher may know more.
+ * @param history Its migrations, oldest first. The status keeps only the newest, so a command that follows it may know more.
  */
 export function summarizeMaintenance(
   { spec, status = {} }: Maintenance,

@@ -75,13 +75,13 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
 /** Marks the waiting migrations that need an offline node. A plan that runs or awaits approval keeps them. */
 function withOfflineNodes(plan: PlanView | undefined, facts: ClusterFacts): PlanView | undefined {
   const offline = offlineNames(currentNodes(facts));
-  const steps = (plan?.steps ?? []).map((step) => {
-    const node = offline.find((name) => name === step.source || name === step.target);
-    return node && step.state === 'Waiting'
-      ? { ...step, error: `It is skipped while ${node} is offline.` }
-      : step;
+  const migrations = (plan?.migrations ?? []).map((migration) => {
+    const node = offline.find((name) => name === migration.source || name === migration.target);
+    return node && migration.state === 'Waiting'
+      ? { ...migration, error: `It is skipped while ${node} is offline.` }
+      : migration;
   });
-  return plan && { ...plan, steps };
+  return plan && { ...plan, migrations };
 }
 
 function approvablePlan(policy: StoredPolicy, now: number): ClusterView['approvable'] {

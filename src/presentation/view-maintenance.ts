@@ -100,7 +100,7 @@ function indicatorOf(maintenance: StoredMaintenance): Indicator {
 }
 
 /**
- * The label of each node state, and the number of steps completed in that state. The four steps are: drain
+ * The label of each node state, and the number of stages completed in that state. The four stages are: drain
  * the node, reboot it, wait for it to settle, and move its guests back.
  */
 const STATES: Readonly<Record<MaintainedNode['state'], { readonly label: string; readonly done: number }>> = {
@@ -118,8 +118,8 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   const { name, state, since, message, guestsLeft, doneTime } = node;
   const view = { name, message, isFailed: state === 'Failed', isActive: false };
   if (state === 'Done' && doneTime === undefined)
-    return { ...view, state: 'needs no reboot', done: 0, steps: 0 };
-  const steps = stepCount(spec);
+    return { ...view, state: 'needs no reboot', done: 0, stages: 0 };
+  const stages = stageCount(spec);
   const { done } = STATES[state];
   // Guests that the reboot shuts down still run on a node that no guest has to leave.
   const label =
@@ -128,15 +128,15 @@ function viewNode(node: MaintainedNode, spec: NodeMaintenanceSpec): MaintainedNo
   return {
     ...view,
     state: state === 'Draining' && guestsLeft !== undefined ? `${label}, guests left: ${guestsLeft}` : label,
-    done: Math.min(steps, done),
-    steps,
+    done: Math.min(stages, done),
+    stages,
     ...(kernels !== undefined && { kernels }),
-    isActive: done < steps && isInProgress(node),
+    isActive: done < stages && isInProgress(node),
     ...(state !== 'Waiting' && { since: state === 'Done' ? doneTime : since }),
   };
 }
 
-function stepCount({ action, afterwards }: NodeMaintenanceSpec): number {
+function stageCount({ action, afterwards }: NodeMaintenanceSpec): number {
   if (!rebootsNodes(action)) return 1;
   return afterwards === 'Return' ? 4 : 3;
 }

@@ -7,7 +7,7 @@ import { movedBytes } from '../migrations/record/companions.ts';
 import { belongsToPlan } from '../migrations/record/migration-record.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts } from './cluster-facts.ts';
-import type { HistoryView, PastMigration, PlanView, StepView } from './cluster-view.ts';
+import type { HistoryView, MigrationView, PastMigration, PlanView } from './cluster-view.ts';
 import { movesGuest, undoCommand } from './guest-migrations.ts';
 import { asPast } from './past-migration.ts';
 
@@ -40,16 +40,16 @@ export function viewPlan({ policy, maintenances }: Owners): PlanView | undefined
     maintenances.find((each) => each.status?.migrations?.length) ??
     maintenances.find((each) => each.status?.node !== undefined);
   const plan = maintenance && !status.migrations?.length ? maintenancePlan(maintenance) : policyPlan(status);
-  return plan.steps.length === 0 ? undefined : plan;
+  return plan.migrations.length === 0 ? undefined : plan;
 }
 
 /** Returns the migrations of a policy's plan that have not started. */
-export function waitingSteps(status: BalancePolicyStatus): readonly StepView[] {
-  return policyPlan(status).steps.filter(({ state }) => state === 'Waiting');
+export function waitingMigrations(status: BalancePolicyStatus): readonly MigrationView[] {
+  return policyPlan(status).migrations.filter(({ state }) => state === 'Waiting');
 }
 
-/** Returns the steps of a plan that was just made, with their reasons in full. */
-export function plannedSteps(migrations: readonly PlannedMigration[]): readonly StepView[] {
+/** Returns the migrations of a plan that was just made, with their reasons in full. */
+export function viewPlanned(migrations: readonly PlannedMigration[]): readonly MigrationView[] {
   return migrations.map((each) => ({
     ...each,
     companions: [...each.companions],
@@ -64,12 +64,12 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
   // Also list the in-flight migrations that are not in the plan. They may belong to an earlier plan, or the
   // operator may have rediscovered them after their status entries were lost.
   const unplanned = migrations.filter((entry) => !planned.some(({ vmid }) => vmid === entry.vmid));
-  const steps = [
+  const views = [
     ...unplanned,
-    ...planned.map((entry): StepView => {
+    ...planned.map((entry): MigrationView => {
       const finished = ended.find(({ vmid }) => vmid === entry.vmid);
       const started =
-        migrations.find(({ vmid }) => vmid === entry.vmid) ?? (finished && finishedStep(finished));
+        migrations.find(({ vmid }) => vmid === entry.vmid) ?? (finished && viewFinished(finished));
       return {
         ...entry,
         state: 'Waiting',
@@ -79,13 +79,13 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
       };
     }),
   ];
-  const count = Math.max(steps.length, (plan?.migrationCount ?? 0) + unplanned.length);
+  const count = Math.max(views.length, (plan?.migrationCount ?? 0) + unplanned.length);
   const before = imbalance?.value;
   const after = plan?.predictedImbalance;
   return {
     count,
-    steps,
-    summary: summarize(steps, count, before && after && `imbalance ${before} → ${after}`),
+    migrations: views,
+    summary: summarize(views, count, before && after && `imbalance ${before} → ${after}`),
   };
 }
 
@@ -102,15 +102,15 @@ function maintenancePlan({ metadata, status = {} }: StoredMaintenance): PlanView
     ({ source, target, endTime }) =>
       (isReturning ? target : source) === node?.name && Date.parse(endTime) >= startedAt,
   );
-  const attempts = [...migrations, ...ended.map(finishedStep)];
-  const steps = attempts.filter((step) => attempts.find(({ vmid }) => vmid === step.vmid) === step);
-  const listed = (node?.guests ?? []).filter(({ vmid }) => steps.some((step) => movesGuest(vmid, step)));
+  const attempts = [...migrations, ...ended.map(viewFinished)];
+  const views = attempts.filter((view) => attempts.find(({ vmid }) => vmid === view.vmid) === view);
+  const listed = (node?.guests ?? []).filter(({ vmid }) => views.some((view) => movesGuest(vmid, view)));
   const count =
-    steps.length + Math.max(0, (node?.guestsLeft ?? 0) - Math.max(listed.length, migrations.length));
-  return { count, steps, summary: summarize(steps, count), maintenance: metadata.name };
+    views.length + Math.max(0, (node?.guestsLeft ?? 0) - Math.max(listed.length, migrations.length));
+  return { count, migrations: views, summary: summarize(views, count), maintenance: metadata.name };
 }
 
-function finishedStep(stored: HistoryEntry): StepView {
+function viewFinished(stored: HistoryEntry): MigrationView {
   const { outcome, message, ...entry } = asPast(stored);
   if (outcome === 'Succeeded' || outcome === 'Superseded') return { ...entry, state: outcome };
   return { ...entry, state: 'Failed', error: message ?? outcome };
@@ -120,8 +120,8 @@ function finishedStep(stored: HistoryEntry): StepView {
  * Summarizes a plan's progress.
  * @param forecast The plan's predicted effect. It is omitted once a migration fails or is superseded.
  */
-function summarize(steps: readonly StepView[], count: number, forecast?: string): string {
-  const countIn = (wanted: StepView['state']) => steps.filter(({ state }) => state === wanted).length;
+function summarize(views: readonly MigrationView[], count: number, forecast?: string): string {
+  const countIn = (wanted: MigrationView['state']) => views.filter(({ state }) => state === wanted).length;
   const done = countIn('Succeeded');
   const deviations = present([
     countIn('Failed') > 0 && `${countIn('Failed')} of ${count} failed`,

@@ -95,7 +95,7 @@ describe('the status of a policy with the default interval, on three nodes', () 
     await within(20 * MINUTE, 'the run ends', () => status().activity === 'Settling');
     const { nextEvaluationTime = '' } = status();
     await world.pass(30 * SECOND);
-    expect(view().plan?.steps.map(({ state }) => state)).to.deep.equal(['Waiting']);
+    expect(view().plan?.migrations.map(({ state }) => state)).to.deep.equal(['Waiting']);
 
     await within(6 * MINUTE, 'the next run starts', () => migrations().length === 2);
     expect(migrations()[1]?.startTime).to.be.at.least(Date.parse(nextEvaluationTime));

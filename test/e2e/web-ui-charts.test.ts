@@ -49,7 +49,7 @@ describe("the web UI's charts, in a real browser,", () => {
       name: 'pve1',
       state: 'Waiting',
       done: 0,
-      steps: 3,
+      stages: 3,
       isActive: false,
       isFailed: false,
       message: text,

@@ -30,9 +30,9 @@ export function violatedRules(
   schema: StructuralSchema,
   value: unknown,
   schemaProblems: readonly FieldProblem[],
-  steps: readonly (string | number)[] = [],
+  segments: readonly (string | number)[] = [],
 ): readonly FieldProblem[] {
-  const path = formatPath(steps);
+  const path = formatPath(segments);
   const rules = schema['x-kubernetes-validations'] ?? [];
   const own = rules.length > 0 && schemaProblems.some((wrong) => isWithin(wrong.path, path)) ? [] : rules;
   const problems: FieldProblem[] = own
@@ -41,8 +41,8 @@ export function violatedRules(
       path,
       message: isRecord(value) ? message : `${message}; it is ${describeValue(value)}`,
     }));
-  for (const [step, child, part] of children(schema, value)) {
-    problems.push(...violatedRules(child, part, schemaProblems, [...steps, step]));
+  for (const [segment, child, part] of children(schema, value)) {
+    problems.push(...violatedRules(child, part, schemaProblems, [...segments, segment]));
   }
   return problems;
 }
@@ -63,7 +63,7 @@ function isWithin(path: string, ancestor: string): boolean {
   return path === ancestor || path.startsWith(`${ancestor}.`) || path.startsWith(`${ancestor}[`);
 }
 
-type Child = readonly [step: string | number, schema: StructuralSchema, value: unknown];
+type Child = readonly [segment: string | number, schema: StructuralSchema, value: unknown];
 
 function children(schema: StructuralSchema, value: unknown): readonly Child[] {
   const { items, properties = {} } = schema;

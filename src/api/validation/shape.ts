@@ -51,13 +51,13 @@ function jsonSchema(schema: StructuralSchema): object {
 }
 
 function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown): FieldProblem {
-  const steps = pathSegments(error.instancePath, document);
+  const segments = pathSegments(error.instancePath, document);
   // The cast is safe: the JSON Schema differs from the structural schema only in `additionalProperties`.
   const schema = error.parentSchema as StructuralSchema;
   if (error.keyword === 'additionalProperties') {
     const fields = Object.keys(schema.properties ?? {}).join(', ');
     return {
-      path: formatPath([...steps, String(error.params.additionalProperty)]),
+      path: formatPath([...segments, String(error.params.additionalProperty)]),
       message: `is not a known field; the known fields are ${fields}`,
     };
   }
@@ -65,18 +65,21 @@ function problemOf(error: ErrorObject, root: StructuralSchema, document: unknown
     const key = String(error.params.missingProperty);
     const property = schema.properties?.[key];
     const allowed = property ? `: it ${describeAllowed(property)}` : '';
-    return { path: formatPath([...steps, key]), message: `is required${allowed}` };
+    return { path: formatPath([...segments, key]), message: `is required${allowed}` };
   }
-  const parent = schemaAt(root, steps.slice(0, -1));
+  const parent = schemaAt(root, segments.slice(0, -1));
   return {
-    path: formatPath(steps),
+    path: formatPath(segments),
     message: `${describeAllowed(schema, parent)}; it is ${describeValue(error.data)}`,
   };
 }
 
-function schemaAt(root: StructuralSchema, steps: readonly (string | number)[]): StructuralSchema | undefined {
-  return steps.reduce<StructuralSchema | undefined>(
-    (schema, step) => (typeof step === 'number' ? schema?.items : schema?.properties?.[step]),
+function schemaAt(
+  root: StructuralSchema,
+  segments: readonly (string | number)[],
+): StructuralSchema | undefined {
+  return segments.reduce<StructuralSchema | undefined>(
+    (schema, segment) => (typeof segment === 'number' ? schema?.items : schema?.properties?.[segment]),
     root,
   );
 }
@@ -92,8 +95,8 @@ function pathSegments(pointer: string, document: unknown): readonly (string | nu
     .slice(1)
     .map((token) => {
       const key = token.replaceAll('~1', '/').replaceAll('~0', '~');
-      const step = Array.isArray(value) ? Number(key) : key;
+      const segment = Array.isArray(value) ? Number(key) : key;
       value = Object(value)[key];
-      return step;
+      return segment;
     });
 }

@@ -42,11 +42,11 @@ export interface FieldProblem {
 }
 
 /** Formats a field path: `['spec', 'endpoints', 0]` becomes `spec.endpoints[0]`. */
-export function formatPath(steps: readonly (string | number)[]): string {
-  return steps
-    .map((step) => {
-      if (typeof step === 'number') return `[${step}]`;
-      return /^[\w-]+$/.test(step) ? `.${step}` : `[${JSON.stringify(step)}]`;
+export function formatPath(segments: readonly (string | number)[]): string {
+  return segments
+    .map((segment) => {
+      if (typeof segment === 'number') return `[${segment}]`;
+      return /^[\w-]+$/.test(segment) ? `.${segment}` : `[${JSON.stringify(segment)}]`;
     })
     .join('')
     .replace(/^\./, '');

@@ -103,14 +103,14 @@ function averager(samples: readonly LoadSample[], present: SampledPlacement) {
   };
 }
 
-const CPU_STEP = 0.001;
-const MEMORY_STEP = 2 ** 20;
+const CPU_PRECISION = 0.001;
+const MEMORY_PRECISION_BYTES = 2 ** 20;
 
 /** Rounds a load, so that floating-point noise does not decide between two equally good plans. */
 function rounded({ busyCpus, memoryBytes }: Load): Load {
   return {
-    busyCpus: Math.max(0, Math.round(busyCpus / CPU_STEP) * CPU_STEP),
-    memoryBytes: Math.max(0, Math.round(memoryBytes / MEMORY_STEP) * MEMORY_STEP),
+    busyCpus: Math.max(0, Math.round(busyCpus / CPU_PRECISION) * CPU_PRECISION),
+    memoryBytes: Math.max(0, Math.round(memoryBytes / MEMORY_PRECISION_BYTES) * MEMORY_PRECISION_BYTES),
   };
 }
 

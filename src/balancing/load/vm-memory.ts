@@ -105,7 +105,7 @@ function growthFactor(
   total: number,
 ): number {
   let [lower, upper] = [1, items.reduce((largest, { size, most }) => Math.max(largest, most / size), 1)];
-  for (let step = 0; step < BISECTIONS; step += 1) {
+  for (let round = 0; round < BISECTIONS; round += 1) {
     const factor = (lower + upper) / 2;
     if (sumBy(items, ({ size, least, most }) => clamp(factor * size, least, most)) < total) lower = factor;
     else upper = factor;

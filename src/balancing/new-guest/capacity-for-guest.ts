@@ -20,7 +20,7 @@ import type { ExpectedGuest } from './new-guest.ts';
 export interface CapacityForGuest extends Utilization {
   /** The chosen node. The utilisation fields give this node's load after the new guest has been added. */
   readonly node: string;
-  /** The migrations in execution order. No step leaves a node short of memory. */
+  /** The migrations in execution order. No migration leaves a node short of memory. */
   readonly migrations: readonly CapacityMigration[];
 }
 
@@ -124,7 +124,7 @@ function withoutUnneededMigrations(
   }, before);
 }
 
-/** Returns how far nodes exceed `relieveAbove` after the migrations, or Infinity if a step is impossible. */
+/** Returns how far nodes exceed `relieveAbove` after the migrations, or Infinity if a migration is impossible. */
 function fullnessAfter(problem: Problem, migrations: readonly Migration[]): number {
   const reached = reachedIfPossible(problem, migrations);
   return reached === undefined ? Number.POSITIVE_INFINITY : overfullOf(reached);

@@ -15,7 +15,7 @@ import {
   type PolicyAnnouncer,
 } from '../../policy/policy-announcer.ts';
 import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
-import { plannedSteps } from '../../presentation/view-migrations.ts';
+import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
 import { printable } from '../terminal/table.ts';
@@ -25,8 +25,8 @@ export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 interface ProgressOutput {
   readonly info: TextSink;
   readonly plans: TextSink;
-  /** Receives a line for each step of a migration. Undefined if a live table shows the steps. */
-  readonly steps: TextSink | undefined;
+  /** Receives a line for each state of a migration. Undefined if a live table shows the states. */
+  readonly states: TextSink | undefined;
   readonly warnings: TextSink;
   readonly view: TableView;
 }
@@ -36,7 +36,7 @@ interface ProgressOutput {
  * summary.
  */
 export function createBalanceProgress(
-  { info, plans, steps, warnings, view }: ProgressOutput,
+  { info, plans, states, warnings, view }: ProgressOutput,
   logger: Logger,
   terms: SettingTerms,
 ) {
@@ -54,13 +54,13 @@ export function createBalanceProgress(
       for (const message of describeSpecWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
       print(plans, `Plan, imbalance ${change}:`);
-      for (const line of planLines(plannedSteps(newPlan.migrations), view)) plans.write(`${line}\n`);
+      for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
       if (newPlan.evensOut === 'InPart') print(plans, 'More follow in the next run.');
     },
     ended(entry, end) {
       ended.push({ ...end, entry });
       const what = describeMigration(entry);
-      if (end.outcome === 'Succeeded') print(steps, `${what}: ${describeEnd(end)}`);
+      if (end.outcome === 'Succeeded') print(states, `${what}: ${describeEnd(end)}`);
       else print(warnings, `${what}: ${end.outcome}: ${describeEnd(end)}`);
       const warning = describeLongDowntime(entry, end);
       if (warning !== undefined) print(warnings, warning);
@@ -96,7 +96,7 @@ export function createBalanceProgress(
         const state = progress ?? (entry.upid === undefined ? 'requested' : 'started');
         if (shown.get(entry.id) === state) continue;
         shown.set(entry.id, state);
-        print(steps, `${describeMigration(entry)}: ${state}`);
+        print(states, `${describeMigration(entry)}: ${state}`);
       }
     },
   };

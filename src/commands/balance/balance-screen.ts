@@ -1,7 +1,7 @@
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { PolicyStore } from '../../policy/policy.ts';
-import type { StepView } from '../../presentation/cluster-view.ts';
-import { plannedSteps } from '../../presentation/view-migrations.ts';
+import type { MigrationView } from '../../presentation/cluster-view.ts';
+import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { migrationTable, nodeTable, type Observation, observe } from '../terminal/dashboard.ts';
 import { createLiveScreen, type View } from '../terminal/live-screen.ts';
@@ -31,7 +31,7 @@ export function createBalanceScreen(
     /** Redraws the table from the current policy status. */
     update(remaining: readonly PlannedMigration[]): void {
       refresh();
-      const waiting = plannedSteps(remaining);
+      const waiting = viewPlanned(remaining);
       screen.show((size) => renderScreen(observation, waiting, { ...size, now: now(), style }));
     },
     /** Removes the table until the next update, so that redrawing cannot overwrite a question. */
@@ -53,7 +53,11 @@ function withGap(lines: readonly string[]): readonly string[] {
  * Renders the migration table. If the screen is large enough, the loads of the source and target nodes are
  * shown above the table.
  */
-function renderScreen(observation: Observation, waiting: readonly StepView[], view: View): readonly string[] {
+function renderScreen(
+  observation: Observation,
+  waiting: readonly MigrationView[],
+  view: View,
+): readonly string[] {
   const { status } = observation;
   const moves = [...(status.migrations ?? []), ...waiting, ...(status.history ?? [])];
   const nodes = (status.nodes ?? []).filter(({ name }) =>

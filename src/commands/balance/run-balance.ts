@@ -59,7 +59,7 @@ export interface BalanceRun
   /** Called often while a plan is searched for. */
   readonly onSearching?: (() => void) | undefined;
   /** Called after each poll, with the planned migrations that have not started yet. */
-  readonly onStep: (waiting: readonly PlannedMigration[]) => void;
+  readonly onProgress: (waiting: readonly PlannedMigration[]) => void;
   /** Called while the run waits for the cluster's statistics to reflect the last migrations. */
   readonly onSettling: () => void;
   /** Called while the run waits for guests, with a message that names them. */
@@ -96,7 +96,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else await continueRun(context, await evaluate(context, run));
       }
-      run.onStep(context.memory.run?.remaining ?? []);
+      run.onProgress(context.memory.run?.remaining ?? []);
       if (hasLeftMigrations(context, run.wait)) return;
       const isIdle = (record.status.migrations ?? []).length === 0 && (isHarmed || hasEvaluated(record));
       idleSince = isIdle ? (idleSince ?? clock.monotonic()) : undefined;
@@ -167,7 +167,7 @@ async function evaluate(context: EvaluationContext, { seekApproval }: BalanceRun
  * are no other policies or maintenances whose migrations must be taken into account.
  */
 export function standaloneContext(
-  run: Omit<BalanceRun, 'wait' | 'announceWatch' | 'onRetry' | 'onStep' | 'onSettling'>,
+  run: Omit<BalanceRun, 'wait' | 'announceWatch' | 'onRetry' | 'onProgress' | 'onSettling'>,
 ): EvaluationContext {
   const { proxmox, record, identity, clock } = run;
   const never = new AbortController().signal;

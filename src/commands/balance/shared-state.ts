@@ -53,9 +53,9 @@ export function sharedRecordFile(mountPoint: string, file: string, lock: RunLock
 /**
  * Returns a function that reports whether the policy file differs from `text`, which the run's policy was
  * parsed from. An admin can thus stop `cslb balance` by editing the file, without knowing which node runs the
- * command. A policy that was read from a pipe is not watched.
+ * command. A policy that was read from a pipe is not read again.
  */
-export function watchPolicy(file: string, text: string): (() => string | undefined) | undefined {
+export function detectPolicyChange(file: string, text: string): (() => string | undefined) | undefined {
   if (isStream(file)) return undefined;
   return () => {
     const current = readRegularFile(file);

@@ -92,17 +92,18 @@ function headline(
 ): string {
   const made = `Plan ${plan.id} ${relativeTime(plan.time, now, 'is made', 'was made')}`;
   if (plan.migrationCount === 0) return `${made} and migrates nothing.`;
-  if (view?.steps.some(({ state }) => state === 'Failed')) return `${made}. Migrations: ${view.summary}.`;
+  if (view?.migrations.some(({ state }) => state === 'Failed'))
+    return `${made}. Migrations: ${view.summary}.`;
   const after = plan.predictedImbalance;
   const trend = present([status?.imbalance?.value, after]).join(' → ');
   const effect = after === undefined ? '' : ` Imbalance: ${trend} afterwards.`;
   return `${made}. Migrations: ${plan.migrationCount}.${effect}`;
 }
 
-function migrationLines({ steps, count }: PlanView, table: TableView): readonly string[] {
-  const shown = table.isVerbose ? steps : steps.slice(0, MAX_MIGRATIONS);
+function migrationLines({ migrations, count }: PlanView, table: TableView): readonly string[] {
+  const shown = table.isVerbose ? migrations : migrations.slice(0, MAX_MIGRATIONS);
   const hidden = count - shown.length;
-  const advice = shown.length < steps.length ? ' (see --verbose)' : '';
+  const advice = shown.length < migrations.length ? ' (see --verbose)' : '';
   return [...planLines(shown, table), ...(hidden > 0 ? [`and ${hidden} more${advice}`] : [])];
 }
 

@@ -41,7 +41,7 @@ export const status = policyCommand({
   ],
   options: { watch: { short: 'w', help: 'keep the screen up to date until Ctrl-C' } },
   examples: ['status', 'status lab --watch', 'status --all-namespaces'],
-  execute: (request) => (request.values.watch ? watch(request) : read(request)),
+  execute: (request) => (request.values.watch ? follow(request) : read(request)),
 });
 
 async function read(request: PolicyCommandInput): Promise<CommandOutput> {
@@ -81,7 +81,7 @@ function repeatedProblems(objects: VisibleObjects, request: PolicyCommandInput):
   return problemLines(findProblems(factsOfPolicy(policy, objects), request.io.clock.now()), request);
 }
 
-async function watch(request: PolicyCommandInput): Promise<CommandOutput> {
+async function follow(request: PolicyCommandInput): Promise<CommandOutput> {
   const { io } = request;
   if (!canRedraw(io)) {
     throw usageError('--watch needs a terminal: elsewhere use `kubectl get bpol --watch`.');

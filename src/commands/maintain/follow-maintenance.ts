@@ -4,28 +4,28 @@ import type { GateStatus } from '../../api/generated/node-maintenance.ts';
 import { entryOf } from '../../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createGateKeeper, type KeeperSession } from './gates/gate-keeper.ts';
-import type { GateSteps } from './gates/gate-options.ts';
-import type { StepFailure } from './gates/take-step.ts';
+import type { GateHooks } from './gates/gate-options.ts';
+import type { HookFailure } from './gates/run-hook.ts';
 import { createProgressDisplay } from './progress-display.ts';
 
-/** Why the command has stopped watching. Only `Deleted` means that the maintenance has ended early. */
-export type WatchEnd =
+/** Why the command has stopped following. Only `Deleted` means that the maintenance has ended early. */
+export type FollowEnd =
   | { readonly kind: 'Deleted' | 'Interrupted' }
   /** `harm` names the guests that stay away from the node that they are tied to. */
   | { readonly kind: 'Complete'; readonly harm: string | undefined }
-  | { readonly kind: 'StepFailed'; readonly failure: StepFailure }
+  | { readonly kind: 'HookFailed'; readonly failure: HookFailure }
   | { readonly kind: 'Stalled'; readonly message: string };
 
 const POLL_MS = 2_000;
 
-/** Shows a maintenance's progress, and takes the user's steps at its gates, until it is complete or stalled. */
+/** Shows a maintenance's progress, and runs the user's hooks at its gates, until it is complete or stalled. */
 export async function followMaintenance(
   session: KeeperSession,
   name: string,
-  steps: GateSteps,
-): Promise<WatchEnd> {
+  hooks: GateHooks,
+): Promise<FollowEnd> {
   const { io, stop } = session;
-  const keeper = createGateKeeper(session, steps);
+  const keeper = createGateKeeper(session, hooks);
   const display = createProgressDisplay(io);
   let isUnreachable = false;
   let attended: GateStatus | undefined;
@@ -40,12 +40,12 @@ export async function followMaintenance(
         display.update(object);
         const end = endOf(object);
         const failure = keeper.failure();
-        if (failure && attended && hasBootedDuringStep(object, attended))
+        if (failure && attended && hasBootedDuringHook(object, attended))
           return {
             kind: 'Stalled',
             message: `${failure.message} ${attended.node} has booted since: check it.`,
           };
-        if (end?.kind === 'Stalled' && failure) return { kind: 'StepFailed', failure };
+        if (end?.kind === 'Stalled' && failure) return { kind: 'HookFailed', failure };
         if (end) return end;
         attended = waitingGate(object) ?? attended;
         await keeper.attend(object, display.standBack);
@@ -61,7 +61,7 @@ export async function followMaintenance(
 }
 
 /** Whether a boot has ended the wait at the gate, so that no answer counts any more, and the node's guests run. */
-function hasBootedDuringStep({ status = {} }: StoredMaintenance, { name, node }: GateStatus): boolean {
+function hasBootedDuringHook({ status = {} }: StoredMaintenance, { name, node }: GateStatus): boolean {
   return name === 'BeforeReboot' && !status.reboot && entryOf(status, node)?.missedGate === true;
 }
 
@@ -70,7 +70,7 @@ function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Sta
   return condition?.status === 'True' && condition.observedGeneration === metadata.generation;
 }
 
-function endOf(maintenance: StoredMaintenance): WatchEnd | undefined {
+function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
   const { conditions, displaced } = maintenance.status ?? {};
   const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
   // The condition for the last node's guests follows one reconcile after `Complete`.

@@ -3,7 +3,7 @@ import type { NodeMaintenanceSpec, PreviewStatus } from '../../api/generated/nod
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo } from '../command.ts';
 
-/** What the steps of `drain` and `reboot` share, in `kubectl cslb` and in `cslb`. */
+/** What the parts of `drain` and `reboot` share, in `kubectl cslb` and in `cslb`. */
 export interface MaintenanceSession {
   readonly io: CommandIo;
   /** Aborted by Ctrl-C. */
@@ -68,7 +68,7 @@ export interface HomeWording {
   readonly interrupted: string;
   /** How a stalled maintenance goes on. */
   readonly afterStall: string;
-  /** The command that retries nodes with the user's steps, which the maintenance's own messages cannot quote. */
+  /** The command that retries nodes with the user's hooks, which the maintenance's own messages cannot quote. */
   readonly retryCommand?: string | undefined;
   /** A warning for a preview in which guests may be shut down. */
   readonly beforeShutdown?: string;

@@ -4,7 +4,7 @@ import { isLiteralGlob } from '../../lib/text/glob.ts';
 import type { MaintenanceTerms } from '../../maintenance/state/maintenance.ts';
 import type { CommandIo, ExitCode } from '../command.ts';
 import type { OptionValues } from '../option-table.ts';
-import { GATE_OPTIONS, gateStepsOf } from './gates/gate-options.ts';
+import { GATE_OPTIONS, gateHooksOf } from './gates/gate-options.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import { ALL_SETTINGS, SETTINGS, type SettingRemedy } from './proposal.ts';
 import { type MaintenanceOrder, runMaintenance } from './run-maintenance.ts';
@@ -61,15 +61,15 @@ export function wishOf(
   if (!rebootsNodes(action) && (positionals.length !== 1 || !positionals.every(isLiteralGlob)))
     throw usageError(`drain takes one node, such as: ${program} drain pve3`);
   const storagesThatMayBeOff = values['storage-may-be-off'];
-  const steps = gateStepsOf(values, io);
+  const hooks = gateHooksOf(values, io);
   const spec = {
     nodes: positionals.length > 0 ? [...new Set(positionals)] : ['*'],
     action,
     ...(storagesThatMayBeOff && { storagesThatMayBeOff }),
     ...(values.return && ({ afterwards: 'Return' } as const)),
-    ...(steps.size > 0 && { gates: [...steps.keys()] }),
+    ...(hooks.size > 0 && { gates: [...hooks.keys()] }),
   };
-  return { spec, steps, goal: goalOf(values), accepted: acceptedBy(values), asks: !values.yes };
+  return { spec, hooks, goal: goalOf(values), accepted: acceptedBy(values), asks: !values.yes };
 }
 
 /** Runs a wish on the cluster with the given name. */
@@ -91,7 +91,7 @@ function goalOf(values: MaintenanceValues): MaintenanceOrder['goal'] {
     throw usageError('--dry-run and --export exclude each other: give only one of them.');
   if (values['dry-run']) return 'Preview';
   if (values.export) return 'Export';
-  return values['no-wait'] ? 'Start' : 'Watch';
+  return values['no-wait'] ? 'Start' : 'Follow';
 }
 
 function acceptedBy(values: MaintenanceValues): readonly SettingRemedy[] {

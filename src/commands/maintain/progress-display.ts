@@ -75,8 +75,8 @@ export function createProgressDisplay(io: CommandIo) {
 
   return {
     line,
-    /** Leaves the terminal to a step of the user's while that runs. */
-    standBack: <T>(step: () => Promise<T>) => (screen ? screen.standBack(step) : step()),
+    /** Leaves the terminal to a hook of the user's while that runs. */
+    standBack: <T>(hook: () => Promise<T>) => (screen ? screen.standBack(hook) : hook()),
     update(maintenance: StoredMaintenance): void {
       const isFirst = last === undefined;
       last = maintenance;

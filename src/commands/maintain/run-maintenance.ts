@@ -16,9 +16,9 @@ import { noteLines, paragraphs, wrapText } from '../terminal/table.ts';
 import { describePause, describeRound, findLongPause, type LongPause } from './earlier-work/long-pause.ts';
 import { previewContinuation } from './earlier-work/preview-continuation.ts';
 import { settleMaintenance } from './earlier-work/settle-maintenance.ts';
-import { followMaintenance, type WatchEnd } from './follow-maintenance.ts';
-import { describeSteps, matchGates, requireGates } from './gates/gate-keeper.ts';
-import type { GateSteps } from './gates/gate-options.ts';
+import { type FollowEnd, followMaintenance } from './follow-maintenance.ts';
+import { describeHooks, matchGates, requireGates } from './gates/gate-keeper.ts';
+import type { GateHooks } from './gates/gate-options.ts';
 import type { MaintenanceSession, NewSpec } from './maintenance-home.ts';
 import {
   describeCost,
@@ -35,11 +35,11 @@ export interface MaintenanceOrder {
   readonly spec: NewSpec;
   /** The settings that flags have accepted. */
   readonly accepted: readonly SettingRemedy[];
-  /** `Start` and `Watch` create the maintenance, and `Watch` follows it to its end. */
-  readonly goal: 'Preview' | 'Export' | 'Start' | 'Watch';
+  /** `Start` and `Follow` create the maintenance, and `Follow` stays until its end. */
+  readonly goal: 'Preview' | 'Export' | 'Start' | 'Follow';
   readonly asks: boolean;
-  /** The user's steps, one for each of `spec.gates`. */
-  readonly steps: GateSteps;
+  /** The user's hooks, one for each of `spec.gates`. */
+  readonly hooks: GateHooks;
 }
 
 const BLOCKED =
@@ -67,7 +67,7 @@ export async function runMaintenance(
     write(io.stdout, [noteLines([...age, NEW_ROUND]), noteLines([howToLeaveOut(session, name)])]);
     return await replaceRound(session, order, begun);
   }
-  const notes = matchGates(session, order.steps, begun);
+  const notes = matchGates(session, order.hooks, begun);
   if (order.goal === 'Preview') {
     write(io.stdout, [
       noteLines(age.slice(0, 1)),
@@ -77,7 +77,7 @@ export async function runMaintenance(
     return 0;
   }
   write(io.stdout, [noteLines([home.wordingFor(name).resumed, ...age, ...notes])]);
-  return await watchAgain(session, begun, order, pause);
+  return await followAgain(session, begun, order, pause);
 }
 
 function howToLeaveOut({ home }: MaintenanceSession, name: string): string {
@@ -91,7 +91,7 @@ async function replaceRound(
   earlier: StoredMaintenance,
 ): Promise<ExitCode> {
   if (order.goal === 'Preview') return await startRound(session, order);
-  const end = await settleMaintenance(session, earlier, order.steps);
+  const end = await settleMaintenance(session, earlier, order.hooks);
   return end.kind === 'Settled'
     ? await startRound(session, order, end.maintenance)
     : finish(session, earlier.metadata.name, order, end);
@@ -115,7 +115,7 @@ async function startRound(
   const wish = { spec, accepted: order.accepted, ...(await home.beginPreviews()) };
   const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
-  requireGates(order.steps, preview);
+  requireGates(order.hooks, preview);
   const newName = nameOf(spec, preview.time);
   const wording = home.wordingFor(newName);
   const sink = goal === 'Export' ? io.stderr : io.stdout;
@@ -131,7 +131,7 @@ async function startRound(
     noteLines([subject]),
     previewLines(viewPreview(preview), style),
     settingLines(proposal, style),
-    noteLines(describeSteps(order.steps)),
+    noteLines(describeHooks(order.hooks)),
     noteLines(present([mayShutGuestsDown(proposal) && wording.beforeShutdown])),
     noteLines(present([goal !== 'Export' && home.describeOwnDowntime?.(preview)])),
     isBlocked ? [] : noteLines(busyGuestNotes(proposal)),
@@ -156,23 +156,23 @@ async function startRound(
     session,
     name,
     order,
-    goal === 'Watch' ? await followMaintenance(session, name, order.steps) : STARTED,
+    goal === 'Follow' ? await followMaintenance(session, name, order.hooks) : STARTED,
   );
 }
 
 /** Follows a maintenance that an earlier command created. */
-async function watchAgain(
+async function followAgain(
   session: MaintenanceSession,
   maintenance: StoredMaintenance,
   order: MaintenanceOrder,
   pause: LongPause | undefined,
 ): Promise<ExitCode> {
   const { name } = maintenance.metadata;
-  if (order.goal !== 'Watch') return finish(session, name, order, STARTED);
+  if (order.goal !== 'Follow') return finish(session, name, order, STARTED);
   const freshness = await session.home.resume(maintenance);
   if (freshness === 'Interrupted') return finish(session, name, order, { kind: 'Interrupted' });
   if (freshness !== 'Fresh') write(session.io.stdout, [noteLines([UNCONFIRMED])]);
-  const end = await followMaintenance(session, name, order.steps);
+  const end = await followMaintenance(session, name, order.hooks);
   // Success may be taken as the signal to power off the node.
   const isDoubtful = end.kind === 'Complete' && freshness === 'Unknown';
   const code = finish(session, name, order, isDoubtful ? { kind: 'Unconfirmed' } : end);
@@ -271,7 +271,7 @@ function finish(
   session: MaintenanceSession,
   name: string,
   { spec }: MaintenanceOrder,
-  end: WatchEnd | { readonly kind: 'Started' | 'Unconfirmed' },
+  end: FollowEnd | { readonly kind: 'Started' | 'Unconfirmed' },
 ): ExitCode {
   const { io, home } = session;
   const reboots = rebootsNodes(spec.action);
@@ -311,7 +311,7 @@ function finish(
       say(wording.interrupted);
       howToEnd(ending);
       return 1;
-    case 'StepFailed':
+    case 'HookFailed':
       say(
         end.failure.message,
         'The node stays as it is, and no other node starts.',

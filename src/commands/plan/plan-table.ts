@@ -8,7 +8,7 @@ import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
 import { ROLE_FORMATS, type Style } from '../terminal/style.ts';
 import { type ItemColumn, noteLines, paragraphs, tableOf, wrapText } from '../terminal/table.ts';
 import { isBlockedByBoundGuests, type PlanPreview } from './plan-preview.ts';
-import { boundLines, nextStepLines, remedyLines, waitingLines } from './staying-lines.ts';
+import { adviceLines, boundLines, remedyLines, waitingLines } from './staying-lines.ts';
 
 /**
  * Formats a plan for the terminal, in 80 columns unless names are too long. It ends with a sentence that says whether
@@ -28,7 +28,7 @@ export function formatPlan(preview: PlanPreview, view: TableView): string {
     waitingLines(preview, view),
     noteLines(notes),
     wrapText(verdict(plan, view.style)),
-    isBlocked ? nextStepLines(preview) : [],
+    isBlocked ? adviceLines(preview) : [],
   ]);
 }
 

@@ -75,7 +75,7 @@ export function remedyLines({ remedy, cluster }: PlanPreview): readonly string[]
 }
 
 /** Like `remedyLines`, but a user who needs a first policy gets one to save. */
-export function nextStepLines(preview: PlanPreview): readonly string[] {
+export function adviceLines(preview: PlanPreview): readonly string[] {
   const { remedy, cluster } = preview;
   const terms = termsOf(cluster);
   if (remedy === undefined || !needsNewPolicy(remedy.permissions, terms) || terms.overridesContainers)

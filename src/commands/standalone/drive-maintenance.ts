@@ -35,7 +35,7 @@ export function createDriver(engine: LocalEngine) {
   /** Whether the last step has left nothing that needs this process. */
   let isAtRest = false;
 
-  async function takeStep(): Promise<void> {
+  async function reconcile(): Promise<void> {
     isAtRest = false;
     const wasComplete = isTrue(record.object, 'Complete');
     // Following a reboot must not depend on a pool that cannot be written while the node is down.
@@ -64,7 +64,7 @@ export function createDriver(engine: LocalEngine) {
         const { harmedGuests } = migrations.watch.lists();
         await engine.watchGuests();
         const hasNewHarm = !statusEquals(harmedGuests, migrations.watch.lists().harmedGuests);
-        if (hasNewHarm || clock.monotonic() >= dueAt) await takeStep();
+        if (hasNewHarm || clock.monotonic() >= dueAt) await reconcile();
       });
       return hasSucceeded && isAtRest ? record.object : withoutEnd(record.object);
     },

@@ -13,7 +13,7 @@ import { shutDownGuests } from '../../presentation/maintenance-progress.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../command.ts';
 import { rejectMisspelledExclusions } from '../files/policy-file.ts';
-import { argumentsOfSteps, describeStepFlags } from '../maintain/gates/gate-options.ts';
+import { argumentsOfHooks, describeHookFlags } from '../maintain/gates/gate-options.ts';
 import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/maintenance-home.ts';
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
@@ -54,12 +54,12 @@ export async function maintainLocally(run: LocalRun, wish: LocalWish, io: Comman
   ).catch((error: unknown) => {
     const isRefusal = isOperatorError(error, 'Usage') || isOperatorError(error, 'InvalidInput');
     const stored =
-      isRefusal || wish.goal !== 'Watch' ? undefined : parseMaintenance(state.maintenance, stateName);
+      isRefusal || wish.goal !== 'Follow' ? undefined : parseMaintenance(state.maintenance, stateName);
     if (stored) io.stdout.write(`\n${paragraphs([noteLines(describeBreak(stored))])}`);
     throw error;
   });
   // A finished reboot is forgotten last. If the command is killed earlier, it does not begin a second round.
-  if (code === 0 && wish.goal === 'Watch' && isOver(parseMaintenance(state.maintenance, stateName)))
+  if (code === 0 && wish.goal === 'Follow' && isOver(parseMaintenance(state.maintenance, stateName)))
     await state.storeMaintenance(undefined);
   return code;
 }
@@ -101,10 +101,10 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       const [action = '', ...nodes] = wordsOf(stored.spec);
       const continuation = present([
         `\`${commandFor([action, ...nodes])}\``,
-        describeStepFlags(stored.spec.gates),
+        describeHookFlags(stored.spec.gates),
       ]);
       const refusal = `the maintenance ${stored.metadata.name} has not ended: continue it with ${continuation.join(' and ')}, or end it with \`${commandFor([action, '--end'])}\`.`;
-      if (wish.goal === 'Watch') throw invalidInput(refusal);
+      if (wish.goal === 'Follow') throw invalidInput(refusal);
       io.stdout.write(
         paragraphs([noteLines([`Without --dry-run, this command starts nothing, because ${refusal}`])]),
       );
@@ -150,9 +150,9 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
         'Paused. Nothing more starts, not even guests that a reboot has shut down, until you run this command again.',
       afterStall: 'Once that is fixed, run this command again to continue.',
       retryCommand:
-        wish.steps.size === 0
+        wish.hooks.size === 0
           ? undefined
-          : commandFor([...wordsOf(wish.spec), '--retry', ...argumentsOfSteps(wish.steps)]),
+          : commandFor([...wordsOf(wish.spec), '--retry', ...argumentsOfHooks(wish.hooks)]),
       beforeShutdown: NO_EVICTION,
       endCommand: commandFor([wish.spec.action.toLowerCase(), '--end']),
       returnCommand: commandFor([wish.spec.action.toLowerCase(), '--end', '--return']),

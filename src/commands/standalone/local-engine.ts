@@ -18,7 +18,7 @@ import { blockingPlanner } from '../../plan-worker/planner.ts';
 import type { NodeHolds } from '../../proxmox/nodes/node-holds.ts';
 import { isLockOf } from '../../proxmox/nodes/reboot-lock.ts';
 import type { RunRecord } from '../balance/run-record.ts';
-import { describeStepFlags } from '../maintain/gates/gate-options.ts';
+import { describeHookFlags } from '../maintain/gates/gate-options.ts';
 import type { FiledRecord } from './filed-maintenance.ts';
 
 /** What a maintenance needs in order to run in this process. */
@@ -68,7 +68,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
       terms: {
         program: 'cslb',
         retryCommand: run.commandFor([...wordsOf(record.object.spec), '--retry']),
-        retryOptions: describeStepFlags(record.object.spec.gates),
+        retryOptions: describeHookFlags(record.object.spec.gates),
         settings: run.terms,
       },
       findOwnGuests: run.findOwnGuests,

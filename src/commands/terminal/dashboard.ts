@@ -2,10 +2,10 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, HistoryEntry, NodeEntry } from '../../api/generated/balance-policy.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import type { StepView } from '../../presentation/cluster-view.ts';
+import type { MigrationView } from '../../presentation/cluster-view.ts';
 import type { CurrentNode } from '../../presentation/current-nodes.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
-import { waitingSteps } from '../../presentation/view-migrations.ts';
+import { waitingMigrations } from '../../presentation/view-migrations.ts';
 import { GUEST, MIGRATION, NAME, outcomeOf } from './guest-columns.ts';
 import type { View } from './live-screen.ts';
 import { fittedColumns, MEMORY } from './plan-lines.ts';
@@ -73,7 +73,7 @@ export function dashboard(
 ): readonly string[] {
   const { status } = observation;
   const above = [...nodeTable(observation, nodes, view), '', ...imbalanceLines(observation, view)];
-  const waiting = status.activity === 'Migrating' ? waitingSteps(status) : [];
+  const waiting = status.activity === 'Migrating' ? waitingMigrations(status) : [];
   return [...above, ...migrationTable(observation, waiting, { ...view, rows: view.rows - above.length })];
 }
 
@@ -158,7 +158,7 @@ function imbalanceLines({ status, imbalances }: Observation, { columns, style }:
  */
 export function migrationTable(
   { status, startTimes }: Observation,
-  waiting: readonly StepView[],
+  waiting: readonly MigrationView[],
   { columns, rows, now, style }: View,
 ): readonly string[] {
   const { migrations = [], history = [] } = status;
@@ -167,7 +167,7 @@ export function migrationTable(
       ...entry,
       time: formatDuration(now - (startTimes.get(entry.id) ?? now)),
     })),
-    ...waiting.map((step) => ({ ...step, time: '' })),
+    ...waiting.map((migration) => ({ ...migration, time: '' })),
     ...history.map((entry) => ({ ...entry, time: durationOf(entry) })),
   ];
   if (all.length === 0) return [];
@@ -176,7 +176,7 @@ export function migrationTable(
   const progress = (barWidth: number) =>
     [
       MEMORY,
-      { title: 'STATE', cell: (entry: StepView | HistoryEntry) => stateOf(entry, barWidth, style) },
+      { title: 'STATE', cell: (entry: MigrationView | HistoryEntry) => stateOf(entry, barWidth, style) },
       { title: 'TIME', align: 'right', cell: ({ time }: { readonly time: string }) => time },
     ] as const;
   const fullest = [GUEST, NAME, MIGRATION, ...progress(PROGRESS_BAR_WIDTH)];
@@ -188,7 +188,7 @@ export function migrationTable(
   return [...tableOf(shown, fitted, style), ...(hidden > 0 ? [style('dim', `and ${hidden} more`)] : [])];
 }
 
-function stateOf(entry: StepView | HistoryEntry, barWidth: number, style: Style): string {
+function stateOf(entry: MigrationView | HistoryEntry, barWidth: number, style: Style): string {
   if ('outcome' in entry) return outcomeOf(entry, style);
   const { state, progress, notConverging } = entry;
   if (state === 'Waiting') return style('dim', state);

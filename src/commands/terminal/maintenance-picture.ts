@@ -11,7 +11,7 @@ const MAX_DOWN_GUESTS = 24;
 /** The rows that the lines other than the nodes' usually need. */
 const OTHER_ROWS = 10;
 
-/** Draws a maintenance: its position, each node's step, the guests on their way, and those that are down. */
+/** Draws a maintenance: its position, each node's stage, the guests on their way, and those that are down. */
 export function maintenancePicture(maintenance: StoredMaintenance, view: View): readonly string[] {
   const { columns, rows, style } = view;
   const { name, position, nodes, down = [] } = viewMaintenance(maintenance);
@@ -41,12 +41,12 @@ function nearestNodes(nodes: readonly MaintainedNodeView[], count: number): read
 }
 
 function nodeLine(node: MaintainedNodeView, width: number, { style, now, columns }: View): string {
-  const { name, state, done, steps, isActive, isFailed, since, kernels } = node;
-  const bar = Array.from({ length: steps }, (_, step) =>
-    step < done ? '●' : step === done && isActive ? '◐' : '○',
+  const { name, state, done, stages, isActive, isFailed, since, kernels } = node;
+  const bar = Array.from({ length: stages }, (_, stage) =>
+    stage < done ? '●' : stage === done && isActive ? '◐' : '○',
   );
   const elapsed = isActive && since !== undefined && formatDuration(now - Date.parse(since));
-  const text = present([state, elapsed, done === steps && kernels]).join(', ');
+  const text = present([state, elapsed, done === stages && kernels]).join(', ');
   const line = `  ${printable(name).padEnd(width)}  ${bar.join('').padEnd(4)} ${printable(text, Math.max(10, columns - width - 10))}`;
   if (isFailed) return style('red', line);
   return isActive ? style('cyan', line) : line;

@@ -1,9 +1,9 @@
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { wasRunning } from '../../migrations/record/migration-record.ts';
-import type { StepView } from '../../presentation/cluster-view.ts';
+import type { MigrationView } from '../../presentation/cluster-view.ts';
 import { type MovabilitySummary, movabilityText } from '../../presentation/movability-summary.ts';
-import { plannedSteps } from '../../presentation/view-migrations.ts';
+import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
 import type { Style } from './style.ts';
@@ -22,7 +22,7 @@ export function tableViewOf(io: Pick<CommandIo, 'screenSize' | 'isVerbose'>, sty
 }
 
 /** A migration as a table needs it, whether it is planned, running or finished. */
-type Listed = Omit<StepView, 'state'>;
+type Listed = Omit<MigrationView, 'state'>;
 
 /** The columns that a table has besides the guest, its name and its nodes. */
 interface OwnColumns<T> {
@@ -55,9 +55,9 @@ export function movabilityLines(
 }
 
 /** Formats the migrations of a plan with their reasons, and with their states once any has started. */
-export function planLines(steps: readonly StepView[], view: TableView): readonly string[] {
-  const hasStarted = steps.some(({ state }) => state !== 'Waiting');
-  return explainedLines(steps, view, {
+export function planLines(migrations: readonly MigrationView[], view: TableView): readonly string[] {
+  const hasStarted = migrations.some(({ state }) => state !== 'Waiting');
+  return explainedLines(migrations, view, {
     after: [MEMORY, hasStarted && { title: 'STATE', cell: ({ state }) => state }],
     remark: ({ type, memory, state }) =>
       type === 'lxc' && state === 'Waiting' && wasRunning({ memory }) ? 'It restarts.' : undefined,
@@ -66,7 +66,7 @@ export function planLines(steps: readonly StepView[], view: TableView): readonly
 
 /** Formats the migrations of a plan that was just made, if it has any. */
 export function plannedLines(migrations: readonly PlannedMigration[], view: TableView): readonly string[] {
-  return migrations.length === 0 ? [] : planLines(plannedSteps(migrations), view);
+  return migrations.length === 0 ? [] : planLines(viewPlanned(migrations), view);
 }
 
 /**

@@ -14,7 +14,7 @@ export interface ReadProgress {
 }
 
 /** Progress is for a person. A log would fill up with it, and cron would mail it. */
-function isWatched({ isStderrTerminal, isVerbose }: ProgressIo): boolean {
+function showsProgress({ isStderrTerminal, isVerbose }: ProgressIo): boolean {
   return isStderrTerminal || isVerbose;
 }
 
@@ -37,7 +37,7 @@ export function startReadProgress(reader: ProxmoxReader, io: ProgressIo): ReadPr
   }
 
   // The loop ends by rejecting, when `end` is called.
-  if (isWatched(io)) report().catch(() => undefined);
+  if (showsProgress(io)) report().catch(() => undefined);
   return {
     async get(...request) {
       waiting += 1;
@@ -72,7 +72,7 @@ export function createSearchProgress(io: ProgressIo): () => void {
 function createPacer(io: ProgressIo): () => boolean {
   let printedAt: number | undefined;
   return () => {
-    if (!isWatched(io)) return false;
+    if (!showsProgress(io)) return false;
     const now = io.clock.monotonic();
     printedAt ??= now;
     if (now - printedAt < INTERVAL_MS) return false;

@@ -45,7 +45,7 @@ export async function createKubernetesFeed(
   signal: AbortSignal,
 ): Promise<UiFeed> {
   const namespace = await visibleNamespace(client, defaultNamespace, values, signal);
-  const watched = await watchObjects(client, namespace, clock, signal);
+  const caches = await cacheObjects(client, namespace, clock, signal);
   const origin = client.context === undefined ? client.server : `Context ${client.context}`;
   const { state, publish, follow } = publishState({
     source: `${origin}, ${namespace === undefined ? 'all namespaces' : `namespace ${namespace}`}`,
@@ -59,7 +59,7 @@ export async function createKubernetesFeed(
   let isRefreshDue = false;
 
   async function refresh(): Promise<void> {
-    publish({ clusters: viewClusters({ ...watched.objects(), lease }, clock.now()) });
+    publish({ clusters: viewClusters({ ...caches.objects(), lease }, clock.now()) });
     await refreshPermissions();
   }
 
@@ -68,7 +68,7 @@ export async function createKubernetesFeed(
    * require. Sends one access review per kind and namespace.
    */
   async function refreshPermissions(): Promise<void> {
-    const { policies, maintenances } = watched.objects();
+    const { policies, maintenances } = caches.objects();
     for (const { kind: kindName, metadata } of [...policies, ...maintenances]) {
       const key = permissionKey(kindName, metadata.namespace);
       if (denials.has(key)) continue;
@@ -117,7 +117,7 @@ export async function createKubernetesFeed(
   await refresh();
   // Errors can be ignored here, because the next probe reports them.
   const ignore = () => undefined;
-  watched.onChange(() => void refreshSoon().catch(ignore));
+  caches.onChange(() => void refreshSoon().catch(ignore));
   keepProbing().catch(ignore);
   return {
     state,
@@ -128,12 +128,12 @@ export async function createKubernetesFeed(
       return follow(listener);
     },
     async guests(cluster) {
-      if (!watched.canReadReports())
+      if (!caches.canReadReports())
         throw new OperatorError(
           'Forbidden',
           describeMissingPermission('list', GUEST_REPORTS.plural, namespace),
         );
-      return groupByCluster(watched.objects()).find(({ id }) => id === cluster)?.reports ?? [];
+      return groupByCluster(caches.objects()).find(({ id }) => id === cluster)?.reports ?? [];
     },
   };
 }
@@ -142,13 +142,13 @@ export async function createKubernetesFeed(
  * Starts a watch for each kind, and resolves once all caches have synced. The caches keep their contents
  * during an API server outage.
  */
-async function watchObjects(
+async function cacheObjects(
   client: CommandClient,
   namespace: string | undefined,
   clock: Clock,
   signal: AbortSignal,
 ) {
-  const watch = <T extends KubernetesObject>(kind: ResourceKind) => {
+  const startCache = <T extends KubernetesObject>(kind: ResourceKind) => {
     const scope = namespace === undefined ? {} : { namespace };
     const optional = kind !== BALANCE_POLICIES;
     const reflector = createReflector<T>({ client, kind, ...scope, clock, logger: silentLogger, optional });
@@ -159,10 +159,10 @@ async function watchObjects(
       isForbidden: () => reflector.isServed() && !reflector.hasSynced(),
     };
   };
-  const policies = watch<StoredPolicy>(BALANCE_POLICIES);
-  const clusters = watch<StoredCluster>(PVE_CLUSTERS);
-  const maintenances = watch<StoredMaintenance>(NODE_MAINTENANCES);
-  const reports = watch<StoredReport>(GUEST_REPORTS);
+  const policies = startCache<StoredPolicy>(BALANCE_POLICIES);
+  const clusters = startCache<StoredCluster>(PVE_CLUSTERS);
+  const maintenances = startCache<StoredMaintenance>(NODE_MAINTENANCES);
+  const reports = startCache<StoredReport>(GUEST_REPORTS);
   const all = [policies, clusters, maintenances, reports];
   const statusChanges = new Map<string, number>();
   policies.onChange((change) => {

@@ -2,19 +2,19 @@ import { objectKey } from '../../kubernetes/client/kubernetes-object.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
-import { watchDependents } from '../shared/triggers.ts';
+import { enqueueOnDependentChange } from '../shared/triggers.ts';
 import { reconcilePolicy } from './policy-reconciler.ts';
 
 /** Wires the controller that evaluates each BalancePolicy and executes its plans. */
 export function createPolicyController(services: Services): Controller {
   const { caches } = services;
   const queue = services.createQueue('balancepolicy', caches.policies);
-  watchDependents(queue, caches.policies, services);
+  enqueueOnDependentChange(queue, caches.policies, services);
   const identityOf = (clusterKey: string) => {
     const state = services.clusters.directory.get(clusterKey);
     return state?.kind === 'Ready' ? state.identity : undefined;
   };
-  services.stepHooks.add((clusterKey) => {
+  services.stepListeners.add((clusterKey) => {
     const identity = identityOf(clusterKey);
     if (identity === undefined) return;
     for (const policy of caches.policies.list()) {

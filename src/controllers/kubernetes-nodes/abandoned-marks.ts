@@ -95,7 +95,7 @@ function isAbandoned(source: NodeSource, node: KubernetesNode, services: Service
   if (by === undefined || caches.maintenances.problem() !== undefined) return false;
   const { namespace } = parseKey(by);
   const isInNamespace = (key: string) => parseKey(key).namespace === namespace;
-  if (source.kind === 'Other' ? !isInNamespace(source.clusterKey) : !nodeAccess.watches(namespace))
+  if (source.kind === 'Other' ? !isInNamespace(source.clusterKey) : !nodeAccess.serves(namespace))
     return false;
   // A host may be rebooting although its maintenance has been deleted.
   const needsCluster = (key: string) => maintenanceMemories.needCluster(key, clock.now());

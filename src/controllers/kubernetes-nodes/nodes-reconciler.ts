@@ -40,8 +40,8 @@ export async function reconcileKubernetesNodes(
   kubernetesNodes.set(key, { ...found, problem: problem ?? notLabelled });
   const guests = matches.filter(({ vmid }) => vmid !== undefined);
   const isUrgent = !isComplete || guests.some(({ source }) => source.label);
-  const isWatched = guests.length > 0 || problem !== undefined;
-  const intervalMs = isUrgent ? LABEL_POLL_MS : isWatched ? READINESS_POLL_MS : IDLE_POLL_MS;
+  const needsPolling = guests.length > 0 || problem !== undefined;
+  const intervalMs = isUrgent ? LABEL_POLL_MS : needsPolling ? READINESS_POLL_MS : IDLE_POLL_MS;
   // Cap the delay. One poll covers several Kubernetes clusters, and a single slow API server must not make
   // the data of all clusters stale.
   const throttleMs = Math.min(IDLE_POLL_MS, (clock.monotonic() - before) / MAX_POLL_DUTY_CYCLE);

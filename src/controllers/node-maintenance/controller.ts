@@ -6,7 +6,7 @@ import { maintenanceSteps } from '../../physical-cluster/held-nodes.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { type Controller, PLANNING_DEADLINE } from '../shared/manager.ts';
 import type { Services } from '../shared/services.ts';
-import { watchDependents } from '../shared/triggers.ts';
+import { enqueueOnDependentChange } from '../shared/triggers.ts';
 import { createDraftCollector } from './left-drafts.ts';
 import { reconcileMaintenance } from './maintenance-reconciler.ts';
 
@@ -14,7 +14,7 @@ import { reconcileMaintenance } from './maintenance-reconciler.ts';
 export function createMaintenanceController(services: Services): Controller {
   const { caches, checkpoints, logger } = services;
   const queue = services.createQueue('nodemaintenance', caches.maintenances);
-  watchDependents(queue, caches.maintenances, services);
+  enqueueOnDependentChange(queue, caches.maintenances, services);
   checkpoints.onChange(queue.add);
   const notifyStep = createStepNotifier(services);
   const collectDraft = createDraftCollector(services, queue);
@@ -24,7 +24,7 @@ export function createMaintenanceController(services: Services): Controller {
    * operator process may have left such a reboot behind.
    */
   const checkedClusters = new Set<string>();
-  services.probeHooks.add(async (cluster, signal) => {
+  services.probeListeners.add(async (cluster, signal) => {
     if (checkedClusters.has(cluster.uid) || caches.maintenances.problem() !== undefined) return;
     try {
       const orphan = await adoptOrphan(cluster, services, signal);
@@ -50,11 +50,11 @@ export function createMaintenanceController(services: Services): Controller {
 }
 
 /**
- * Returns a function to call after each reconcile of a maintenance, which runs the `stepHooks` if it has taken a
+ * Returns a function to call after each reconcile of a maintenance, which runs the `stepListeners` if it has taken a
  * step. A watch event would not do: it can arrive before the response from which the operator remembers a status.
  */
 function createStepNotifier(services: Services): (key: string) => void {
-  const { caches, maintenanceMemories, stepHooks } = services;
+  const { caches, maintenanceMemories, stepListeners } = services;
   const working = new Map<string, { readonly clusterKey: string; readonly steps: readonly string[] }>();
   return (key) => {
     const cached = caches.maintenances.get(key);
@@ -64,6 +64,6 @@ function createStepNotifier(services: Services): (key: string) => void {
     if (clusterKey === undefined || isDeepStrictEqual(steps, before?.steps ?? [])) return;
     if (steps.length === 0) working.delete(key);
     else working.set(key, { clusterKey, steps });
-    for (const hook of stepHooks) hook(clusterKey);
+    for (const listener of stepListeners) listener(clusterKey);
   };
 }

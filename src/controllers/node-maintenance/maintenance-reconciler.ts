@@ -121,7 +121,7 @@ async function readMaintenance(
 ): Promise<{ readonly object?: StoredMaintenance | undefined; readonly refusal?: OperatorError }> {
   const { namespace, name } = parseKey(key);
   // A checkpoint may belong to a namespace that the operator no longer watches.
-  if (!nodeAccess.watches(namespace)) return {};
+  if (!nodeAccess.serves(namespace)) return {};
   try {
     return { object: await client.get<StoredMaintenance>(NODE_MAINTENANCES, namespace, name, signal) };
   } catch (error) {

@@ -168,7 +168,8 @@ async function probe(
   // Find out which guests are Kubernetes nodes before any policy plans migrations. A guest must not migrate
   // while its Node is not Ready.
   if (!services.kubernetesNodes.has(key)) await findNodes(key, proxmox, services, signal);
-  for (const hook of services.probeHooks) await hook({ namespace, name, uid, ...reachable }, signal);
+  for (const listener of services.probeListeners)
+    await listener({ namespace, name, uid, ...reachable }, signal);
   return {
     state: problem
       ? { kind: 'NotReady', uid, generation, ...problem, reachable }

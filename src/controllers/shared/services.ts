@@ -77,9 +77,9 @@ export interface Services
   readonly connections: Connections;
   readonly reports: ReportWriter;
   /** The callbacks that run after each successful probe, before the PveCluster becomes Ready. */
-  readonly probeHooks: Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>;
+  readonly probeListeners: Set<(cluster: ProbedCluster, signal: AbortSignal) => Promise<void>>;
   /** The callbacks that run after a maintenance has taken a step. They get the key of its PveCluster. */
-  readonly stepHooks: Set<(clusterKey: string) => void>;
+  readonly stepListeners: Set<(clusterKey: string) => void>;
   /**
    * Creates a work queue that is fair between namespaces.
    *
@@ -124,8 +124,8 @@ export function createServices(
     leadership: options.elector ?? SOLE_LEADERSHIP,
     isNamespaced: options.namespaces.length > 0,
     nodeAccess: createNodeAccess({ ...options, clusters }),
-    probeHooks: new Set(),
-    stepHooks: new Set(),
+    probeListeners: new Set(),
+    stepListeners: new Set(),
     createQueue(controller, objects) {
       const observer = controller && observers?.queue(controller);
       const ownersOf = (key: string) => {

@@ -52,7 +52,7 @@ function isTrigger(change: ObjectChange<StoredCluster | StoredPolicy | StoredMai
  * Enqueues a PveCluster if it changes or its connection fails. When a PveCluster is deleted, also enqueues
  * all PveClusters with the reason `DuplicateCluster`, because they may no longer be duplicates.
  */
-export function watchClusters(queue: WorkQueue, { caches, clusters }: Services): void {
+export function enqueueOnClusterChange(queue: WorkQueue, { caches, clusters }: Services): void {
   const { directory } = clusters;
   const isDuplicate = (clusterKey: string) => {
     const state = directory.get(clusterKey);
@@ -67,7 +67,11 @@ export function watchClusters(queue: WorkQueue, { caches, clusters }: Services):
 }
 
 /** Enqueues an object if it changes, or if its PveCluster is created, is deleted or changes its state or its watch. */
-export function watchDependents(queue: WorkQueue, objects: DependentCache, services: Services): void {
+export function enqueueOnDependentChange(
+  queue: WorkQueue,
+  objects: DependentCache,
+  services: Services,
+): void {
   const enqueueOn = (clusterKey: string) => {
     for (const object of objects.list()) {
       if (clusterKeyOf(object) === clusterKey) enqueueWithoutBackoff(queue, objectKey(object));

@@ -168,7 +168,7 @@ export function createNodeAccess(options: NodeAccessOptions) {
     cleanupSources: (): readonly NodeSource[] =>
       changesNodes ? ownSources(true, evictsPodsFor.length > 0, true) : [],
 
-    /** Whether this operator watches the namespace. An unwatched namespace may belong to another operator. */
-    watches: (namespace: string) => namespaces.length === 0 || namespaces.includes(namespace),
+    /** Whether this operator serves the namespace. Any other namespace may belong to another operator. */
+    serves: (namespace: string) => namespaces.length === 0 || namespaces.includes(namespace),
   };
 }

@@ -60,7 +60,7 @@ export async function reachGate(
 }
 
 /**
- * Waits for the answer at a gate. Returns the requeue delay. The user's step may be running, so the node is not
+ * Waits for the answer at a gate. Returns the requeue delay. The user's hook may be running, so the node is not
  * read, no guest moves, and neither a suspension nor the end of a window gives the node back.
  */
 export async function followGate(
@@ -73,7 +73,7 @@ export async function followGate(
   const { phrase } = GATES[gate.name];
   switch (state) {
     case 'Waiting': {
-      // A lost lock does not end the step. The checks before the reboot ask for the lock again.
+      // A lost lock does not end the hook. The checks before the reboot ask for the lock again.
       await holdLock(context, node.name, inventory);
       const why = whyAtGate(context, gate);
       return await report(context, { node: node.name, why, requeueMs: WAITING_POLL_MS });
@@ -94,7 +94,7 @@ export async function followGate(
 
 function pass(context: MaintenanceContext, gate: GateStatus, node: MaintainedNode): Promise<number> {
   const { memory, record, clock } = context;
-  // The step may have installed or removed kernels, and changed the network.
+  // The hook may have installed or removed kernels, and changed the network.
   memory.kernels.delete(node.name);
   memory.bridgeNames = undefined;
   const isDone = node.state === 'Returning' && !record.status.away?.length;

@@ -34,7 +34,7 @@ export async function recoveryOf(
   failed: MaintainedNode,
   inventory: Inventory,
 ): Promise<StatusUpdate<NodeMaintenanceStatus> | undefined> {
-  // Only the user knows whether their own step can succeed now.
+  // Only the user knows whether their own hook can succeed now.
   if (failedGate(context.record.status)) return undefined;
   const { reboot } = context.record.status;
   const now = context.clock.now();

@@ -18,13 +18,13 @@ import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
 import { advance, failNode, report } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
+import { findNodeDefects } from './find-defects.ts';
 import { followTurn } from './follow-turn.ts';
 import { recordInterruptedGuests } from './interrupted-guests.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
 import { readStopped, requestStart } from './restart-guests.ts';
 import { withRunningGuests } from './running-guests.ts';
 import { turnAfter, turnBefore, withTurn } from './turn-record.ts';
-import { watchRebootedNodes } from './watch-nodes.ts';
 import { watchStartedGuests } from './watch-started-guests.ts';
 
 /** Tracks a node from its reboot request until it is back in service. Returns the requeue delay. */
@@ -35,7 +35,7 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
   if (node.state === 'Rebooting' && reboot) {
     const facts = await readRebooting(context, node, reboot);
     const step = whileRebooting(node, facts, clock.now());
-    return await executeStep(
+    return await takeRebootStep(
       context,
       node,
       facts.power === 'Down' ? keepingGuests(context, node, step) : step,
@@ -46,7 +46,7 @@ export async function followReboot(context: MaintenanceContext, node: Maintained
   if (turn.kind === 'Booted') return IMMEDIATE_REQUEUE_MS;
   if (turn.kind === 'ShuttingDown')
     return await report(context, { node: node.name, why: turn.why, requeueMs: REBOOT_POLL_MS });
-  await watchRebootedNodes(context, inventory);
+  await findNodeDefects(context, inventory);
   return await followSettling(context, entryOf(record.status, node.name) ?? node, inventory);
 }
 
@@ -89,7 +89,7 @@ async function followSettling(
   } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
   const isOff = isAllowedOffline(spec, node.name, inventory);
-  return await executeStep(context, node, isOff ? keepingGuests(context, node, step) : step);
+  return await takeRebootStep(context, node, isOff ? keepingGuests(context, node, step) : step);
 }
 
 /**
@@ -107,7 +107,7 @@ function keepingGuests(
   return { kind: 'Fail', why: { reason: AWAITS_GUESTS, message } };
 }
 
-async function executeStep(
+async function takeRebootStep(
   context: MaintenanceContext,
   node: MaintainedNode,
   step: RebootStep,
@@ -163,7 +163,7 @@ async function executeStep(
   }
 }
 
-/** Returns the entry of a node that has just been seen to run again. From now on, it is watched for defects. */
+/** Returns the entry of a node that has just been seen to run again. From now on, it is checked for defects. */
 async function asBooted(context: MaintenanceContext, node: MaintainedNode): Promise<MaintainedNode> {
   const watchTime = formatTime(await context.proxmox.readTime(context.signal));
   return { ...(await withKernelAfter(context, node)), watchTime };

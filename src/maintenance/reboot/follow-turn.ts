@@ -33,7 +33,7 @@ export type TurnFinding =
 const UNCHANGED: TurnFinding = { kind: 'Unchanged' };
 /** How long a node may still answer after it has stopped its guests. After that, it was a user's bulk stop. */
 const POWER_OFF_MS = 120_000;
-/** How long a reboot at the end of a user's step takes to show as a task. */
+/** How long a reboot at the end of a user's hook takes to show as a task. */
 const SHUTDOWN_VISIBLE_MS = 5_000;
 /** How far a boot's time may be off, because uptimes and the `Date` header have whole seconds. */
 const BOOT_TOLERANCE_MS = 10_000;
@@ -162,7 +162,7 @@ async function adoptBoot(
   const booted = turn.hasBooted ? afterFurtherBoot(boot) : await afterFirstBoot(context, boot);
   const now = clock.now();
   const entry = inState({ ...booted, rebootTime: formatTime(now) }, 'Rebooting', now, { notes: [message] });
-  // A second step that reboots the node would otherwise run again after each of its own reboots.
+  // A second hook that reboots the node would otherwise run again after each of its own reboots.
   const { gate } = record.status;
   const keepsGate = gate?.name === 'AfterReboot' && (gate.state === 'Waiting' || gate.state === 'Passed');
   dropRun(context.migrations, `${name} has booted`);

@@ -22,7 +22,7 @@ export function nodesHeldBy(maintenance: Maintenance): readonly string[] {
     isSuspended(maintenance) && isKnownAction(action) && !ACTIONS[action].keepsNodeWhilePaused;
   return (maintenance.status?.nodes ?? [])
     .filter((node) => {
-      // A node is fit for guests only once the user's step after its reboot has succeeded.
+      // A node is fit for guests only once the user's hook after its reboot has succeeded.
       if (node.state === GATES.AfterReboot.state && isGateAhead(maintenance, 'AfterReboot', node.name))
         return true;
       const { isHeld } = traitsOfState(node);

@@ -28,6 +28,6 @@ export interface MaintenanceTerms {
   readonly retryOptions?: string | undefined;
   /** How messages name the settings that the maintenance inherits. */
   readonly settings?: Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> | undefined;
-  /** Returns the command that passes the gate with this ID. Absent if the program itself takes the user's steps. */
+  /** Returns the command that passes the gate with this ID. Absent if the program itself runs the user's hooks. */
   passCommand?(id: string): string;
 }

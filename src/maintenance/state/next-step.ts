@@ -24,9 +24,9 @@ export type NodeStep =
   | { readonly kind: 'Reboot' }
   | { readonly kind: 'Fail'; readonly why: WaitReason }
   /** The maintenance has to pause (see `PreRebootFacts.pause`). Policies may use the node again. */
-  | { readonly kind: 'GiveBack'; readonly why: WaitReason }
+  | { readonly kind: 'ReturnToService'; readonly why: WaitReason }
   /** The maintenance no longer needs the node. */
-  | { readonly kind: 'Release' };
+  | { readonly kind: 'RemoveNode' };
 
 /** The next step for a node whose reboot has been requested. */
 export type RebootStep =
@@ -120,10 +120,10 @@ const MAX_REQUESTS = 3;
 /** Decides the next step before the reboot. `now` uses the operator's clock, like the node's timestamps. */
 export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: number): NodeStep {
   const { action, pause, unreadable, obstacle, guests } = facts;
-  if (!facts.isWanted) return { kind: 'Release' };
+  if (!facts.isWanted) return { kind: 'RemoveNode' };
   if (pause) {
     const isKept = node.state === 'Waiting' || ACTIONS[action].keepsNodeWhilePaused;
-    return { kind: isKept ? 'Wait' : 'GiveBack', why: pause };
+    return { kind: isKept ? 'Wait' : 'ReturnToService', why: pause };
   }
   if (node.state === 'Draining') return continueDrain(node, facts, now);
   if (node.state === 'Waiting') {
@@ -172,7 +172,7 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
   // If another maintenance holds the lock, put this node back into service. The other maintenance may be
   // waiting for this node, which would be a deadlock.
   if (lock?.kind === 'Held' && state !== 'Waiting' && !ACTIONS[action].keepsNodeWhilePaused)
-    return { kind: 'GiveBack', why: lock.why };
+    return { kind: 'ReturnToService', why: lock.why };
   const step: NodeStep = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
   if (step.kind === 'Wait' && state === 'Drained' && facts.isKubernetesDrainLate)
     return { kind: 'Fail', why: step.why };

@@ -7,7 +7,7 @@ import { type Maintenance, type MaintenanceTerms, retryPhrase } from './maintena
 import { isSkippedAsOffline } from './node-entries.ts';
 import type { WaitReason } from './obstacles.ts';
 
-/** Decides what a rebooted node's defect means for the maintenance. `reboot/watch-nodes.ts` finds the defects. */
+/** Decides what a rebooted node's defect means for the maintenance. `reboot/find-defects.ts` finds the defects. */
 
 export type Defect = NonNullable<MaintainedNode['defect']>;
 
@@ -79,12 +79,12 @@ export function withoutLastReboot(node: MaintainedNode): MaintainedNode {
     kernelAfter: ___,
     missedGate: ____,
     ...entry
-  } = withoutWatch(withoutDefect(node));
+  } = withoutDefectCheck(withoutDefect(node));
   return entry;
 }
 
-/** Ends the watch once no node is left to protect. A power failure weeks later has nothing to do with the reboot. */
-export function withoutWatch(node: MaintainedNode): MaintainedNode {
+/** Ends the check for defects once no node is left to protect. A power failure weeks later has nothing to do with the reboot. */
+export function withoutDefectCheck(node: MaintainedNode): MaintainedNode {
   if (node.defect) return node;
   const { watchTime: _, isDegraded: __, ...rest } = node;
   return rest;

@@ -186,7 +186,7 @@ async function pollTask(context: MigrationContext, entry: MigrationEntry, upid: 
     const progress = {
       state: 'Running' as const,
       startTime: entry.startTime ?? formatTime(reading.startTime),
-      ...progressStep(reading.progressPercent),
+      ...roundedProgress(reading.progressPercent),
     };
     return { verdict: { kind: 'Undecided' }, progress, impacts: [reading], proxmoxTime };
   }
@@ -200,7 +200,7 @@ async function pollTask(context: MigrationContext, entry: MigrationEntry, upid: 
 }
 
 /** Rounds progress down to 10 % steps, so that a long migration costs ten writes instead of one per poll. */
-function progressStep(percent: number | undefined): Pick<MigrationEntry, 'progress'> {
+function roundedProgress(percent: number | undefined): Pick<MigrationEntry, 'progress'> {
   return percent === undefined ? {} : { progress: `${Math.floor(Math.min(100, percent) / 10) * 10}%` };
 }
 

@@ -61,12 +61,12 @@ function stopReasonOfWatch({ watch, purpose }: MigrationContext): string | undef
  */
 export function dropLateExchange(
   { memory, announce, clock }: Pick<MigrationContext, 'memory' | 'announce' | 'clock'>,
-  step: PlannedMigration,
+  migration: PlannedMigration,
 ): boolean {
   const { run } = memory;
-  const deadline = run?.exchangeDeadlines?.get(step);
+  const deadline = run?.exchangeDeadlines?.get(migration);
   if (run === undefined || deadline === undefined || clock.now() <= deadline) return false;
-  const remaining = run.remaining.slice(0, run.remaining.indexOf(step));
+  const remaining = run.remaining.slice(0, run.remaining.indexOf(migration));
   announce.dropped(
     run.remaining.length - remaining.length,
     'the window closes too soon to finish an exchange of guests',
@@ -76,9 +76,9 @@ export function dropLateExchange(
 }
 
 /** Removes a migration from the run's pending list, after it was started or dropped. */
-export function removeStep(memory: MigrationMemory, step: PlannedMigration): void {
+export function removeFromRun(memory: MigrationMemory, migration: PlannedMigration): void {
   const { run } = memory;
-  if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== step) };
+  if (run) memory.run = { ...run, remaining: run.remaining.filter((other) => other !== migration) };
 }
 
 /**

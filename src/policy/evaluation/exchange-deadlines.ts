@@ -34,12 +34,13 @@ export function exchangeDeadlines(
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
   const speed = migrationSpeed(migrationLimits(spec));
-  const durationMs = (step: PlannedMigration) => OVERHEAD_MS + (1_000 * bytesToCopy(step, index)) / speed;
-  return new Map(exchanges.map(({ first, steps }) => [first, gap.closes - sumBy(steps, durationMs)]));
+  const durationMs = (migration: PlannedMigration) =>
+    OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
+  return new Map(exchanges.map((each) => [each.first, gap.closes - sumBy(each.migrations, durationMs)]));
 }
 
 /**
- * Finds each busy node that receives a guest before any guest leaves it. `steps` are the migrations from that
+ * Finds each busy node that receives a guest before any guest leaves it. Its `migrations` go from that
  * first one up to the node's last one, which is left out because it only has to start within the window.
  */
 function findExchanges(migrations: readonly PlannedMigration[], plan: Plan) {
@@ -49,7 +50,7 @@ function findExchanges(migrations: readonly PlannedMigration[], plan: Plan) {
     const beginsExchange =
       migrations.findIndex(concernsNode) === position && migrations.some(({ source }) => source === node);
     if (!beginsExchange || !burdensBusyNode(first, plan)) return [];
-    return [{ first, steps: migrations.slice(position, migrations.findLastIndex(concernsNode)) }];
+    return [{ first, migrations: migrations.slice(position, migrations.findLastIndex(concernsNode)) }];
   });
 }
 
@@ -63,7 +64,7 @@ function burdensBusyNode({ source, target }: PlannedMigration, { fullNodes, node
   return unmet.before === 0 && loadOf(target) > loadOf(source);
 }
 
-function bytesToCopy(step: PlannedMigration, index: ClusterIndex): number {
-  const guests = movedGuests(step).flatMap(({ vmid }) => index.guest(vmid) ?? []);
-  return movedBytes(step) + sum(copiedBytes(guests, index).values());
+function bytesToCopy(migration: PlannedMigration, index: ClusterIndex): number {
+  const guests = movedGuests(migration).flatMap(({ vmid }) => index.guest(vmid) ?? []);
+  return movedBytes(migration) + sum(copiedBytes(guests, index).values());
 }

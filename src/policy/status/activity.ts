@@ -98,7 +98,7 @@ function describe(activity: Idle, terms: SettingTerms): string {
 }
 
 /** Returns the user's next step, if there is one. The text ends with a command that can be pasted. */
-export function nextStepAdvice(activity: Activity): string | undefined {
+export function adviceFor(activity: Activity): string | undefined {
   if (activity.kind !== 'AwaitingApproval') return undefined;
   return activity.command && `To approve it, run: ${activity.command}`;
 }

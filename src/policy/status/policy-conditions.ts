@@ -12,7 +12,7 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Run } from '../../migrations/migration-memory.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import { type Activity, nextStepAdvice, reportActivity } from './activity.ts';
+import { type Activity, adviceFor, reportActivity } from './activity.ts';
 import {
   describeSpecWarnings,
   describeUnmet,
@@ -95,7 +95,7 @@ export function evaluationSummary(
   parts: ReadyMessageParts,
 ): string | undefined {
   if (
-    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? nextStepAdvice(activity)) ===
+    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? adviceFor(activity)) ===
     undefined
   )
     return undefined;
@@ -112,7 +112,7 @@ type Finding = (typeof SHOWN_SEPARATELY)[number];
  * truncated rather than the command.
  */
 function withAdvice(message: string, activity: Activity): string {
-  const advice = nextStepAdvice(activity);
+  const advice = adviceFor(activity);
   return advice === undefined
     ? message
     : `${shorten(message, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1)} ${advice}`;

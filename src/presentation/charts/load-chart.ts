@@ -72,16 +72,17 @@ export function showsBalancing(samples: readonly SeriesSample[]): boolean {
   return samples.some(({ migrated }, index) => migrated > (samples[index - 1]?.migrated ?? migrated));
 }
 
-const TICK_STEPS_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440];
+const TICK_INTERVALS_MINUTES = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1_440];
 const MAX_TICKS = 5;
 
 /** Returns round local times for the labels of a time axis. */
 export function timeTicks(fromMs: number, toMs: number): readonly number[] {
-  const minStep = (toMs - fromMs) / 60_000 / MAX_TICKS;
-  const step = TICK_STEPS_MINUTES.find((each) => each >= minStep) ?? Math.ceil(minStep / 1_440) * 1_440;
+  const minInterval = (toMs - fromMs) / 60_000 / MAX_TICKS;
+  const interval =
+    TICK_INTERVALS_MINUTES.find((each) => each >= minInterval) ?? Math.ceil(minInterval / 1_440) * 1_440;
   const ticks = new Set<number>();
   // Counting wall-clock minutes from midnight keeps the ticks round when daylight saving time changes.
-  for (let minutes = 0; ; minutes += step) {
+  for (let minutes = 0; ; minutes += interval) {
     const timeMs = new Date(fromMs).setHours(0, minutes, 0, 0);
     if (!(timeMs <= toMs)) return [...ticks];
     if (timeMs >= fromMs) ticks.add(timeMs);

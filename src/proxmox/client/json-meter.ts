@@ -40,8 +40,8 @@ const OPENING_BRACE = 0x7b;
 const MIN_WIDE_LEAD_BYTE = 0xc4;
 /** The change in nesting depth that a character causes, indexed by character code. */
 const DEPTH_CHANGES = new Int8Array(256);
-for (const [character, step] of Object.entries({ '[': 1, '{': 1, ']': -1, '}': -1 })) {
-  DEPTH_CHANGES[character.charCodeAt(0)] = step;
+for (const [character, change] of Object.entries({ '[': 1, '{': 1, ']': -1, '}': -1 })) {
+  DEPTH_CHANGES[character.charCodeAt(0)] = change;
 }
 
 /**

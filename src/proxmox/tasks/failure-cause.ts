@@ -62,16 +62,17 @@ function decisiveError(
 /** Generic errors, whose cause is in the preceding lines. */
 const GENERIC_ERROR =
   /^remote command failed with exit code \d+$|^command '.*' failed: exit code \d+$|check log$|aborting$/;
-/** Lines that start a new step. Only the output of the last step is relevant to the error. */
-const STEP =
+/** Lines that start a new phase. Only the output of the last phase is relevant to the error. */
+const PHASE_START =
   /^(?:# |start|found |copying |volume |shutdown |set migration |migration (?:active|status: )|Requesting HA )/;
 
-/** The lines between the last step and the error. */
+/** The lines between the last phase and the error. */
 function outputBefore(lines: readonly Line[], end: number): readonly string[] {
-  const step = lines.findLastIndex(
-    ({ text, isError }, index) => index < end && (isError || (STEP.test(text) && !START_FAILED.test(text))),
+  const phase = lines.findLastIndex(
+    ({ text, isError }, index) =>
+      index < end && (isError || (PHASE_START.test(text) && !START_FAILED.test(text))),
   );
-  return lines.slice(step + 1, end).map(({ text }) => text.replace(/^- /, ''));
+  return lines.slice(phase + 1, end).map(({ text }) => text.replace(/^- /, ''));
 }
 
 /** Matches the last log line of a failed guest start. The actual QEMU or LXC error precedes this line. */

@@ -1,4 +1,4 @@
-import type { NodeView, StepView } from '../../presentation/cluster-view.ts';
+import type { MigrationView, NodeView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 
 /** The height of a row in the node table. It must match charts.css. */
@@ -9,28 +9,32 @@ const MAX_ARROWS = 5;
 interface MigrationCellProps {
   readonly row: number;
   readonly nodes: readonly NodeView[];
-  readonly steps: readonly StepView[];
+  readonly migrations: readonly MigrationView[];
 }
 
 /** A table cell that names the guests migrating to a node, with an arrow from each source node's row. */
-export function MigrationCell({ row, nodes, steps }: MigrationCellProps) {
+export function MigrationCell({ row, nodes, migrations }: MigrationCellProps) {
   const rowOf = (node: string) => nodes.findIndex(({ name }) => name === node);
-  const routes = [...new Map(steps.map((step) => [`${step.source} ${step.target}`, step])).values()]
-    .map((step) => ({ step, from: rowOf(step.source), to: rowOf(step.target) }))
+  const routes = [
+    ...new Map(
+      migrations.map((migration) => [`${migration.source} ${migration.target}`, migration]),
+    ).values(),
+  ]
+    .map((migration) => ({ migration, from: rowOf(migration.source), to: rowOf(migration.target) }))
     .filter(({ from, to }) => from >= 0 && to >= 0)
     .toSorted((a, b) => Math.abs(a.to - a.from) - Math.abs(b.to - b.from));
   // With more than `MAX_ARROWS` routes, draw no arrows, because showing only some would mislead. The text
   // labels then name the source nodes.
   const lanes = routes.length > MAX_ARROWS ? [] : routes;
-  const arriving = steps.filter(({ target }) => target === nodes[row]?.name);
+  const arriving = migrations.filter(({ target }) => target === nodes[row]?.name);
   const [first] = arriving;
-  const routeOf = ({ name, source }: StepView) => `${name} from ${source}`;
+  const routeOf = ({ name, source }: MigrationView) => `${name} from ${source}`;
   return (
     <td class="arrows">
       <svg width={lanes.length && 20 + lanes.length * LANE_PX} height={ROW_PX} aria-hidden="true">
-        {lanes.map(({ step, from, to }, lane) =>
+        {lanes.map(({ migration, from, to }, lane) =>
           to === row ? (
-            <Arrow key={step.source} rows={from - to} lane={lane} isPlanned={!isInFlight(step)} />
+            <Arrow key={migration.source} rows={from - to} lane={lane} isPlanned={!isInFlight(migration)} />
           ) : null,
         )}
       </svg>

@@ -1,5 +1,5 @@
 import { formatLoad } from '../../presentation/charts/node-summaries.ts';
-import type { NodesView, NodeView, Scale, StepView } from '../../presentation/cluster-view.ts';
+import type { MigrationView, NodesView, NodeView, Scale } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { MigrationCell, ROW_PX } from './migration-arrows.tsx';
 import { StateBadge, Verdict } from './node-labels.tsx';
@@ -12,13 +12,13 @@ export interface NodeSelection {
 
 interface NodeRowsProps extends NodesView, NodeSelection {
   /** The migrations to draw as arrows. */
-  readonly steps: readonly StepView[];
+  readonly migrations: readonly MigrationView[];
 }
 
 /** A table with each node's arriving guests, loads and failover verdict. */
-export function NodeRows({ nodes, scales, steps, selected, select }: NodeRowsProps) {
+export function NodeRows({ nodes, scales, migrations, selected, select }: NodeRowsProps) {
   const hasVerdicts = nodes.some(({ failover }) => failover);
-  const hasArrows = steps.some(({ target }) => nodes.some(({ name }) => name === target));
+  const hasArrows = migrations.some(({ target }) => nodes.some(({ name }) => name === target));
   return (
     <div class="rows">
       <table>
@@ -27,7 +27,7 @@ export function NodeRows({ nodes, scales, steps, selected, select }: NodeRowsPro
             <th scope="col">Node</th>
             {hasArrows && (
               <th scope="col" class="arrows">
-                {steps.some(isInFlight) ? 'Migrating' : 'Planned'}
+                {migrations.some(isInFlight) ? 'Migrating' : 'Planned'}
               </th>
             )}
             {scales.map((scale) => (
@@ -55,7 +55,7 @@ export function NodeRows({ nodes, scales, steps, selected, select }: NodeRowsPro
                 </button>{' '}
                 <StateBadge state={node.state} />
               </th>
-              {hasArrows && <MigrationCell row={row} nodes={nodes} steps={steps} />}
+              {hasArrows && <MigrationCell row={row} nodes={nodes} migrations={migrations} />}
               {scales.map((scale) => (
                 <Track key={scale.name} scale={scale} node={node} />
               ))}

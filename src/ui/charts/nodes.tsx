@@ -33,12 +33,13 @@ export function Nodes({ cluster, source }: NodesProps) {
   const [selected, setSelected] = useState<string>();
   const [showsAll, setShowsAll] = useState(false);
   const selection = { selected, select: (name: string) => setSelected(name === selected ? undefined : name) };
-  const inFlight = plan?.steps.filter(isInFlight) ?? [];
-  const planned = plan?.steps.filter(({ state, error }) => state === 'Waiting' && error === undefined) ?? [];
+  const inFlight = plan?.migrations.filter(isInFlight) ?? [];
+  const planned =
+    plan?.migrations.filter(({ state, error }) => state === 'Waiting' && error === undefined) ?? [];
   const isLarge = nodes.length > MAX_ROWS;
   const notable = notableNodes(
     nodes,
-    inFlight.flatMap((step) => [step.source, step.target]),
+    inFlight.flatMap((migration) => [migration.source, migration.target]),
   );
   const rows = isLarge && !showsAll ? notable.slice(0, MAX_NOTABLE_ROWS) : nodes;
   const node = nodes.find(({ name }) => name === selected);
@@ -69,7 +70,7 @@ export function Nodes({ cluster, source }: NodesProps) {
           <NodeRows
             nodes={rows}
             scales={scales}
-            steps={inFlight.length > 0 ? inFlight : planned}
+            migrations={inFlight.length > 0 ? inFlight : planned}
             {...selection}
           />
         )}

@@ -102,9 +102,9 @@ class ForbiddenError extends Error {}
 /** Yields the lines of a streamed response, and throws if the stream stays silent for too long. */
 async function* readLines(open: (signal: AbortSignal) => Promise<Response>): AsyncGenerator<string> {
   const connection = new AbortController();
-  const withTimeout = <T>(step: Promise<T>) => {
+  const withTimeout = <T>(pending: Promise<T>) => {
     const timer = setTimeout(() => connection.abort(), SILENCE_TIMEOUT_MS);
-    return step.finally(() => clearTimeout(timer));
+    return pending.finally(() => clearTimeout(timer));
   };
   try {
     const response = await withTimeout(open(connection.signal));

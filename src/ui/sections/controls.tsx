@@ -84,7 +84,7 @@ interface PolicyControlsProps extends WithActions, Pick<ClusterView, 'plan' | 'a
   readonly policy: PolicyView;
 }
 
-const MAX_CONFIRMED_STEPS = 8;
+const MAX_CONFIRMED_MIGRATIONS = 8;
 
 /**
  * The approve button and its confirmation dialog. An open dialog keeps showing the same plan, so that the
@@ -126,13 +126,15 @@ function Approval({ policy: { namespace, name }, plan, approvable, actions }: Po
             </p>
           )}
           <ul>
-            {opened.steps.slice(0, MAX_CONFIRMED_STEPS).map((step) => (
-              <li key={step.vmid}>
-                <b>{step.name}</b> {step.vmid}: {step.source} → {step.target}
-                {step.type === 'lxc' && ', restarts'}
+            {opened.migrations.slice(0, MAX_CONFIRMED_MIGRATIONS).map((migration) => (
+              <li key={migration.vmid}>
+                <b>{migration.name}</b> {migration.vmid}: {migration.source} → {migration.target}
+                {migration.type === 'lxc' && ', restarts'}
               </li>
             ))}
-            {opened.count > MAX_CONFIRMED_STEPS && <li>and {opened.count - MAX_CONFIRMED_STEPS} more</li>}
+            {opened.count > MAX_CONFIRMED_MIGRATIONS && (
+              <li>and {opened.count - MAX_CONFIRMED_MIGRATIONS} more</li>
+            )}
           </ul>
         </Confirmation>
       )}

@@ -58,19 +58,19 @@ function urgentFirst(nodes: readonly MaintainedNodeView[]): readonly MaintainedN
   return nodes.length <= MAX_NODES ? nodes : nodes.toSorted(ascending(rankOf));
 }
 
-function rankOf({ isFailed, isActive, done, steps }: MaintainedNodeView): number {
+function rankOf({ isFailed, isActive, done, stages }: MaintainedNodeView): number {
   if (isFailed) return 0;
-  if (done === steps) return 3;
+  if (done === stages) return 3;
   return isActive || done > 0 ? 1 : 2;
 }
 
-function Node({ name, state, done, steps, isActive, isFailed, since, message }: MaintainedNodeView) {
+function Node({ name, state, done, stages, isActive, isFailed, since, message }: MaintainedNodeView) {
   const pendingClass = (index: number) => (index === done && isActive ? 'current' : '');
   return (
     <li>
       <b>{name}</b>
       <span class="bars" aria-hidden="true">
-        {Array.from({ length: steps }, (_, index) => (
+        {Array.from({ length: stages }, (_, index) => (
           <i key={`${index}`} class={index < done ? 'done' : pendingClass(index)} />
         ))}
       </span>

@@ -1,4 +1,4 @@
-import type { PlanView, StepView } from '../../presentation/cluster-view.ts';
+import type { MigrationView, PlanView } from '../../presentation/cluster-view.ts';
 import { isInFlight } from '../../presentation/guest-migrations.ts';
 import { FirstItems } from '../components/first-items.tsx';
 import { Message } from '../components/quoted-code.tsx';
@@ -10,22 +10,22 @@ interface Freshness {
 }
 
 /** Lists the plan's migrations with their reasons, those in flight first. */
-export function Plan({ steps, count, summary, maintenance, isStale }: PlanView & Freshness) {
-  const sorted = steps.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
+export function Plan({ migrations, count, summary, maintenance, isStale }: PlanView & Freshness) {
+  const sorted = migrations.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
   return (
     <section aria-labelledby="plan">
       <h2 id="plan">
         {maintenance === undefined ? 'Plan' : `Plan of maintenance ${maintenance}`} <small>{summary}</small>
       </h2>
-      <FirstItems items={sorted} most={6} unknown={count - steps.length}>
-        {(step) => <Step key={step.vmid} {...step} isStale={isStale} />}
+      <FirstItems items={sorted} most={6} unknown={count - migrations.length}>
+        {(migration) => <Migration key={migration.vmid} {...migration} isStale={isStale} />}
       </FirstItems>
     </section>
   );
 }
 
 /** The label of each state. Migrations are listed in this order. */
-const STATE_LABELS: Readonly<Record<StepView['state'], string>> = {
+const STATE_LABELS: Readonly<Record<MigrationView['state'], string>> = {
   Overdue: 'overdue',
   Running: 'migrating',
   Queued: 'with Proxmox HA',
@@ -36,17 +36,28 @@ const STATE_LABELS: Readonly<Record<StepView['state'], string>> = {
   Succeeded: '✓ done',
 };
 const ORDER = Object.keys(STATE_LABELS);
-const CLASSES: Readonly<Partial<Record<StepView['state'], string>>> = {
+const CLASSES: Readonly<Partial<Record<MigrationView['state'], string>>> = {
   Overdue: 'failed',
   Failed: 'failed',
   Succeeded: 'done',
 };
 
-function Step(step: StepView & Freshness) {
-  const { vmid, type, name, source, target, memory, reason, companions = [], state, progress = '' } = step;
+function Migration(migration: MigrationView & Freshness) {
+  const {
+    vmid,
+    type,
+    name,
+    source,
+    target,
+    memory,
+    reason,
+    companions = [],
+    state,
+    progress = '',
+  } = migration;
   // This is NaN if the migration reports no progress in its current state.
   const percentage = Number.parseInt(progress, 10);
-  const isUnknown = step.isStale && isInFlight(step);
+  const isUnknown = migration.isStale && isInFlight(migration);
   const isMeasured = percentage >= 0 && !isUnknown;
   const label = isMeasured && state !== 'Overdue' ? progress : STATE_LABELS[state];
   return (
@@ -65,9 +76,11 @@ function Step(step: StepView & Freshness) {
           {progress}
         </progress>
       )}
-      {step.error && <Message class="failed" text={step.error} />}
-      {step.notConverging && <p>Not converging, pause allowed: {step.allowedDowntime ?? 'unknown'}</p>}
-      {reason && <Reason purpose={step.purpose} reason={reason} />}
+      {migration.error && <Message class="failed" text={migration.error} />}
+      {migration.notConverging && (
+        <p>Not converging, pause allowed: {migration.allowedDowntime ?? 'unknown'}</p>
+      )}
+      {reason && <Reason purpose={migration.purpose} reason={reason} />}
       {companions.length > 0 && (
         <p>Proxmox HA moves {companions.map((each) => each.name).join(', ')} along.</p>
       )}

@@ -49,10 +49,10 @@ describe('when the operator is killed at any API call, a maintenance with gates'
   const GATED = { gates: ['BeforeReboot', 'AfterReboot'] };
 
   /** Passes each gate. Returns the gates, each with the number of reboots that were requested until then. */
-  async function passGates(world: PolicyWorld, onStep?: () => void): Promise<readonly string[]> {
+  async function passGates(world: PolicyWorld, onProgress?: () => void): Promise<readonly string[]> {
     const passed: string[] = [];
     await world.run(6 * HOUR, () => {
-      onStep?.();
+      onProgress?.();
       const gate = answerGate(world, 'Pass');
       if (gate) passed.push(`${gate.name} ${gate.node} ${world.proxmox.power.requests.length}`);
       return isComplete(world);

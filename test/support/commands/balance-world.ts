@@ -71,7 +71,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
     const output = {
       info: { write: () => undefined },
       plans: { write: () => undefined },
-      steps: undefined,
+      states: undefined,
       view: { columns: 80, style: plainStyle, isVerbose: false },
       warnings: { write: (text: string) => warnings.push(text) },
     };
@@ -89,7 +89,7 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       signal: new AbortController().signal,
       wait: true,
       onRetry: (message) => warnings.push(message),
-      onStep: () => undefined,
+      onProgress: () => undefined,
       onSettling: () => undefined,
     });
     return balanceResult(record, progress);

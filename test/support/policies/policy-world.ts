@@ -366,8 +366,8 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     syncCheckpoints: () => queue.add(SYNC),
     shutDown: async () => drive(clock, running().controllers.maintenances.finish?.() ?? Promise.resolve()),
     async adoptOrphan() {
-      const { probeHooks, signal } = running().services;
-      for (const hook of probeHooks) await hook({ ...namesOf('lab'), ...world.readyCluster() }, signal);
+      const { probeListeners, signal } = running().services;
+      for (const hook of probeListeners) await hook({ ...namesOf('lab'), ...world.readyCluster() }, signal);
     },
     crashAt: calls.crashAt,
     async run(milliseconds, done = () => false) {

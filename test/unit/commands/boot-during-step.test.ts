@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { followMaintenance } from '../../../src/commands/maintain/follow-maintenance.ts';
-import { gateStepsOf } from '../../../src/commands/maintain/gates/gate-options.ts';
+import { gateHooksOf } from '../../../src/commands/maintain/gates/gate-options.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { type RecordedIo, recordedIo } from '../../support/commands/command-io.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';
@@ -27,8 +27,8 @@ describe('a command whose first step fails after its node has booted during that
       },
     };
     const home = { read: async () => world.maintenance(), request: async () => undefined };
-    const steps = gateStepsOf({ 'before-reboot': 'update' }, { canPrompt: false });
-    expect(await followMaintenance({ io, stop: NEVER_ABORTED, home }, 'kernel', steps)).to.deep.equal({
+    const hooks = gateHooksOf({ 'before-reboot': 'update' }, { canPrompt: false });
+    expect(await followMaintenance({ io, stop: NEVER_ABORTED, home }, 'kernel', hooks)).to.deep.equal({
       kind: 'Stalled',
       message: '--before-reboot for pve3 exited with code 255. pve3 has booted since: check it.',
     });

@@ -2,8 +2,8 @@ import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { GateStatus } from '../../../src/api/generated/node-maintenance.ts';
 import { createGateKeeper, requireGates } from '../../../src/commands/maintain/gates/gate-keeper.ts';
-import { gateStepsOf } from '../../../src/commands/maintain/gates/gate-options.ts';
-import { takeStep } from '../../../src/commands/maintain/gates/take-step.ts';
+import { gateHooksOf } from '../../../src/commands/maintain/gates/gate-options.ts';
+import { runHook } from '../../../src/commands/maintain/gates/run-hook.ts';
 import type { MaintenanceHome } from '../../../src/commands/maintain/maintenance-home.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
@@ -21,7 +21,7 @@ const GATE: GateStatus = {
 
 async function run(command: string, gate: Partial<GateStatus> = {}, env = {}) {
   const io = recordedIo({ env });
-  const result = await takeStep(io, NEVER_ABORTED, { kind: 'Command', command }, { ...GATE, ...gate });
+  const result = await runHook(io, NEVER_ABORTED, { kind: 'Command', command }, { ...GATE, ...gate });
   return { result, ...io.written };
 }
 
@@ -60,7 +60,7 @@ describe("a user's command at a gate", () => {
   it('is awaited after Ctrl-C, and does not pass the gate', async () => {
     const io = recordedIo();
     const stop = new AbortController();
-    const ended = takeStep(io, stop.signal, { kind: 'Command', command: 'echo installed' }, GATE);
+    const ended = runHook(io, stop.signal, { kind: 'Command', command: 'echo installed' }, GATE);
     stop.abort();
     expect(await ended).to.deep.equal({ kind: 'Interrupted' });
     expect(io.written.stdout).to.include('installed');
@@ -87,11 +87,11 @@ describe('the flags for steps at gates', () => {
     [{ 'after-reboot': 'true', 'no-wait': true }, 'with --no-wait'],
   ] as const)
     it(`are rejected in the combination ${JSON.stringify(values)}`, () => {
-      expect(() => gateStepsOf(values, { canPrompt: false })).to.throw(says);
+      expect(() => gateHooksOf(values, { canPrompt: false })).to.throw(says);
     });
 
   it('are refused if the preview comes from an operator or a CRD without gates', () => {
-    const steps = gateStepsOf({ 'before-reboot': 'true' }, { canPrompt: false });
+    const hooks = gateHooksOf({ 'before-reboot': 'true' }, { canPrompt: false });
     const preview = {
       observedGeneration: 1,
       time: GATE.since,
@@ -100,8 +100,8 @@ describe('the flags for steps at gates', () => {
       blockers: [],
       notes: [],
     };
-    expect(() => requireGates(steps, preview)).to.throw('too old');
-    requireGates(steps, { ...preview, gates: ['BeforeReboot'] });
+    expect(() => requireGates(hooks, preview)).to.throw('too old');
+    requireGates(hooks, { ...preview, gates: ['BeforeReboot'] });
   });
 });
 
@@ -125,8 +125,8 @@ describe("a cslb command that runs the user's step at a gate", () => {
       request: async () => void calls.push('request'),
     };
     const io = { ...recordedIo({ typed: [] }), prompt: () => reply.promise };
-    const steps = gateStepsOf({ 'confirm-each': true }, io);
-    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, steps, {
+    const hooks = gateHooksOf({ 'confirm-each': true }, io);
+    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, hooks, {
       sleep: (_, signal) => setImmediate(undefined, { signal }),
     });
     await keeper.attend(atGate(), (step) => step());
@@ -143,8 +143,8 @@ describe("a cslb command that runs the user's step at a gate", () => {
       },
     };
     const io = recordedIo();
-    const steps = gateStepsOf({ 'before-reboot': 'echo updated' }, io);
-    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, steps);
+    const hooks = gateHooksOf({ 'before-reboot': 'echo updated' }, io);
+    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, hooks);
     await keeper.attend(maintenance, (step) => step());
     await keeper.attend(maintenance, (step) => step());
     expect(io.written.stdout.match(/updated/g)).to.have.lengthOf(1);

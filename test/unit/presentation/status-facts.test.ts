@@ -76,9 +76,9 @@ describe("a migration's purpose", () => {
       world.apply('lab', { spec: { strategy } });
       await world.run(60 * MINUTE, () => viewOf(world).history?.entries[0] !== undefined);
       const { plan, history } = viewOf(world);
-      expect(plan?.steps[0]?.purpose).to.match(purpose);
+      expect(plan?.migrations[0]?.purpose).to.match(purpose);
       expect(history?.entries[0]?.purpose).to.match(purpose);
-      for (const reason of [plan?.steps[0]?.reason, history?.entries[0]?.reason])
+      for (const reason of [plan?.migrations[0]?.reason, history?.entries[0]?.reason])
         expect(reason)
           .to.match(/\. .*\d/)
           .and.have.length.below(70);

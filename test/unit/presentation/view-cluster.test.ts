@@ -251,7 +251,7 @@ describe('what the web UI draws', () => {
     const migrations = [runningEntry(102, { progress: '63%' })];
     const totals = { succeeded: 9, failed: 1 };
     const found = view({ ...status, history, migrations, totals });
-    expect(found.plan?.steps.map(({ vmid, state, progress }) => [vmid, state, progress])).to.deep.equal([
+    expect(found.plan?.migrations.map(({ vmid, state, progress }) => [vmid, state, progress])).to.deep.equal([
       [101, 'Failed', undefined],
       [102, 'Running', '63%'],
     ]);

@@ -192,7 +192,7 @@ describe('a node that has changed since the policy read it', () => {
     });
     expect(headline).to.equal('lab: pve2 is offline.');
     expect(nodes[1]).to.deep.include({ state: 'Offline', loads: {}, guests: undefined });
-    expect(plan?.steps[0]?.error).to.equal('It is skipped while pve2 is offline.');
+    expect(plan?.migrations[0]?.error).to.equal('It is skipped while pve2 is offline.');
   });
 
   it('is named in a cluster without a policy', () => {

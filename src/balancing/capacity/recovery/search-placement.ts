@@ -3,7 +3,7 @@ import { partitionGuests } from '../../constraints/movable-guests.ts';
 import { requiredFreeBytes } from '../../load/load.ts';
 import { type Cluster, type Guest, onlineNodes } from '../../model/cluster.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
-import type { Step } from '../../optimize/order/migration-order.ts';
+import type { UnitMove } from '../../optimize/order/migration-order.ts';
 import { buildProblem, type Problem } from '../../optimize/problem/problem.ts';
 import { at } from '../../optimize/problem/typed-arrays.ts';
 import { formUnits, type Unit, unitGuests } from '../../optimize/problem/unit.ts';
@@ -100,7 +100,7 @@ function settingsAfter(settings: BalanceSettings, lost: ReadonlySet<string>): Ba
 }
 
 /** Converts an assignment into restarts, unplaced guests and the migrations that must come first. */
-function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost: ReadonlySet<string>) {
+function outcomeOf({ problem, place }: Assignment, moves: readonly UnitMove[], lost: ReadonlySet<string>) {
   const nameOf = (node: number) => problem.nodes[node]?.name ?? '';
   const places = problem.units.flatMap((unit, position) =>
     lost.has(unit.guest.node)
@@ -109,7 +109,7 @@ function outcomeOf({ problem, place }: Assignment, steps: readonly Step[], lost:
         )
       : [],
   );
-  const migrations = steps.flatMap(({ unit, source, target }) => {
+  const migrations = moves.flatMap(({ unit, source, target }) => {
     const moved = problem.units[unit];
     if (moved === undefined || lost.has(moved.guest.node)) return [];
     return unitGuests(moved).map((guest) => ({ guest, source: nameOf(source), target: nameOf(target) }));

@@ -1,5 +1,5 @@
 import type { BalanceSettings } from '../../model/plan.ts';
-import type { Migration, Step } from '../order/migration-order.ts';
+import type { Migration, UnitMove } from '../order/migration-order.ts';
 import { type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -37,14 +37,14 @@ export interface Candidate {
   readonly use: CpuUse;
 }
 
-export interface Move extends Candidate, Step {}
+export interface Move extends Candidate, UnitMove {}
 
 /** Moves that only make sense together, in an order that is possible. */
 export type CpuRemedy = readonly (Move & Required<Pick<Migration, 'purpose'>>)[];
 
 /**
  * Chooses remedies one at a time. `needsOf` lists what should be fixed: strained nodes, or load gaps between
- * nodes. Each step applies the best remedy for the first entry that has one.
+ * nodes. Each round applies the best remedy for the first entry that has one.
  */
 export function chooseRemedies<Need>(
   { problem, timeline, settings: { maxMigrations }, isTimeUp }: CpuSearch,
@@ -68,9 +68,9 @@ export function chooseRemedies<Need>(
   };
   let remedy = nextRemedy();
   while (remedy !== undefined && migrations.length < maxMigrations) {
-    for (const { use: _, ...step } of remedy) {
-      migrations.push({ ...step, detour: false });
-      moveUnit(assignment, step.unit, step.target);
+    for (const { use: _, ...move } of remedy) {
+      migrations.push({ ...move, detour: false });
+      moveUnit(assignment, move.unit, move.target);
     }
     if (isTimeUp()) break;
     state = { ...state, nodes: remedy.reduce(withMove, state.nodes) };

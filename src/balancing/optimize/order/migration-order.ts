@@ -9,14 +9,14 @@ import { mayMigrate } from '../state/may-move.ts';
 import { createPendingUnits } from './pending-units.ts';
 
 /** The move of a unit between two nodes. The fields are indexes into `Problem.units` and `Problem.nodes`. */
-export interface Step {
+export interface UnitMove {
   readonly unit: number;
   readonly source: number;
   readonly target: number;
 }
 
 /** A migration of a plan. */
-export interface Migration extends Step {
+export interface Migration extends UnitMove {
   /** Whether the target is temporary: the move frees capacity, and the unit migrates again later. */
   readonly detour: boolean;
   /** What the migration is for. It is only set if the nodes' average loads do not explain it. */
@@ -34,7 +34,7 @@ export interface MigrationOrder {
 }
 
 /**
- * Orders the migrations that lead to `wanted`, so that no step overfills its target or violates a rule.
+ * Orders the migrations that lead to `wanted`, so that no move overfills its target or violates a rule.
  * Migrations off full nodes come first, then those for rules and drains, then those that improve the balance
  * most.
  *
@@ -70,37 +70,37 @@ export function orderMigrations(
   return { migrations, reached, complete: waiting.units.size === 0 };
 }
 
-/** Wraps a feasible sequence of steps in a `MigrationOrder`, and marks the detours. */
-export function orderOf(migrations: readonly Step[], reached: Assignment): MigrationOrder {
-  const isDetour = ({ unit }: Step, position: number) =>
+/** Wraps a feasible sequence of moves in a `MigrationOrder`, and marks the detours. */
+export function orderOf(migrations: readonly UnitMove[], reached: Assignment): MigrationOrder {
+  const isDetour = ({ unit }: UnitMove, position: number) =>
     migrations.slice(position + 1).some((later) => later.unit === unit);
   return {
-    migrations: migrations.map((step, position) => ({ ...step, detour: isDetour(step, position) })),
+    migrations: migrations.map((move, position) => ({ ...move, detour: isDetour(move, position) })),
     reached,
     complete: true,
   };
 }
 
 /** Returns the cost of the migrations. Unlike `Assignment.cost`, it includes detours. */
-export function costOfSteps({ migrationCost }: Problem, migrations: readonly Step[]): number {
+export function costOfMoves({ migrationCost }: Problem, migrations: readonly UnitMove[]): number {
   return sumBy(migrations, ({ unit }) => at(migrationCost, unit));
 }
 
 /** Returns the assignment after the migrations. */
-export function reachedBy(problem: Problem, migrations: readonly Step[]): Assignment {
+export function reachedBy(problem: Problem, migrations: readonly UnitMove[]): Assignment {
   const reached = currentAssignment(problem);
   for (const { unit, target } of migrations) moveUnit(reached, unit, target);
   return reached;
 }
 
-/** Returns the assignment after the migrations, or undefined if one of the steps is not allowed. */
-export function reachedIfPossible(problem: Problem, migrations: readonly Step[]): Assignment | undefined {
+/** Returns the assignment after the migrations, or undefined if one of the moves is not allowed. */
+export function reachedIfPossible(problem: Problem, migrations: readonly UnitMove[]): Assignment | undefined {
   const reached = currentAssignment(problem);
   return migratesAll(reached, migrations) ? reached : undefined;
 }
 
-/** Applies the steps to `reached` in place. Stops and returns false at the first step that is not allowed. */
-export function migratesAll(reached: Assignment, migrations: readonly Step[]): boolean {
+/** Applies the moves to `reached` in place. Stops and returns false at the first move that is not allowed. */
+export function migratesAll(reached: Assignment, migrations: readonly UnitMove[]): boolean {
   for (const { unit, target } of migrations) {
     if (!mayMigrate(reached, unit, target)) return false;
     moveUnit(reached, unit, target);

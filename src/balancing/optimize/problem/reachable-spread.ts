@@ -80,7 +80,7 @@ function amountAt({ capacity, lowest, highest }: Bounds, level: number): number 
 function spreadAt(bounds: readonly Bounds[], total: number): number {
   if (bounds.length < 2) return 0;
   let [low, high] = [0, Math.max(1, ...bounds.map(({ capacity, lowest }) => lowest / capacity)) + 1];
-  for (let step = 0; step < BISECTIONS; step += 1) {
+  for (let round = 0; round < BISECTIONS; round += 1) {
     const level = (low + high) / 2;
     let placed = 0;
     for (const each of bounds) placed += amountAt(each, level);

@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/collections.ts';
-import { type MigrationOrder, orderOf, type Step } from '../order/migration-order.ts';
+import { type MigrationOrder, orderOf, type UnitMove } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, cloneAssignment, currentAssignment, moveUnit } from '../state/assignment.ts';
@@ -11,19 +11,19 @@ import { mayMigrate } from '../state/may-move.ts';
  * search takes too long.
  */
 const MAX_PAIRS = 1_000;
-const MAX_STEPS = 10;
-/** The beam width: how many paths are kept at each step. */
+const MAX_PATH_LENGTH = 10;
+/** The beam width: how many paths are kept at each length. */
 const BEAM_WIDTH = 40;
 
 /** A feasible sequence of migrations and the resulting assignment. */
 interface Path {
-  readonly migrations: readonly Step[];
+  readonly migrations: readonly UnitMove[];
   readonly reached: Assignment;
 }
 
 interface Continuation {
   readonly path: Path;
-  readonly step: Step;
+  readonly move: UnitMove;
   readonly unmet: number;
   readonly concentration: number;
 }
@@ -40,20 +40,20 @@ export function beamSearch(problem: Problem, deadlines: Deadlines): MigrationOrd
   const seen = new Set<string>();
   for (
     let length = 0;
-    length < MAX_STEPS && best.reached.unmet !== 0 && !deadlines.isStopped();
+    length < MAX_PATH_LENGTH && best.reached.unmet !== 0 && !deadlines.isStopped();
     length += 1
   ) {
-    const steps = paths.flatMap(stepsFrom);
-    steps.sort((one, other) => one.unmet - other.unmet || other.concentration - one.concentration);
+    const continuations = paths.flatMap(continuationsOf);
+    continuations.sort((one, other) => one.unmet - other.unmet || other.concentration - one.concentration);
     const next: Path[] = [];
-    for (const { path, step } of steps) {
+    for (const { path, move } of continuations) {
       if (next.length === BEAM_WIDTH) break;
       const reached = cloneAssignment(path.reached);
-      moveUnit(reached, step.unit, step.target);
+      moveUnit(reached, move.unit, move.target);
       const key = reached.place.join();
       if (seen.has(key)) continue;
       seen.add(key);
-      next.push({ migrations: [...path.migrations, step], reached });
+      next.push({ migrations: [...path.migrations, move], reached });
     }
     paths = next;
     const [first] = paths;
@@ -62,22 +62,22 @@ export function beamSearch(problem: Problem, deadlines: Deadlines): MigrationOrd
   return orderOf(best.migrations, best.reached);
 }
 
-function stepsFrom(path: Path): readonly Continuation[] {
+function continuationsOf(path: Path): readonly Continuation[] {
   const { reached } = path;
   const { problem, place } = reached;
-  const steps: Continuation[] = [];
+  const continuations: Continuation[] = [];
   for (const unit of problem.units.keys()) {
     const source = at(place, unit);
     if (problem.held[unit] === 1) continue;
     for (const target of problem.nodes.keys()) {
       if (target === source || !mayMigrate(reached, unit, target)) continue;
       moveUnit(reached, unit, target);
-      const step = { unit, source, target };
-      steps.push({ path, step, unmet: reached.unmet, concentration: memoryConcentration(reached) });
+      const move = { unit, source, target };
+      continuations.push({ path, move, unmet: reached.unmet, concentration: memoryConcentration(reached) });
       moveUnit(reached, unit, source);
     }
   }
-  return steps;
+  return continuations;
 }
 
 /** Returns a score that is higher if the free memory is concentrated on fewer nodes. */

@@ -1,10 +1,10 @@
 import {
-  costOfSteps,
+  costOfMoves,
   type MigrationOrder,
   orderMigrations,
   orderOf,
   reachedBy,
-  type Step,
+  type UnitMove,
 } from '../order/migration-order.ts';
 import type { Problem } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -22,7 +22,7 @@ const MAX_ASSIGNMENTS = 20_000;
 interface Path {
   /** The key of the resulting assignment (see `choicesOf`). */
   readonly key: number;
-  readonly migrations: readonly Step[];
+  readonly migrations: readonly UnitMove[];
   /** The cost of all migrations. Unlike `Assignment.cost`, it includes migrations to temporary nodes. */
   readonly cost: number;
 }
@@ -76,7 +76,7 @@ export function searchExhaustively(
   const end = reachedBy(problem, best.migrations);
   // Try to reorder the migrations so that the most useful ones come first.
   const order = orderMigrations(problem, end.place, goal, deadlines);
-  const isAsCheap = order.complete && costOfSteps(problem, order.migrations) <= best.cost + 1;
+  const isAsCheap = order.complete && costOfMoves(problem, order.migrations) <= best.cost + 1;
   return isAsCheap ? order : orderOf(best.migrations, end);
 }
 

@@ -1,4 +1,4 @@
-import type { Step } from '../order/migration-order.ts';
+import type { UnitMove } from '../order/migration-order.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, moveUnit, unmetChange, unpreferredChange } from '../state/assignment.ts';
 import { type LoadGoal, reliefOf, setLevel, targetSpreadOf, totalPenalty } from '../state/load-goal.ts';
@@ -109,7 +109,7 @@ function priceOf(walk: Walk, unit: number, target: number): number {
 }
 
 /**
- * Tries to move all units of an Affinity rule to one node in a single step. Moving them one at a time could
+ * Tries to move all units of an Affinity rule to one node at once. Moving them one at a time could
  * temporarily add violations.
  */
 function gather(walk: Walk, units: readonly number[]): boolean {
@@ -145,7 +145,7 @@ function exchange(walk: Walk, unit: number): boolean {
 }
 
 /** Applies all of the moves, or none if one is forbidden or their total price is rejected. */
-function moveTogether(walk: Walk, moves: readonly Step[]): boolean {
+function moveTogether(walk: Walk, moves: readonly UnitMove[]): boolean {
   const { assignment, held, moved } = walk;
   let price = 0;
   for (const { unit, source, target } of moves) {

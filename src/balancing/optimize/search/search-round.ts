@@ -1,6 +1,6 @@
 import { createRandom } from '../../../lib/random.ts';
 import {
-  costOfSteps,
+  costOfMoves,
   type MigrationOrder,
   orderMigrations,
   orderOf,
@@ -130,7 +130,7 @@ function withoutNeedlessReturns(problem: Problem, order: MigrationOrder): Migrat
 }
 
 function scoreOfOrder({ migrations, reached }: MigrationOrder): Score {
-  return { ...scoreOf(reached), cost: costOfSteps(reached.problem, migrations) };
+  return { ...scoreOf(reached), cost: costOfMoves(reached.problem, migrations) };
 }
 
 /** Makes the one migration that relieves full nodes best, if there is any. */

@@ -75,7 +75,7 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
   // Only try ranges that contain the average utilisation, because no other range can hold all nodes.
   let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
-  for (let step = 0; step < BISECTIONS; step += 1) {
+  for (let round = 0; round < BISECTIONS; round += 1) {
     const level = (lower + upper) / 2;
     setLevel(problem, goal, resource, level);
     if (surplus(problem, goal, resource) + leaving > 0) lower = level;

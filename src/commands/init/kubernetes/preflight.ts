@@ -16,7 +16,7 @@ export const OPERATOR_SELECTOR =
   'app.kubernetes.io/part-of=pve-cslb-operator,app.kubernetes.io/component=operator';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
 export const POLL_INTERVAL_MS = 500;
-const WATCH_FLAG = '--watch-namespaces=';
+const NAMESPACES_FLAG = '--watch-namespaces=';
 /** The OCI address of the charts. It is null in a program that was built from a clone. */
 const PUBLISHED_CHARTS: string | null = project.publishing.charts;
 
@@ -80,11 +80,11 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
       'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
     );
   }
-  const responsible = deployments.items.find((each) => watchedBy(each)?.includes(namespace) ?? true);
+  const responsible = deployments.items.find((each) => namespacesOf(each)?.includes(namespace) ?? true);
   if (!responsible) {
-    const watched = deployments.items.flatMap((each) => watchedBy(each) ?? []);
+    const served = deployments.items.flatMap((each) => namespacesOf(each) ?? []);
     throw invalidInput(
-      `The operator does not watch namespace '${namespace}': set --namespace to ${watched.join(' or ')}.`,
+      `The operator does not watch namespace '${namespace}': set --namespace to ${served.join(' or ')}.`,
     );
   }
   await waitForPod(responsible, target);
@@ -92,11 +92,11 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
 }
 
 /** Returns the namespaces that the operator watches, or undefined for all. */
-function watchedBy({ spec }: Deployment): readonly string[] | undefined {
+function namespacesOf({ spec }: Deployment): readonly string[] | undefined {
   return spec?.template.spec?.containers
     .flatMap(({ args = [] }) => args)
-    .find((arg) => arg.startsWith(WATCH_FLAG))
-    ?.slice(WATCH_FLAG.length)
+    .find((arg) => arg.startsWith(NAMESPACES_FLAG))
+    ?.slice(NAMESPACES_FLAG.length)
     .split(',');
 }
 

@@ -50,7 +50,7 @@ function hasEnded({ status }: StoredMaintenance): boolean {
   return types.some((type) => findCondition(status?.conditions, type)?.status === 'True');
 }
 
-/** Returns false if the request could not be stored, for example because the user may only watch. */
+/** Returns false if the request could not be stored, for example because the user may only read. */
 async function requestCheck(
   { client, io }: PluginSession,
   { metadata }: StoredMaintenance,

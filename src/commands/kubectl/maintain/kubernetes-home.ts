@@ -29,7 +29,7 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
       listed = await listObjects<StoredMaintenance>(client, NODE_MAINTENANCES, namespace);
       return listed.find((each) => isUnderWay(each, spec));
     },
-    // Only the command writes this annotation, and only for a maintenance that waits for the command's steps.
+    // Only the command writes this annotation, and only for a maintenance that waits for the command's hooks.
     consentTimeOf: ({ metadata, spec }) =>
       metadata.annotations?.[GATED_NODES] === undefined ? undefined : spec.bootedBefore,
     async beginPreviews() {
@@ -87,7 +87,7 @@ async function readInheritance({ client, namespace }: PluginSession) {
   };
 }
 
-/** Whether running the command again should watch this maintenance, instead of doing the same work twice. */
+/** Whether running the command again should follow this maintenance, instead of doing the same work twice. */
 function isUnderWay(maintenance: StoredMaintenance, wanted: NewSpec): boolean {
   const { spec, status, metadata } = maintenance;
   const isSame = spec.clusterRef.name === wanted.clusterRef.name && isSameWork(spec, wanted);

@@ -20,7 +20,7 @@ export interface LongPause {
 
 /**
  * Returns the last long pause in a reboot's progress, if it has had one. Progress after a pause does not erase that
- * pause, and a step that fails again is no progress.
+ * pause, and a hook that fails again is no progress.
  *
  * @param consentTime When the user accepted the preview. Earlier progress belongs to another round.
  */

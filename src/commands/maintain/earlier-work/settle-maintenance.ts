@@ -7,27 +7,27 @@ import { mayBeDegraded } from '../../../maintenance/state/node-defects.ts';
 import { activeNode, nodeIn } from '../../../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import { noteLines, paragraphs } from '../../terminal/table.ts';
-import type { WatchEnd } from '../follow-maintenance.ts';
+import type { FollowEnd } from '../follow-maintenance.ts';
 import { createGateKeeper } from '../gates/gate-keeper.ts';
-import type { GateSteps } from '../gates/gate-options.ts';
+import type { GateHooks } from '../gates/gate-options.ts';
 import type { MaintenanceSession } from '../maintenance-home.ts';
 
 const POLL_MS = 2_000;
 
-export type Settlement = WatchEnd | { readonly kind: 'Settled'; readonly maintenance: StoredMaintenance };
+export type Settlement = FollowEnd | { readonly kind: 'Settled'; readonly maintenance: StoredMaintenance };
 
 /**
  * Stops a reboot whose consent has expired, and follows it until no node has its turn. A node that has rebooted gets
- * its guests started and its second step. No other node gets past its first gate.
+ * its guests started and its second hook. No other node gets past its first gate.
  */
 export async function settleMaintenance(
   session: MaintenanceSession,
   earlier: StoredMaintenance,
-  steps: GateSteps,
+  hooks: GateHooks,
 ): Promise<Settlement> {
   const { io, stop, home } = session;
   const { name } = earlier.metadata;
-  const keeper = createGateKeeper(session, new Map([...steps].filter(([gate]) => gate === 'AfterReboot')));
+  const keeper = createGateKeeper(session, new Map([...hooks].filter(([gate]) => gate === 'AfterReboot')));
   let lastWait: string | undefined;
   try {
     if ((await home.suspend(earlier)) === 'Interrupted') return { kind: 'Interrupted' };
@@ -59,8 +59,8 @@ export async function settleMaintenance(
     const stalled = findCondition(maintenance.status?.conditions, 'Stalled');
     const failure = keeper.failure();
     if (stalled?.status === 'True' && needsRepair(maintenance))
-      return failure ? { kind: 'StepFailed', failure } : { kind: 'Stalled', message: stalled.message };
-    await keeper.attend(maintenance, (step) => step());
+      return failure ? { kind: 'HookFailed', failure } : { kind: 'Stalled', message: stalled.message };
+    await keeper.attend(maintenance, (hook) => hook());
     return undefined;
   }
 }

@@ -6,26 +6,26 @@ import { type Clock, systemClock } from '../../../lib/clock.ts';
 import { invalidInput, isOperatorError } from '../../../lib/errors.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { MaintenanceHome, MaintenanceSession } from '../maintenance-home.ts';
-import { flagOf, type GateStep, type GateSteps } from './gate-options.ts';
-import { type StepFailure, type StepResult, takeStep } from './take-step.ts';
+import { flagOf, type GateHook, type GateHooks } from './gate-options.ts';
+import { type HookFailure, type HookResult, runHook } from './run-hook.ts';
 
 export interface GateKeeper {
   /**
-   * Has a node that failed at a gate before this command's first step come to that gate again. Returns true
+   * Has a node that failed at a gate before this command's first hook come to that gate again. Returns true
    * while that request is open, because the status is outdated until then.
    */
   retries(maintenance: StoredMaintenance): Promise<boolean>;
   /**
-   * Takes the user's step if a node waits for it, and sends the answer. Call it after each reading.
+   * Runs the user's hook if a node waits for it, and sends the answer. Call it after each reading.
    *
-   * @param withTerminal Runs the step while nothing else writes to the terminal.
+   * @param withTerminal Runs the hook while nothing else writes to the terminal.
    */
   attend(
     maintenance: StoredMaintenance,
-    withTerminal: (step: () => Promise<StepResult>) => Promise<StepResult>,
+    withTerminal: (hook: () => Promise<HookResult>) => Promise<HookResult>,
   ): Promise<void>;
-  /** Why the last step has failed its gate, if it has. */
-  failure(): StepFailure | undefined;
+  /** Why the last hook has failed its gate, if it has. */
+  failure(): HookFailure | undefined;
 }
 
 export interface KeeperSession extends Omit<MaintenanceSession, 'home'> {
@@ -35,31 +35,31 @@ export interface KeeperSession extends Omit<MaintenanceSession, 'home'> {
 const READ_INTERVAL_MS = 5_000;
 
 /**
- * Passes and fails the gates of a maintenance with the steps of one command line.
+ * Passes and fails the gates of a maintenance with the hooks of one command line.
  *
- * @param stepClock The clock of the user's steps, which are other processes or people, and so take real time.
+ * @param hookClock The clock of the user's hooks, which are other processes or people, and so take real time.
  */
 export function createGateKeeper(
   { io, stop, home }: KeeperSession,
-  steps: GateSteps,
-  stepClock: Pick<Clock, 'sleep'> = systemClock,
+  hooks: GateHooks,
+  hookClock: Pick<Clock, 'sleep'> = systemClock,
 ): GateKeeper {
-  /** Keeps reading during a step, because without an operator only a reading renews the lock and watches guests. */
+  /** Keeps reading during a hook, because without an operator only a reading renews the lock and watches guests. */
   async function readUntil(name: string, ended: AbortSignal): Promise<void> {
     while (!ended.aborted) {
-      // No error may abandon a running step. One that lasts is reported by the first reading after it.
-      await stepClock
+      // Errors are ignored while the hook runs. The next reading reports an error that persists.
+      await hookClock
         .sleep(READ_INTERVAL_MS, ended)
         .then(() => home.read(name))
         .catch(() => undefined);
     }
   }
 
-  async function take(name: string, step: GateStep, gate: GateStatus): Promise<StepResult> {
+  async function runWhileReading(name: string, hook: GateHook, gate: GateStatus): Promise<HookResult> {
     const ended = new AbortController();
     const reading = readUntil(name, ended.signal);
     try {
-      return await takeStep(io, stop, step, gate);
+      return await runHook(io, stop, hook, gate);
     } finally {
       ended.abort(WORK_ENDED);
       await reading;
@@ -74,23 +74,26 @@ export function createGateKeeper(
     });
   }
 
-  /** The last step's result. Its answer is repeated until it shows, so that no outage repeats the step. */
-  let last: { readonly id: string; readonly result: StepResult } | undefined;
+  /** The last hook's result. Its answer is repeated until it shows, so that no outage repeats the hook. */
+  let last: { readonly id: string; readonly result: HookResult } | undefined;
   const retry = new Date(io.clock.now()).toISOString();
   return {
     async retries(maintenance) {
       const { status } = maintenance;
       const gate = failedGate(status);
-      if (last || !gate || !steps.has(gate.name) || status?.lastHandledRetry === retry) return false;
+      if (last || !gate || !hooks.has(gate.name) || status?.lastHandledRetry === retry) return false;
       await send(maintenance, { [RETRY_NODES]: retry });
       return true;
     },
     async attend(maintenance, withTerminal) {
       const gate = waitingGate(maintenance);
-      const step = gate && steps.get(gate.name);
-      if (!gate || !step || isAnswered(maintenance, gate)) return;
+      const hook = gate && hooks.get(gate.name);
+      if (!gate || !hook || isAnswered(maintenance, gate)) return;
       if (last?.id !== gate.id)
-        last = { id: gate.id, result: await withTerminal(() => take(maintenance.metadata.name, step, gate)) };
+        last = {
+          id: gate.id,
+          result: await withTerminal(() => runWhileReading(maintenance.metadata.name, hook, gate)),
+        };
       if (last.result.kind === 'Interrupted') return;
       const annotation = ANSWER_ANNOTATIONS[last.result.kind === 'Succeeded' ? 'Pass' : 'Fail'];
       await send(maintenance, { [annotation]: gate.id });
@@ -103,44 +106,44 @@ function isAnswered({ metadata }: StoredMaintenance, { id }: GateStatus): boolea
   return Object.values(ANSWER_ANNOTATIONS).some((annotation) => metadata.annotations?.[annotation] === id);
 }
 
-function missingGate(steps: GateSteps, gates: readonly GateName[] = []): GateName | undefined {
-  return [...steps.keys()].find((gate) => !gates.includes(gate));
+function missingGate(hooks: GateHooks, gates: readonly GateName[] = []): GateName | undefined {
+  return [...hooks.keys()].find((gate) => !gates.includes(gate));
 }
 
-/** @throws OperatorError if whatever has made the preview would not wait for the steps */
-export function requireGates(steps: GateSteps, preview: PreviewStatus): void {
-  if (missingGate(steps, preview.gates) === undefined) return;
+/** @throws OperatorError if whatever has made the preview would not wait for the hooks */
+export function requireGates(hooks: GateHooks, preview: PreviewStatus): void {
+  if (missingGate(hooks, preview.gates) === undefined) return;
   throw invalidInput(
     'nothing was started, because the operator or its CRDs are too old to wait for your steps: upgrade both.',
   );
 }
 
 /**
- * Compares the steps with the gates of an earlier command's maintenance. Returns a note for each gate without a step.
+ * Compares the hooks with the gates of an earlier command's maintenance. Returns a note for each gate without a hook.
  *
- * @throws OperatorError if the maintenance would not wait for the steps
+ * @throws OperatorError if the maintenance would not wait for the hooks
  */
 export function matchGates(
   { home }: MaintenanceSession,
-  steps: GateSteps,
+  hooks: GateHooks,
   { metadata: { name }, spec }: StoredMaintenance,
 ): readonly string[] {
-  const missing = missingGate(steps, spec.gates);
+  const missing = missingGate(hooks, spec.gates);
   if (missing)
     throw invalidInput(
       `a reboot of these nodes is under way, in which no node waits at ${GATES[missing].phrase}: end it with \`${home.wordingFor(name).endCommand}\`, and run this command again.`,
     );
   return (spec.gates ?? [])
-    .filter((gate) => !steps.has(gate))
+    .filter((gate) => !hooks.has(gate))
     .map(
       (gate) =>
         `Each node waits at ${GATES[gate].phrase}. Without ${flagOf(gate)}, this command does not pass it.`,
     );
 }
 
-/** Announces the steps in a preview. */
-export function describeSteps(steps: GateSteps): readonly string[] {
-  return [...steps].map(([gate, { kind }]) =>
+/** Announces the hooks in a preview. */
+export function describeHooks(hooks: GateHooks): readonly string[] {
+  return [...hooks].map(([gate, { kind }]) =>
     kind === 'Question'
       ? 'You are asked before each reboot.'
       : `Each node waits for ${flagOf(gate)}, which runs on this machine.`,

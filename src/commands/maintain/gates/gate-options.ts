@@ -3,7 +3,7 @@ import { usageError } from '../../../lib/errors.ts';
 import type { CommandIo } from '../../command.ts';
 import type { OptionValues } from '../../option-table.ts';
 
-/** The flags of `reboot` that put a step of the user's own at a gate. */
+/** The flags of `reboot` that put a hook of the user's own at a gate. */
 export const GATE_OPTIONS = {
   'before-reboot': {
     value: 'COMMAND',
@@ -16,10 +16,10 @@ export const GATE_OPTIONS = {
   'confirm-each': { help: 'ask before each reboot, instead of running --before-reboot' },
 } as const;
 
-export type GateStep = { readonly kind: 'Command'; readonly command: string } | { readonly kind: 'Question' };
+export type GateHook = { readonly kind: 'Command'; readonly command: string } | { readonly kind: 'Question' };
 
-/** The user's steps, in the order of their gates. They exist only in the command's process. */
-export type GateSteps = ReadonlyMap<GateName, GateStep>;
+/** The user's hooks, in the order of their gates. They exist only in the command's process. */
+export type GateHooks = ReadonlyMap<GateName, GateHook>;
 
 const COMMAND_FLAGS = {
   BeforeReboot: 'before-reboot',
@@ -33,15 +33,15 @@ type Values = OptionValues<typeof GATE_OPTIONS> & {
   readonly [Flag in (typeof UNATTENDED_FLAGS)[number] | 'dry-run']?: boolean | undefined;
 };
 
-/** @throws OperatorError `Usage` if the command could not take the steps that the flags ask for */
-export function gateStepsOf(values: Values, { canPrompt }: Pick<CommandIo, 'canPrompt'>): GateSteps {
-  const steps = new Map<GateName, GateStep>();
+/** @throws OperatorError `Usage` if the command could not run the hooks that the flags ask for */
+export function gateHooksOf(values: Values, { canPrompt }: Pick<CommandIo, 'canPrompt'>): GateHooks {
+  const hooks = new Map<GateName, GateHook>();
   if (values['confirm-each']) {
     if (values['before-reboot'] !== undefined)
       throw usageError('--confirm-each and --before-reboot exclude each other: give only one of them.');
     if (!canPrompt && !values['dry-run'])
       throw usageError('--confirm-each needs a terminal: use --before-reboot COMMAND without one.');
-    steps.set('BeforeReboot', { kind: 'Question' });
+    hooks.set('BeforeReboot', { kind: 'Question' });
   }
   for (const gate of Object.keys(COMMAND_FLAGS) as readonly GateName[]) {
     const command = values[COMMAND_FLAGS[gate]];
@@ -49,25 +49,25 @@ export function gateStepsOf(values: Values, { canPrompt }: Pick<CommandIo, 'canP
     // An empty command succeeds, and usually comes from a variable that is not set.
     if (command.trim() === '')
       throw usageError(`--${COMMAND_FLAGS[gate]} is empty: give it a shell command.`);
-    steps.set(gate, { kind: 'Command', command });
+    hooks.set(gate, { kind: 'Command', command });
   }
   const unattended = UNATTENDED_FLAGS.find((flag) => values[flag]);
-  if (unattended && steps.size > 0)
+  if (unattended && hooks.size > 0)
     throw usageError(
       `with --${unattended}, nothing would be here to take your steps: leave it out, or use spec.gates in a manifest.`,
     );
-  return steps;
+  return hooks;
 }
 
-/** Returns the arguments that give a command the same steps. */
-export function argumentsOfSteps(steps: GateSteps): readonly string[] {
-  return [...steps].flatMap(([gate, step]) =>
-    step.kind === 'Question' ? ['--confirm-each'] : [flagOf(gate), step.command],
+/** Returns the arguments that give a command the same hooks. */
+export function argumentsOfHooks(hooks: GateHooks): readonly string[] {
+  return [...hooks].flatMap(([gate, hook]) =>
+    hook.kind === 'Question' ? ['--confirm-each'] : [flagOf(gate), hook.command],
   );
 }
 
 /** Names the flags that a maintenance needs to pass its gates. Their commands may hold secrets, and are not stored. */
-export function describeStepFlags(gates: readonly GateName[] = []): string | undefined {
+export function describeHookFlags(gates: readonly GateName[] = []): string | undefined {
   const flags = gates.map((gate) =>
     gate === 'BeforeReboot' ? `${flagOf(gate)} (or --confirm-each)` : flagOf(gate),
   );

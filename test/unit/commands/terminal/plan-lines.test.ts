@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { planLines } from '../../../../src/commands/terminal/plan-lines.ts';
 import { plainStyle } from '../../../../src/commands/terminal/style.ts';
-import type { StepView } from '../../../../src/presentation/cluster-view.ts';
+import type { MigrationView } from '../../../../src/presentation/cluster-view.ts';
 
-const STEP: StepView = {
+const STEP: MigrationView = {
   type: 'qemu',
   vmid: 101,
   name: 'nextcloud',
@@ -15,7 +15,7 @@ const STEP: StepView = {
   reason: 'evens out the load: memory pve1 78.6% to 62.7%',
 };
 
-function linesOf(fields: Partial<StepView>, isVerbose = false) {
+function linesOf(fields: Partial<MigrationView>, isVerbose = false) {
   return planLines([{ ...STEP, ...fields }], { columns: 80, style: plainStyle, isVerbose });
 }
 

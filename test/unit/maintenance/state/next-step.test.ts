@@ -81,7 +81,7 @@ describe('before its reboot, a node under maintenance', () => {
   });
 
   it('is released if it needs no more work', () => {
-    expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['Release']);
+    expect(kindsOf(({ facts }) => !facts.isWanted)).to.deep.equal(['RemoveNode']);
   });
 
   it('starts to drain only if all guests can leave and nothing blocks the node', () => {
@@ -91,7 +91,11 @@ describe('before its reboot, a node under maintenance', () => {
       expect(facts.guests.filter((guest) => guest.why)).to.deep.equal([]);
       expect([facts.unreadable, facts.pause]).to.deep.equal([undefined, undefined]);
     }
-    expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal(['Drain', 'Release', 'Wait']);
+    expect(kindsOf(({ node: from }) => from.state === 'Waiting')).to.deep.equal([
+      'Drain',
+      'RemoveNode',
+      'Wait',
+    ]);
   });
 
   it('is marked Failed only if the drain has timed out with guests left, and never while the maintenance is paused', () => {

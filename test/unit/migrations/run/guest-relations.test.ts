@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { NO_PLACEMENT, type PlacementRule } from '../../../../src/balancing/model/placement.ts';
 import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
-import { guestRelations } from '../../../../src/migrations/run/step-order.ts';
+import { guestRelations } from '../../../../src/migrations/run/run-order.ts';
 import { cluster, guest, NO_HA, node, settings } from '../../../support/balancing/cluster-model.ts';
 
 const NOBODY = { vmids: [], tags: [], pools: [] };

@@ -2,14 +2,14 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { EndedMove } from '../../../../src/migrations/migration-memory.ts';
 import type { GuestMove } from '../../../../src/migrations/record/companions.ts';
-import type { GuestRelations } from '../../../../src/migrations/run/step-order.ts';
+import type { GuestRelations } from '../../../../src/migrations/run/run-order.ts';
 import {
   mayStillBecomePossible,
   NO_RELATIONS,
   type Readiness,
   type RunState,
   readinessOf,
-} from '../../../../src/migrations/run/step-order.ts';
+} from '../../../../src/migrations/run/run-order.ts';
 
 const NOW = 1_000_000;
 

@@ -17,15 +17,15 @@ const MAX_STATS_AGE_MS = 30_000;
  * Looks for defects of the nodes that the maintenance has rebooted, and stores them in `status.nodes`. A healthy
  * node costs no request. All times are on Proxmox's clock.
  */
-export async function watchRebootedNodes(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+export async function findNodeDefects(context: MaintenanceContext, inventory: Inventory): Promise<void> {
   for (const node of context.record.status.nodes ?? []) {
-    const changed = await watchNode(context, node, inventory);
+    const changed = await checkNode(context, node, inventory);
     if (changed) await context.record.store((status) => withNode(status, changed));
   }
 }
 
 /** Returns the node's new entry, or undefined if nothing has changed. */
-async function watchNode(
+async function checkNode(
   context: MaintenanceContext,
   node: MaintainedNode,
   inventory: Inventory,

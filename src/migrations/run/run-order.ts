@@ -6,15 +6,15 @@ import type { EndedMove, Run } from '../migration-memory.ts';
 import { type GuestMove, guestMovesOf } from '../record/companions.ts';
 
 /**
- * Orders the migrations ("steps") of a plan that is being executed (a "run"). A step waits for any earlier
- * migration that frees capacity on its target node, moves the same guest, or moves a conflicting guest away.
+ * Orders the migrations of a plan that is being executed (a "run"). A migration waits for any earlier
+ * one that frees capacity on its target node, moves the same guest, or moves a conflicting guest away.
  * This file does no I/O, and all its times are on the Proxmox clock.
  *
- * A run cannot deadlock, because a step never waits for a later pending step. The first pending step waits
+ * A run cannot deadlock, because a migration never waits for a later one. The first pending migration waits
  * only for in-flight migrations to end, and briefly for the statistics to catch up.
  */
 
-/** The state of a run, from the point of view of one pending step. */
+/** The state of a run, from the point of view of one pending migration. */
 export interface RunState {
   /** Earlier migrations of the plan that have not started. */
   readonly before: readonly GuestMove[];
@@ -27,11 +27,11 @@ export interface RunState {
 
 export function runStateAt(
   run: Run,
-  step: PlannedMigration,
+  pending: PlannedMigration,
   inFlight: readonly MigrationEntry[],
   relations: GuestRelations,
 ): RunState {
-  const before = run.remaining.slice(0, run.remaining.indexOf(step)).flatMap(guestMovesOf);
+  const before = run.remaining.slice(0, run.remaining.indexOf(pending)).flatMap(guestMovesOf);
   return { before, inFlight: inFlight.flatMap(guestMovesOf), ended: run.ended, relations };
 }
 
@@ -47,53 +47,57 @@ const STATS_LAG_MS = 60_000;
  * Returns whether the ordering constraints allow this move to start. The state of the guest and of the target
  * node is checked later, by the preflight check.
  */
-export function readinessOf(step: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
-  const same = before.find(({ vmid }) => vmid === step.vmid);
+export function readinessOf(pending: GuestMove, { before, inFlight, ended, relations }: RunState): Readiness {
+  const same = before.find(({ vmid }) => vmid === pending.vmid);
   if (same) return waits(`it goes to ${same.target} first`);
-  if (inFlight.some((move) => leadsTo(move, step))) return waits(`it is on its way to ${step.source}`);
-  const last = ended.findLast((move) => leadsTo(move, step));
+  if (inFlight.some((move) => leadsTo(move, pending))) return waits(`it is on its way to ${pending.source}`);
+  const last = ended.findLast((move) => leadsTo(move, pending));
   if (last && !last.succeeded) {
-    return { kind: 'Never', reason: `its migration to ${step.source} did not succeed` };
+    return { kind: 'Never', reason: `its migration to ${pending.source} did not succeed` };
   }
-  const sameTarget = before.find(({ target }) => target === step.target);
-  if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${step.target} first`);
-  const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, step.vmid));
+  const sameTarget = before.find(({ target }) => target === pending.target);
+  if (sameTarget) return waits(`guest ${sameTarget.vmid} comes to ${pending.target} first`);
+  const sameRule = before.find(({ vmid }) => relations.shareRule(vmid, pending.vmid));
   if (sameRule) return waits(`guest ${sameRule.vmid} of the same rule goes first`);
   for (const { vmid } of inFlight) {
-    const relation = relations.concurrencyConflict(vmid, step.vmid);
+    const relation = relations.concurrencyConflict(vmid, pending.vmid);
     if (relation !== undefined) return waits(`guest ${vmid}${relation} is being migrated`);
   }
   return { kind: 'Now' };
 }
 
-/** Whether a blocked step may become possible after other migrations end and the statistics catch up. */
-export function mayStillBecomePossible(step: GuestMove, state: RunState, proxmoxTime: number): boolean {
+/** Whether a blocked migration may become possible after other migrations end and the statistics catch up. */
+export function mayStillBecomePossible(pending: GuestMove, state: RunState, proxmoxTime: number): boolean {
   const { before, inFlight, ended, relations } = state;
   const recent = ended.filter(({ endTime }) => proxmoxTime - endTime < STATS_LAG_MS);
   return (
-    before.some((move) => mayUnblock(move, step, relations)) ||
-    // A move to the same target can also block the step temporarily, because the arriving guest's memory is
+    before.some((move) => mayUnblock(move, pending, relations)) ||
+    // A move to the same target can also block the migration temporarily, because the arriving guest's memory is
     // briefly counted twice: in the target's statistics and as a reservation.
-    [...inFlight, ...recent].some((move) => mayUnblock(move, step, relations) || move.target === step.target)
+    [...inFlight, ...recent].some(
+      (move) => mayUnblock(move, pending, relations) || move.target === pending.target,
+    )
   );
 }
 
-/** Whether `move` migrates the same guest as `step`, to the node where `step` starts. */
-function leadsTo(move: GuestMove, step: GuestMove): boolean {
-  return move.vmid === step.vmid && move.target === step.source;
+/** Whether `move` migrates the same guest as `pending`, to the node where `pending` starts. */
+function leadsTo(move: GuestMove, pending: GuestMove): boolean {
+  return move.vmid === pending.vmid && move.target === pending.source;
 }
 
-function mayUnblock(move: GuestMove, step: GuestMove, relations: GuestRelations): boolean {
-  return move.source === step.target || leadsTo(move, step) || relations.shareRule(move.vmid, step.vmid);
+function mayUnblock(move: GuestMove, pending: GuestMove, relations: GuestRelations): boolean {
+  return (
+    move.source === pending.target || leadsTo(move, pending) || relations.shareRule(move.vmid, pending.vmid)
+  );
 }
 
 function waits(reason: string): Readiness {
   return { kind: 'Waits', reason };
 }
 
-/** Returns the most restrictive readiness among the guests of a step. */
-export function stepReadiness(step: PlannedMigration, state: RunState): Readiness {
-  const all = guestMovesOf(step).map((move) => readinessOf(move, state));
+/** Returns the most restrictive readiness among the guests of a migration. */
+export function migrationReadiness(pending: PlannedMigration, state: RunState): Readiness {
+  const all = guestMovesOf(pending).map((move) => readinessOf(move, state));
   return (
     all.find(({ kind }) => kind === 'Never') ?? all.find(({ kind }) => kind === 'Waits') ?? { kind: 'Now' }
   );

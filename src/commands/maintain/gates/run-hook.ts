@@ -3,12 +3,12 @@ import type { GateStatus } from '../../../api/generated/node-maintenance.ts';
 import { orAborted, whenAborted } from '../../../lib/abort.ts';
 import type { Environment } from '../../../lib/environment.ts';
 import type { CommandIo } from '../../command.ts';
-import { flagOf, type GateStep } from './gate-options.ts';
+import { flagOf, type GateHook } from './gate-options.ts';
 
-/** What has come of a user's step. `Interrupted` gives no answer, so the gate keeps waiting. */
-export type StepResult = { readonly kind: 'Succeeded' } | { readonly kind: 'Interrupted' } | StepFailure;
+/** What has come of a user's hook. `Interrupted` gives no answer, so the gate keeps waiting. */
+export type HookResult = { readonly kind: 'Succeeded' } | { readonly kind: 'Interrupted' } | HookFailure;
 
-export interface StepFailure {
+export interface HookFailure {
   readonly kind: 'Failed' | 'Declined';
   readonly message: string;
 }
@@ -21,27 +21,27 @@ Your command keeps running, because it may be installing packages. cslb stops
 once it has ended, and does not pass the gate. To kill both now, press Ctrl-\\.
 `;
 
-/** Runs the user's command for a node at a gate, or asks the question. The step has the terminal meanwhile. */
-export async function takeStep(
+/** Runs the user's command for a node at a gate, or asks the question. The hook has the terminal meanwhile. */
+export async function runHook(
   io: CommandIo,
   stop: AbortSignal,
-  step: GateStep,
+  hook: GateHook,
   gate: GateStatus,
-): Promise<StepResult> {
+): Promise<HookResult> {
   const { node } = gate;
   // Whoever may write the status can put any text there.
   if (!NODE_NAME.test(node))
     return { kind: 'Failed', message: 'The status names no valid node, so your step was not taken.' };
   if (stop.aborted) return { kind: 'Interrupted' };
-  switch (step.kind) {
+  switch (hook.kind) {
     case 'Question':
       return await ask(io, stop, node);
     case 'Command':
-      return await runCommand(io, stop, step.command, gate);
+      return await runCommand(io, stop, hook.command, gate);
   }
 }
 
-async function ask(io: CommandIo, stop: AbortSignal, node: string): Promise<StepResult> {
+async function ask(io: CommandIo, stop: AbortSignal, node: string): Promise<HookResult> {
   const asking = io.prompt(`\n${node} is drained. Reboot it now? [y/N] `, {
     echo: true,
     dropsEarlierKeys: true,
@@ -60,7 +60,7 @@ async function runCommand(
   stop: AbortSignal,
   command: string,
   gate: GateStatus,
-): Promise<StepResult> {
+): Promise<HookResult> {
   const subject = `${flagOf(gate.name)} for ${gate.node}`;
   io.stdout.write(`\nRunning ${subject}:\n`);
   const endWarning = whenAborted(stop, () => io.stderr.write(STILL_RUNS));
