@@ -53,6 +53,7 @@ function isUpToDate({ proxmox: { power } }: PolicyWorld, newest: string): boolea
 function whatWaits([here, there]: readonly [PolicyWorld, PolicyWorld]): readonly string[] {
   return [here.maintenance(), here.maintenance('other/kernel'), there.maintenance()].flatMap(({ status }) => [
     ...(status?.conditions ?? []).filter(({ type }) => type === 'Stalled').map(({ message }) => message),
+    ...(status?.node === undefined ? [] : [`the turn of ${status.node} has not ended`]),
     ...(status?.nodes ?? [])
       .filter(({ name, state }) => state !== 'Done' && !here.proxmox.power.broken.has(name))
       .map(({ name, state, message }) => `${name} is ${state}: ${message}`),

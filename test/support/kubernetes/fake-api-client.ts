@@ -90,7 +90,8 @@ interface Fault {
   readonly after: boolean;
 }
 
-export function createFakeApiClient(): FakeApiClient {
+/** @param uidPrefix Keeps the UIDs of two API servers apart, as real ones are. */
+export function createFakeApiClient(uidPrefix = 'uid'): FakeApiClient {
   const objects = new Map<string, StoredObject>();
   const watches = new Set<OpenWatch>();
   const faults = new Map<ApiCall, (Fault | undefined)[]>();
@@ -241,7 +242,7 @@ export function createFakeApiClient(): FakeApiClient {
       const fault = await called({ call: 'create', kind, key, body: object }, signal);
       if (objects.has(`${kind.kind} ${key}`)) throw apiError(409);
       uids += 1;
-      return answer(fault, store(object, `uid-${uids}`));
+      return answer(fault, store(object, `${uidPrefix}-${uids}`));
     },
     async update(kind, object, signal) {
       const key = objectKey(object);
@@ -285,7 +286,7 @@ export function createFakeApiClient(): FakeApiClient {
     put(object) {
       const known = objects.get(`${object.kind} ${objectKey(object)}`);
       if (!known) uids += 1;
-      return store(object, object.metadata.uid ?? known?.metadata.uid ?? `uid-${uids}`);
+      return store(object, object.metadata.uid ?? known?.metadata.uid ?? `${uidPrefix}-${uids}`);
     },
     remove,
     read: <T extends KubernetesObject>(kind: string, key: string) =>

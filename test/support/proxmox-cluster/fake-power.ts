@@ -59,7 +59,7 @@ export interface FakePower {
   readonly starts: readonly number[];
   /** Guests that always fail to start. */
   readonly failingStarts: Set<number>;
-  /** The time from the end of the shutdown until the node responds. */
+  /** The time from the end of the shutdown until the node responds. A change leaves finished boots as they were. */
   bootMs: number;
   /**
    * Reboots of a node with running guests, overlapping reboots, and starts of guests that no reboot shut
@@ -94,6 +94,9 @@ export function createFakePower(
   const starts: number[] = [];
   const restarts = new Map<number, Restart>();
   const violations: string[] = [];
+  /** When each node came up, for the boots that had finished before `bootMs` last changed. */
+  const finishedBoots = new Map<FakeReboot, number>();
+  let bootMs = 120_000;
 
   const lastOf = (node: string) => reboots.findLast((reboot) => reboot.node === node);
   const downFrom = (time: number) => time + BEGINS_AFTER_MS + SHUTDOWN_MS;
@@ -101,14 +104,14 @@ export function createFakePower(
   function isDown(node: string): boolean {
     const last = lastOf(node);
     if (!last || now() < downFrom(last.time)) return false;
-    return power.broken.has(node) || now() < upFrom(last.time);
+    return power.broken.has(node) || now() < upFrom(last);
   }
 
-  const upFrom = (time: number) => downFrom(time) + power.bootMs;
+  const upFrom = (reboot: FakeReboot) => finishedBoots.get(reboot) ?? downFrom(reboot.time) + bootMs;
 
   /** Returns the node's last completed reboot, if any. */
   function lastBootOf(node: string): FakeReboot | undefined {
-    return reboots.findLast((reboot) => reboot.node === node && upFrom(reboot.time) <= now());
+    return reboots.findLast((reboot) => reboot.node === node && upFrom(reboot) <= now());
   }
 
   function kernelsOf(node: string): NodeKernels {
@@ -155,7 +158,7 @@ export function createFakePower(
 
   function isGoingDown(node: string): boolean {
     const last = lastOf(node);
-    return last !== undefined && now() < upFrom(last.time);
+    return last !== undefined && now() < upFrom(last);
   }
 
   const power: FakePower & Omit<NodePower, 'missingPowerPrivileges'> = {
@@ -179,7 +182,13 @@ export function createFakePower(
     failingStarts: new Set(),
     stake: {},
     missingPrivileges: [],
-    bootMs: 120_000,
+    get bootMs() {
+      return bootMs;
+    },
+    set bootMs(milliseconds) {
+      for (const each of reboots) if (upFrom(each) <= now()) finishedBoots.set(each, upFrom(each));
+      bootMs = milliseconds;
+    },
     rebootByHand(node) {
       if (isGoingDown(node) || isOffline(node)) return;
       interruptGuests(node);
@@ -194,7 +203,7 @@ export function createFakePower(
     uptimeSeconds(node) {
       if (power.rebootedLately.has(node)) return 60;
       const boot = lastBootOf(node);
-      return boot ? (now() - upFrom(boot.time)) / 1_000 : LONG_UPTIME_SECONDS;
+      return boot ? (now() - upFrom(boot)) / 1_000 : LONG_UPTIME_SECONDS;
     },
     async readKernels(node) {
       answering(node);
