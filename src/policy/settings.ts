@@ -1,4 +1,5 @@
-import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
+import type { BalancePolicySpec, PolicyExclusions } from '../api/generated/balance-policy.ts';
+import type { ExclusionList } from '../balancing/model/exclusion-kinds.ts';
 import { ALL_GOALS } from '../balancing/model/goals.ts';
 import type { Placement } from '../balancing/model/placement.ts';
 import { parseBytes } from '../lib/bytes.ts';
@@ -61,7 +62,9 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     targetSpread: tolerance * TARGET_SPREAD_FRACTION,
     continues: false,
     weights: { cpu, memory },
-    exclusions,
+    // If this does not compile, add a row for the CRD's new list to `EXCLUSION_KINDS`.
+    exclusions: exclusions satisfies Partial<Record<Exclude<keyof PolicyExclusions, ExclusionList>, never>> &
+      object,
     maxMigrations: spec.maxMigrations,
     maxMigrationsPerDay: spec.maxMigrationsPerDay,
     // The Cslb strategy uses the current loads.

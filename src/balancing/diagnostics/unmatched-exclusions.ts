@@ -1,10 +1,11 @@
+import { unique } from '../../lib/collections.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { similarName } from '../../lib/text/similar-name.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { matchesAnyName, matchesAnyTag } from '../model/exclusions.ts';
+import { EXCLUSION_LISTS, type ExclusionEntry, type ExclusionLists } from '../model/exclusion-kinds.ts';
 import { compareNames } from '../model/order.ts';
-import type { Exclusions, PlacementProblem } from '../model/plan.ts';
+import type { PlacementProblem } from '../model/plan.ts';
 
 /** An entry of a list that matches nothing in the cluster. */
 interface Unmatched {
@@ -19,7 +20,7 @@ interface Unmatched {
  */
 export function findUnmatchedExclusions(
   cluster: Cluster,
-  exclusions: Exclusions,
+  exclusions: ExclusionLists,
 ): readonly PlacementProblem[] {
   return unmatchedByList(cluster, exclusions).flatMap(([subject, entries]) =>
     listProblem(subject, 'has entries that match nothing now', entries.map(describeUnmatched), 'Unmatched'),
@@ -37,39 +38,27 @@ export function listProblem(
 }
 
 /** Returns the unmatched exclusions that resemble an existing name: `PVE1 (did you mean pve1?)`. */
-export function misspelledExclusions(cluster: Cluster, exclusions: Exclusions): readonly string[] {
+export function misspelledExclusions(cluster: Cluster, exclusions: ExclusionLists): readonly string[] {
   return unmatchedByList(cluster, exclusions).flatMap(([, entries]) =>
     entries.filter(({ similar }) => similar !== undefined).map(describeUnmatched),
   );
 }
 
-function unmatchedByList(
-  cluster: Cluster,
-  exclusions: Exclusions,
-): readonly (readonly [keyof Exclusions, readonly Unmatched[]])[] {
-  if (Object.values(exclusions).every((list) => (list?.length ?? 0) === 0)) return [];
-  const { nodes, guests, unreadable } = cluster;
-  const all = [...guests, ...unreadable];
-  const known = new Set(all.map(({ vmid }) => vmid));
-  const nodeNames = nodes.map(({ name }) => name);
-  const guestNames = exclusions.names ? all.flatMap(({ name }) => name ?? []) : [];
-  const poolNames = all.flatMap(({ pool }) => pool || []);
-  const guestTags = all.flatMap(({ tags }) => tags ?? []);
-  const guestTypes = guests.map(({ type }) => type);
-  const unknown = exclusions.vmids.filter((vmid) => !known.has(vmid));
-  return [
-    ['names', findUnmatched(exclusions.names ?? [], guestNames, matchesAnyName)],
-    ['nodes', findUnmatched(exclusions.nodes, nodeNames)],
-    ['pools', findUnmatched(exclusions.pools, poolNames)],
-    ['tags', findUnmatched(exclusions.tags, guestTags, (globs, tag) => matchesAnyTag(globs, tag, cluster))],
-    ['types', findUnmatched(exclusions.types, guestTypes)],
-    ['vmids', unknown.map((vmid) => ({ entry: String(vmid), similar: undefined }))],
-  ];
+/** Returns each list's name with its unmatched entries, sorted by that name. */
+function unmatchedByList(cluster: Cluster, exclusions: ExclusionLists) {
+  return EXCLUSION_LISTS.map(([list, { valuesIn, matches, namesOf }]) => {
+    const entries = exclusions[list] ?? [];
+    const values = entries.length === 0 ? [] : unique(valuesIn(cluster));
+    const isMatched = (entry: ExclusionEntry) => values.some((value) => matches([entry], value, cluster));
+    const names = namesOf === 'nothing' ? [] : values.map(String);
+    return [list, withSuggestions(entries.filter((entry) => !isMatched(entry)).map(String), names)] as const;
+  }).sort(([left], [right]) => compareNames(left, right));
 }
 
 /** Returns the globs that match none of the names, each with a suggestion if a similar name exists. */
 export function unmatched(globs: readonly string[], names: readonly string[]): readonly string[] {
-  return findUnmatched(globs, names).map(describeUnmatched);
+  const entries = globs.filter((glob) => !names.some((name) => matchesAnyGlob([glob], name)));
+  return withSuggestions(entries, names).map(describeUnmatched);
 }
 
 /**
@@ -81,20 +70,14 @@ export function missingNodes(globs: readonly string[], names: readonly string[])
   return unmatched(isEmpty ? globs : globs.filter(isLiteralGlob), names);
 }
 
-function findUnmatched(
-  globs: readonly string[],
-  given: readonly string[],
-  matches: (globs: readonly string[], name: string) => boolean = matchesAnyGlob,
-): readonly Unmatched[] {
-  const names = [...new Set(given)].sort(compareNames);
-  return globs
-    .filter((glob) => !names.some((name) => matches([glob], name)))
-    .map((entry) => ({
-      entry,
-      similar:
-        names.find((name) => matchesAnyGlob([entry.toLowerCase()], name.toLowerCase())) ??
-        similarName(entry, names),
-    }));
+function withSuggestions(entries: readonly string[], existing: readonly string[]): readonly Unmatched[] {
+  const names = [...new Set(existing)].sort(compareNames);
+  return entries.map((entry) => ({
+    entry,
+    similar:
+      names.find((name) => matchesAnyGlob([entry.toLowerCase()], name.toLowerCase())) ??
+      similarName(entry, names),
+  }));
 }
 
 function describeUnmatched({ entry, similar }: Unmatched): string {

@@ -1,5 +1,7 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
-import type { Cluster, Guest } from './cluster.ts';
+import type { Guest } from './cluster.ts';
+import { EXCLUSION_LISTS } from './exclusion-kinds.ts';
+import { matchesAnyTag, type TagStyle } from './name-matching.ts';
 import type { Placement } from './placement.ts';
 import type { BalanceSettings, Exclusions, PlacementSettings } from './plan.ts';
 
@@ -34,35 +36,12 @@ export function exclusionOf(
   if (has(IGNORE_TAG)) return `its tag ${IGNORE_TAG}`;
   if (has(STAY_TAG) && !isDrained(guest.node, placement))
     return `its tag ${STAY_TAG}, unless its node is drained`;
-  if (exclusions.vmids.includes(guest.vmid)) return 'VMID';
-  if (exclusions.types.includes(guest.type)) return 'type';
-  if (exclusions.names && matchesAnyName(exclusions.names, guest.name)) return 'name';
-  const tag = guest.tags.find(
-    (each) =>
-      matchesAnyTag(exclusions.tags, each, style) ||
-      (placement.proxlbTags && each.startsWith(PROXLB_IGNORE_PREFIX)),
-  );
-  if (tag !== undefined) return `its tag ${tag}`;
-  const isInPool = guest.pool !== undefined && matchesAnyGlob(exclusions.pools, guest.pool);
-  return isInPool ? `its pool ${guest.pool}` : undefined;
-}
-
-/** Whether a guest's name matches one of the globs. It is a host name, so case does not matter. */
-export function matchesAnyName(globs: readonly string[], name: string): boolean {
-  return matchesAnyTag(globs, name, { caseSensitiveTags: false });
-}
-
-export type TagStyle = Pick<Cluster, 'caseSensitiveTags'>;
-
-/** Whether a tag matches one of the globs, respecting the cluster's setting for case sensitivity. */
-export function matchesAnyTag(
-  globs: readonly string[],
-  tag: string,
-  { caseSensitiveTags }: TagStyle,
-): boolean {
-  if (caseSensitiveTags) return matchesAnyGlob(globs, tag);
-  return matchesAnyGlob(
-    globs.map((glob) => glob.toLowerCase()),
-    tag.toLowerCase(),
-  );
+  for (const [list, { ofGuest, matches }] of EXCLUSION_LISTS) {
+    const entries = exclusions[list];
+    if (!ofGuest || !entries?.length) continue;
+    const value = ofGuest.valuesOf(guest).find((each) => matches(entries, each, style));
+    if (value !== undefined) return ofGuest.describe(value);
+  }
+  const proxlbTag = placement.proxlbTags && guest.tags.find((tag) => tag.startsWith(PROXLB_IGNORE_PREFIX));
+  return proxlbTag ? `its tag ${proxlbTag}` : undefined;
 }

@@ -1,5 +1,6 @@
 import type { BlockKind } from './block.ts';
 import type { GuestType, Pressure, UnavailableNode } from './cluster.ts';
+import type { ExclusionLists } from './exclusion-kinds.ts';
 import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
 import type { Goal, ReliefScope } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
@@ -111,7 +112,8 @@ export interface PlacementSettings {
   readonly exclusions: Pick<Exclusions, 'nodes'>;
 }
 
-export interface Exclusions extends RuleGuests {
+/** The lists of `EXCLUSION_KINDS`. A list needs its exact type here only if code reads it by name. */
+export interface Exclusions extends RuleGuests, Omit<ExclusionLists, keyof RuleGuests> {
   /** Globs for node names. */
   readonly nodes: readonly string[];
   readonly types: readonly GuestType[];

@@ -1,7 +1,8 @@
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { Cluster, Guest, UnreadableGuest } from '../model/cluster.ts';
 import { isUp } from '../model/cluster.ts';
-import { isOpen, matchesAnyName, matchesAnyTag } from '../model/exclusions.ts';
+import { isOpen } from '../model/exclusions.ts';
+import { matchesAnyName, matchesAnyTag } from '../model/name-matching.ts';
 import { byName, compareNames, groupPairs } from '../model/order.ts';
 import type { BoundRule, DomainOfNode, PlacementRule, RuleGuests } from '../model/placement.ts';
 import type { PlacementSettings } from '../model/plan.ts';

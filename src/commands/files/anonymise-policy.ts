@@ -1,7 +1,13 @@
-import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
+import type { BalancePolicy, BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { API_VERSION } from '../../api/resource.ts';
-import { matchesAnyName, matchesAnyTag, type TagStyle } from '../../balancing/model/exclusions.ts';
+import {
+  EXCLUSION_LISTS,
+  type ExclusionKind,
+  type ExclusionLists,
+} from '../../balancing/model/exclusion-kinds.ts';
+import { matchesAnyName, matchesAnyTag, type TagStyle } from '../../balancing/model/name-matching.ts';
 import { compareNames } from '../../balancing/model/order.ts';
+import { getOrCreate, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { hasCaseSensitiveTags } from '../../proxmox/inventory/cluster-reads.ts';
 import { anonymise, type Replacements } from '../../proxmox/snapshots/anonymise.ts';
@@ -15,7 +21,57 @@ import { checkPolicy } from './policy-file.ts';
 export function anonymiseWithPolicy(recorded: Snapshot, policy: BalancePolicy | undefined): Snapshot {
   const { snapshot, names } = anonymise(recorded);
   const caseSensitiveTags = hasCaseSensitiveTags(recorded.responses['/cluster/options']);
-  return { ...snapshot, policy: policy && anonymousPolicy(policy, names, { caseSensitiveTags }) };
+  return {
+    ...snapshot,
+    policy: policy && anonymousPolicy(policy, replacersOf(names, { caseSensitiveTags })),
+  };
+}
+
+/** Says what becomes of each field of `T`, so that a new field does not compile until it is listed. */
+type Rewrites<T> = { readonly [Field in keyof Required<T>]: (value: NonNullable<T[Field]>) => unknown };
+
+/** Rewrites the listed fields of an object. Any other field is dropped. */
+function fields<T extends object>(rewrites: NoInfer<Rewrites<T>>): (value: T) => object {
+  const listed = Object.keys(rewrites) as (keyof T)[];
+  return (object) =>
+    Object.fromEntries(
+      listed.flatMap((field) => {
+        const value = object[field];
+        const rewritten = value === undefined || value === null ? undefined : rewrites[field](value);
+        return rewritten === undefined ? [] : [[field, rewritten]];
+      }),
+    );
+}
+
+function each<T>(rewrite: (item: T) => unknown): (items: readonly T[]) => unknown {
+  return (items) => items.map(rewrite);
+}
+
+/** Keeps a value that names nothing. It accepts no object, because an object may get new fields. */
+const same = (value: string | number | boolean | readonly (string | number)[]) => value;
+const dropped = () => undefined;
+
+/** Replaces a list of names or patterns with the new names of everything that they match. */
+type Replace = (patterns: readonly string[]) => readonly string[];
+type Replacers = Readonly<Record<Exclude<ExclusionKind['namesOf'], 'nothing'>, Replace>>;
+
+function replacersOf(names: Replacements, style: TagStyle): Replacers {
+  function replacer(kind: keyof Replacers, matches: typeof matchesAnyTag): Replace {
+    // Different patterns that match nothing stay different, because no two domains may list the same node.
+    const unmatched = new Map<string, string>();
+    const replace = (pattern: string) => {
+      const found = names(kind).filter(([name]) => matches([pattern], name, style));
+      if (found.length > 0) return found.map(([, replacement]) => replacement);
+      return getOrCreate(unmatched, pattern, () => `no-${kind}-${unmatched.size + 1}`);
+    };
+    return (patterns) => unique(patterns.flatMap(replace));
+  }
+  return {
+    node: replacer('node', matchesAnyGlob),
+    pool: replacer('pool', matchesAnyGlob),
+    guest: replacer('guest', matchesAnyName),
+    tag: replacer('tag', matchesAnyTag),
+  };
 }
 
 /**
@@ -23,65 +79,94 @@ export function anonymiseWithPolicy(recorded: Snapshot, policy: BalancePolicy | 
  * match, and fields that planning does not need are dropped.
  * @throws {OperatorError} `InvalidInput` if the patterns match more names than a policy may list
  */
-function anonymousPolicy({ spec }: BalancePolicy, names: Replacements, style: TagStyle): BalancePolicy {
-  const matchers = {
-    node: matchesAnyGlob,
-    pool: matchesAnyGlob,
-    guest: matchesAnyName,
-    tag: (globs: readonly string[], tag: string) => matchesAnyTag(globs, tag, style),
-  };
-  const replaced = (kind: keyof typeof matchers, patterns: readonly string[]) => {
-    const matched = patterns.flatMap((pattern, index) => {
-      const isMatch = (name: string) => matchers[kind]([pattern], name);
-      const found = names(kind).flatMap(([name, replacement]) => (isMatch(name) ? [replacement] : []));
-      return found.length > 0 ? found : [`no-${kind}-${index + 1}`];
-    });
-    return [...new Set(matched)];
-  };
-  const { exclusions, placement, clusterRef: _cluster, windows: _windows, ...others } = spec;
-  const ruleNames = placement.rules.map(({ name }) => name).sort(compareNames);
-  const rules = placement.rules.flatMap(({ perTag, guests, ...rule }) => {
-    const name = `rule-${String(ruleNames.indexOf(rule.name) + 1).padStart(3, '0')}`;
-    const nodes = replaced('node', rule.nodes ?? []);
-    // The anonymised tags no longer match the `perTag` pattern, so each tag gets its own rule.
-    if (perTag !== undefined) {
-      const tags = replaced('tag', [perTag]);
-      return tags.map((tag) => ({ ...rule, name: `${name}-${tag}`, guests: { tags: [tag] }, nodes }));
-    }
-    const { vmids = [], tags = [], pools = [] } = guests ?? {};
-    const matched = {
-      vmids,
-      tags: replaced('tag', tags),
-      pools: replaced('pool', pools),
-      ...(guests?.names && { names: replaced('guest', guests.names) }),
-    };
-    return [{ ...rule, name, guests: matched, nodes }];
+function anonymousPolicy({ spec }: BalancePolicy, replace: Replacers): BalancePolicy {
+  const anonymousSpec = fields<BalancePolicySpec>({
+    clusterRef: () => ({ name: 'anonymous' }),
+    mode: same,
+    suspend: same,
+    interval: same,
+    strategy: same,
+    tolerance: same,
+    relieveAbove: fields({ memory: same, cpu: same, memoryPressure: same, cpuPressure: same }),
+    ignoreBelow: same,
+    weights: fields({ cpu: same, memory: same }),
+    load: fields({
+      window: same,
+      zfsCache: same,
+      cpuSpeeds: each(fields({ nodes: replace.node, speed: same })),
+    }),
+    exclusions: (exclusions) => anonymousExclusions(exclusions, replace),
+    maxMigrations: same,
+    maxMigrationsPerDay: same,
+    migration: fields({
+      concurrency: fields({ total: same, perNode: same }),
+      containers: same,
+      localDisks: same,
+      replicatedDisks: same,
+      ignoreTies: same,
+      bandwidthLimit: same,
+      timeout: same,
+    }),
+    approvalTimeout: same,
+    stabilization: fields({ window: same, guestCooldown: same, minimumGain: same }),
+    placement: fields({
+      domains: (domains) =>
+        domains.map((domain, index) =>
+          fields<typeof domain>({ name: () => `domain-${index + 1}`, nodes: replace.node })(domain),
+        ),
+      rules: (rules) => anonymousRules(rules, replace),
+      proxlbTags: same,
+      drainNodes: replace.node,
+      kubernetesNodes: same,
+      overfill: same,
+      reserve: fields({ memory: same }),
+      overcommit: fields({ memory: same, cpu: same }),
+      failures: same,
+    }),
+    windows: dropped,
+    historyLimit: same,
   });
-  const domains = placement.domains?.map(({ nodes }, index) => ({
-    name: `domain-${index + 1}`,
-    nodes: replaced('node', nodes),
-  }));
   return checkPolicy('The policy without names', {
     apiVersion: API_VERSION,
     kind: 'BalancePolicy',
     metadata: { name: 'anonymous' },
-    spec: {
-      ...others,
-      clusterRef: { name: 'anonymous' },
-      windows: [],
-      exclusions: {
-        ...exclusions,
-        ...(exclusions.names && { names: replaced('guest', exclusions.names) }),
-        nodes: replaced('node', exclusions.nodes),
-        tags: replaced('tag', exclusions.tags),
-        pools: replaced('pool', exclusions.pools),
-      },
-      placement: {
-        ...placement,
-        rules,
-        ...(domains && { domains }),
-        drainNodes: replaced('node', placement.drainNodes),
-      },
-    },
+    spec: anonymousSpec(spec),
+  });
+}
+
+function anonymousExclusions(exclusions: ExclusionLists, replace: Replacers): object {
+  return Object.fromEntries(
+    EXCLUSION_LISTS.flatMap(([list, { namesOf }]) => {
+      const entries = exclusions[list];
+      if (entries === undefined) return [];
+      return [[list, namesOf === 'nothing' ? entries : replace[namesOf](entries.map(String))]];
+    }),
+  );
+}
+
+type Rule = BalancePolicySpec['placement']['rules'][number];
+
+/** Numbers the rules in the order of their names, because plans break ties by name. */
+function anonymousRules(rules: readonly Rule[], replace: Replacers): readonly object[] {
+  const ruleNames = rules.map(({ name }) => name).sort(compareNames);
+  const anonymousName = (name: string) => `rule-${String(ruleNames.indexOf(name) + 1).padStart(3, '0')}`;
+  const anonymousRule = fields<Rule>({
+    name: anonymousName,
+    type: same,
+    guests: fields({ vmids: same, names: replace.guest, tags: replace.tag, pools: replace.pool }),
+    perTag: dropped,
+    across: same,
+    maxSkew: same,
+    nodes: replace.node,
+    enforcement: same,
+  });
+  return rules.flatMap((rule) => {
+    if (rule.perTag === undefined) return [anonymousRule(rule)];
+    // The anonymised tags no longer match the `perTag` pattern, so each tag gets its own rule.
+    return replace.tag([rule.perTag]).map((tag) => ({
+      ...anonymousRule(rule),
+      name: `${anonymousName(rule.name)}-${tag}`,
+      guests: { tags: [tag] },
+    }));
   });
 }

@@ -74,7 +74,7 @@ export function defaultPolicy(): BalancePolicy {
  * @throws OperatorError `InvalidInput`
  */
 export function rejectMisspelledExclusions(cluster: Cluster, exclusions: Exclusions): void {
-  const misspelled = misspelledExclusions(cluster, { ...exclusions, names: [], pools: [], tags: [] });
+  const misspelled = misspelledExclusions(cluster, { nodes: exclusions.nodes });
   if (misspelled.length === 0) return;
   throw invalidInput(
     `The exclusions have entries that match nothing: ${abbreviateList(misspelled)}. Correct or remove them.`,

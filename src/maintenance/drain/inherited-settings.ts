@@ -3,6 +3,7 @@ import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts'
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
+import { mergeExclusions } from '../../balancing/model/exclusion-kinds.ts';
 import type { Goal } from '../../balancing/model/goals.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { keepsTogether } from '../../balancing/rules/rule-types.ts';
@@ -34,17 +35,11 @@ const TERMS = {
 export function inheritedSpec(all: readonly PolicySpec[]): PolicySpec {
   const hasOnlyDryRuns = all.every(({ mode }) => mode === 'DryRun');
   const specs = all.filter(({ mode }, index) => index === 0 || mode !== 'DryRun' || hasOnlyDryRuns);
-  const union = <T>(listOf: (exclusions: PolicySpec['exclusions']) => readonly T[]) =>
-    unique(all.flatMap(({ exclusions }) => listOf(exclusions)));
-  const exclusions: Required<PolicySpec['exclusions']> = {
-    nodes: union(({ nodes }) => nodes),
-    vmids: union(({ vmids }) => vmids),
-    names: union(({ names = [] }) => names),
-    types: union(({ types }) => types),
-    tags: union(({ tags }) => tags),
-    pools: union(({ pools }) => pools),
-  };
   const [oldest = POLICY_DEFAULTS, ...younger] = specs;
+  const exclusions = mergeExclusions(
+    oldest.exclusions,
+    all.map((spec) => spec.exclusions),
+  );
   // Honour ProxLB tags if any policy does, because these tags can exclude guests too.
   const proxlbTags = all.some(({ placement }) => placement.proxlbTags);
   const placement = younger.map((spec) => spec.placement).reduce(withRequiredRules, oldest.placement);

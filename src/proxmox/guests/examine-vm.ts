@@ -23,13 +23,17 @@ import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /** GET .../status/current. Only a running VM reports its machine type, such as `pc-q35-10.1+pve0`. */
-const vmMachine = partial({ 'running-machine': text() });
+export const vmMachine = partial({ 'running-machine': text() });
 
 /**
  * GET /cluster/qemu/custom-cpu-models/{cputype} (docs/development/proxmox-api.md §6.6). The flags are like
  * `+avx2;-pcid`.
  */
-const cpuModel = partial({ 'reported-model': text(), flags: text() });
+export const cpuModel = partial({ 'reported-model': text(), flags: text() });
+
+/** Find the name of the resource mapping in the value of a PCI or USB device, and of a virtiofs directory. */
+export const DEVICE_MAPPING = /(?:^|,)mapping=([^,]+)/;
+export const DIRECTORY_MAPPING = /(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/;
 
 export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
   const [{ data: config }, { data: precondition, proxmoxTime }, { data: status }] = await Promise.all([
@@ -95,7 +99,7 @@ function mappedDevicesOf(
   const names = new Map(Object.entries(info).map(([key, { name = '' }]) => [key, name]));
   // On older releases, and for users without VM.Migrate, the mapping names are only in the configuration.
   for (const key of precondition.local_resources) {
-    const pattern = /^virtiofs\d/.test(key) ? /(?:^|,)(?:dirid=)?([^,=]+)(?:,|$)/ : /(?:^|,)mapping=([^,]+)/;
+    const pattern = /^virtiofs\d/.test(key) ? DIRECTORY_MAPPING : DEVICE_MAPPING;
     const name = pattern.exec(String(config[key]))?.[1];
     if (name !== undefined) names.set(key, name);
   }

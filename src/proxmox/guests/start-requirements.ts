@@ -7,14 +7,12 @@ import { type CachedReader, LONG_TTL_MS, parsedOnce, SHORT_TTL_MS } from './resp
  * GET /nodes/{node}/capabilities/qemu/machines (docs/development/proxmox-api.md §4.15). Versions look like
  * `10.1` or `9.2+pve1`.
  */
-const machineVersionsIn = parsedOnce(
-  list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) })),
-  (types) => {
-    const known = types.map(({ version }) => version);
-    const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
-    return { known: new Set(known), newest };
-  },
-);
+export const machineTypes = list(object({ version: text({ pattern: '^\\d+\\.\\d+' }) }));
+const machineVersionsIn = parsedOnce(machineTypes, (types) => {
+  const known = types.map(({ version }) => version);
+  const newest = known.reduce((found, each) => (compareVersions(each, found) > 0 ? each : found), '0.0');
+  return { known: new Set(known), newest };
+});
 
 /**
  * Returns the nodes whose QEMU is too old. A node that is unreachable or denies access is skipped. A response

@@ -43,7 +43,7 @@ const RESOURCES = text({ pattern: '^[a-z]+:\\d+([,;\\s]+[a-z]+:\\d+)*$', maxLeng
 const AFFINITY = oneOf('positive', 'negative');
 
 /** An active HA rule (docs/development/proxmox-api.md §4.11). */
-const haRule = byType({
+export const haRule = byType({
   'node-affinity': object(
     { rule: NAME, resources: RESOURCES, nodes: NODES },
     { strict: FLAG, affinity: AFFINITY },
@@ -55,7 +55,7 @@ const haRule = byType({
 const haRuleResources = object({ resources: RESOURCES });
 
 /** A group of PVE 8 (docs/development/proxmox-api.md §4.11). */
-const haGroup = object({ group: NAME, nodes: NODES }, { restricted: FLAG, nofailback: FLAG });
+export const haGroup = object({ group: NAME, nodes: NODES }, { restricted: FLAG, nofailback: FLAG });
 
 /** HA's placement rules, and the guests whose rules could not be read. */
 export interface HaPlacement {

@@ -11,7 +11,7 @@ import { anyOf, BYTES, DIGITS, list, matches, object, VMID } from '../responses/
  * GET /nodes/{node}/qemu. We omit the `full` parameter, so `mem` is derived from the QEMU process, rather
  * than from the guest's balloon driver. A newer node behind an older endpoint has `memhost`.
  */
-const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES, memhost: BYTES }));
+export const vmList = list(object({ vmid: anyOf(VMID, DIGITS) }, { mem: BYTES, memhost: BYTES }));
 
 /**
  * How long a VM's host memory use is cached. Caching is safe because QEMU rarely frees memory, and any growth

@@ -10,7 +10,7 @@ const CHECK = object(
 );
 
 export type CephStatus = Infer<typeof cephStatus>;
-type CephCheck = NonNullable<CephStatus['health']['checks']>[string];
+export type CephCheck = NonNullable<CephStatus['health']['checks']>[string];
 
 /** GET /nodes/{node}/ceph/status (docs/development/proxmox-api.md §14.5). */
 export const cephStatus = object(
@@ -54,7 +54,7 @@ const DOUBTFUL_CHECKS =
 /** The checks that report cluster-wide or per-OSD flags. */
 const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
 /** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
-const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
+export const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
 /** The Ceph flags that admins set for a reboot. With these flags, OSDs can still rejoin and recover data. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
 

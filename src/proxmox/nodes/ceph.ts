@@ -28,18 +28,20 @@ const TEXT = text({ maxLength: 10_000 });
 const REPLICAS = integer(0, 1_000);
 
 /** GET /nodes/{node}/ceph/pool */
-const cephPools = list(object({ pool_name: TEXT, size: REPLICAS, min_size: REPLICAS, crush_rule: DECIMAL }));
+export const cephPools = list(
+  object({ pool_name: TEXT, size: REPLICAS, min_size: REPLICAS, crush_rule: DECIMAL }),
+);
 /** GET /nodes/{node}/ceph/mon and /nodes/{node}/ceph/mds */
-const cephServices = list(object({ name: TEXT }, { host: textOrNull(), state: TEXT, service: FLAG }));
+export const cephServices = list(object({ name: TEXT }, { host: textOrNull(), state: TEXT, service: FLAG }));
 /** GET /cluster/ceph/metadata */
-const cephMetadata = object({ osd: list(object({ id: DECIMAL }, { hostname: TEXT })) });
+export const cephMetadata = object({ osd: list(object({ id: DECIMAL }, { hostname: TEXT })) });
 /** GET /nodes/{node}/ceph/cmd-safety */
 const commandSafety = object({ safe: FLAG }, { status: textOrNull() });
 /** GET /nodes/{node}/ceph/crush */
 const crushMap = text();
 
 /** A CRUSH bucket or an OSD. */
-interface OsdTree {
+export interface OsdTree {
   readonly type?: string;
   readonly name?: string;
   readonly status?: string;

@@ -6,12 +6,12 @@ import { DECIMAL, list, NODE_NAME, object, partial, text, unexpectedResponse } f
 import type { QDeviceLookup } from './qdevice-lookup.ts';
 
 /** GET /cluster/config/nodes. Empty on a standalone host. */
-const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
+export const corosyncNodes = list(object({ node: NODE_NAME }, { quorum_votes: DECIMAL }));
 /**
  * GET /cluster/config/qdevice. A QDevice is corosync's external quorum voter. The response is empty unless
  * the QDevice daemon runs on the node that we are connected to.
  */
-const qdeviceStatus = partial({ State: text(), Algorithm: text() });
+export const qdeviceStatus = partial({ State: text(), Algorithm: text() });
 
 /** Reads the votes of the nodes and of the QDevice (docs/development/proxmox-api.md §14.6). */
 export async function readQuorum(

@@ -13,7 +13,7 @@ import { readInterface } from './node-services.ts';
 /** Finds the storages whose server is a node of the cluster (docs/development/proxmox-api.md §14.8). */
 
 /** GET /storage. It lists only the storages for which the user has Datastore.Audit. */
-const storageConfigs = list(
+export const storageConfigs = list(
   object(
     { storage: text() },
     { content: text(), server: text(), server2: text(), portal: text(), base: text(), disable: ANYTHING },

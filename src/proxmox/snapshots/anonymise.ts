@@ -4,8 +4,9 @@ import { getOrCreate } from '../../lib/collections.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { hostKey, USUAL_BRIDGES } from '../nodes/storage-servers.ts';
 import { apiPath } from '../responses/reader.ts';
+import { anonymousCpuType } from './guest-scrubbers.ts';
 import { anonymousChanges } from './network-scrubbers.ts';
-import { anonymousCpuType, anonymousUpid, scrubberFor } from './response-scrubbers.ts';
+import { anonymousUpid, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
 import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } from './snapshot.ts';
 
@@ -84,7 +85,10 @@ function numbered(kind: NameKind, names: ReadonlySet<string>): ReadonlyMap<strin
   return new Map(ordered.map((name, index) => [name, `${kind}${String(index + 1).padStart(digits, '0')}`]));
 }
 
-function renamed({ responses, errors = {}, changes, times = {} }: Snapshot, rename: Rename): Snapshot {
+function renamed(snapshot: Snapshot, rename: Rename): Snapshot {
+  const { responses, errors = {}, changes, times = {}, policy: _, ...unnamed } = snapshot;
+  // A new part of a snapshot does not compile until it is named above.
+  unnamed satisfies Record<string, never>;
   const change = <T, R>(entries: Readonly<Record<string, T>>, scrub: (value: T, path: string) => R) =>
     Object.fromEntries(
       Object.entries(entries)

@@ -1,16 +1,30 @@
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
+import type { cephMetadata, cephPools, cephServices, OsdTree } from '../nodes/ceph.ts';
+import { type CephCheck, type CephStatus, FLAG_LIST } from '../nodes/ceph-health.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
+import type { corosyncNodes, qdeviceStatus } from '../nodes/quorum.ts';
 import { reduceReport } from '../nodes/system-report.ts';
-import { matches } from '../responses/schema.ts';
-import { byFixedKey, hostAddress, keep, listOf, nameOf, record, type Scrubber, text } from './scrubber.ts';
+import { type Infer, matches } from '../responses/schema.ts';
+import {
+  byFixedKey,
+  hostAddress,
+  keep,
+  listOf,
+  nameOf,
+  numeric,
+  record,
+  type Scrubber,
+  text,
+} from './scrubber.ts';
 
 const cephName = nameOf('ceph');
 const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
 /** Anonymises a Ceph CRUSH bucket type, because admins may define types with names of their own. */
 const bucketType = text((type, rename) => (type === 'osd' ? type : rename('ceph', type)));
 
-const bucket: Scrubber = record({
+const bucket: Scrubber = record<OsdTree>({
   ...keep('status'),
+  ...numeric('in', 'crush_weight'),
   type: bucketType,
   name: text((name, rename) => (/^osd\.\d+$/.test(name) ? name : rename('ceph', name))),
   device_class: cephName,
@@ -31,17 +45,55 @@ const crushMap = text((map, rename) =>
     .join(' '),
 );
 
-const cephStatus = record({
-  health: record({
-    ...keep('status'),
-    checks: byFixedKey(record({ ...keep('severity'), summary: record({ message: text(() => 'left out') }) })),
-  }),
-  quorum_names: listOf(cephName),
-  monmap: record({ mons: listOf(record({ name: cephName })) }),
-  pgmap: record({ pgs_by_state: listOf(record(keep('state_name'))) }),
+/** Reduces the message of a health check to the Ceph flags that it lists. */
+const cephMessage = record<CephCheck['summary']>({
+  message: text((message) => FLAG_LIST.exec(message)?.[0] ?? 'left out'),
 });
 
-const poolName = text((name, rename) => (name === '.mgr' ? name : rename('ceph', name)));
+const cephCheck = record<CephCheck>({
+  ...keep('severity'),
+  ...numeric('muted'),
+  summary: cephMessage,
+  detail: listOf(cephMessage),
+});
+
+const cephStatus = record<CephStatus>({
+  health: record<CephStatus['health']>({ ...keep('status'), checks: byFixedKey(cephCheck) }),
+  quorum_names: listOf(cephName),
+  monmap: record<CephStatus['monmap']>({
+    mons: listOf(record<CephStatus['monmap']['mons']>({ name: cephName })),
+  }),
+  pgmap: record<CephStatus['pgmap']>({
+    pgs_by_state: listOf(
+      record<NonNullable<CephStatus['pgmap']>['pgs_by_state']>({
+        ...keep('state_name'),
+        ...numeric('count'),
+      }),
+    ),
+  }),
+});
+
+const cephService = record<Infer<typeof cephServices>>({
+  ...keep('state'),
+  ...numeric('service'),
+  name: cephName,
+  host,
+});
+
+type CephMetadata = Infer<typeof cephMetadata>;
+const osdHosts = record<CephMetadata>({
+  osd: listOf(record<CephMetadata['osd']>({ ...numeric('id'), hostname: host })),
+});
+
+const corosyncNode = record<Infer<typeof corosyncNodes>>(
+  { ...numeric('quorum_votes'), node: nameOf('node') },
+  [[/^ring\d_addr$/, hostAddress]],
+);
+
+const cephPool = record<Infer<typeof cephPools>>({
+  ...numeric('size', 'min_size', 'crush_rule'),
+  pool_name: text((name, rename) => (name === '.mgr' ? name : rename('ceph', name))),
+});
 
 /**
  * The scrubbers (anonymising functions) for the responses that only the node failover check reads, by path.
@@ -51,16 +103,13 @@ export const FAILOVER_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
     /^\/access\/permissions$/,
     (held) => (matches(permissions, held) && seesAllGuests(held) ? { '/vms': { 'VM.Audit': 1 } } : {}),
   ],
-  [
-    /^\/cluster\/config\/nodes$/,
-    listOf(record({ ...keep('quorum_votes'), node: nameOf('node') }, [[/^ring\d_addr$/, hostAddress]])),
-  ],
-  [/^\/cluster\/config\/qdevice$/, record(keep('State', 'Algorithm'))],
+  [/^\/cluster\/config\/nodes$/, listOf(corosyncNode)],
+  [/^\/cluster\/config\/qdevice$/, record<Infer<typeof qdeviceStatus>>(keep('State', 'Algorithm'))],
   [/^\/nodes\/[^/]+\/report$/, reduceReport],
-  [/^\/cluster\/ceph\/metadata$/, record({ osd: listOf(record({ hostname: host })) })],
+  [/^\/cluster\/ceph\/metadata$/, osdHosts],
   [/^\/nodes\/[^/]+\/ceph\/status$/, cephStatus],
   [/^\/nodes\/[^/]+\/ceph\/osd$/, record({ root: bucket })],
-  [/^\/nodes\/[^/]+\/ceph\/(mon|mds)$/, listOf(record({ ...keep('state'), name: cephName, host }))],
-  [/^\/nodes\/[^/]+\/ceph\/pool$/, listOf(record({ ...keep('crush_rule'), pool_name: poolName }))],
+  [/^\/nodes\/[^/]+\/ceph\/(mon|mds)$/, listOf(cephService)],
+  [/^\/nodes\/[^/]+\/ceph\/pool$/, listOf(cephPool)],
   [/^\/nodes\/[^/]+\/ceph\/crush$/, crushMap],
 ];

@@ -1,11 +1,20 @@
-import { parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
+import { type bridgeConfig, parsePorts, subnetOf, tagOptions } from '../guests/networks/bridge.ts';
+import type { interfaceList, vnetList, zoneList } from '../guests/networks/check-networks.ts';
 import { cardOptions } from '../guests/networks/network-card.ts';
 import { parseDiffLine, typePrefixOf } from '../guests/networks/network-changes.ts';
-import { ABSENT_VNET } from '../guests/networks/vnet-states.ts';
-import { hostAddress, keep, listOf, nameOf, type Rename, record, type Scrubber, text } from './scrubber.ts';
-
-/** Keeps numbers and lists of them, such as `9000` or `10 20-29`, and drops any other text. */
-const numbers = text((value) => (/^[\d\s,;-]*$/.test(value) ? value : undefined));
+import { ABSENT_VNET, type zoneContent } from '../guests/networks/vnet-states.ts';
+import type { Infer } from '../responses/schema.ts';
+import {
+  hostAddress,
+  keep,
+  listOf,
+  nameOf,
+  numbers,
+  type Rename,
+  record,
+  type Scrubber,
+  text,
+} from './scrubber.ts';
 
 /** Keeps the options that decide whether a card works on a node. Its addresses are dropped. */
 export const networkCard = text((value, rename) => {
@@ -60,7 +69,7 @@ export function anonymousChanges(lines: readonly string[], rename: Rename): read
   });
 }
 
-const bridge = record({
+const bridge = record<Infer<typeof bridgeConfig>>({
   ...keep('type', 'method'),
   active: numbers,
   address: hostAddress,
@@ -78,21 +87,37 @@ const bridge = record({
 
 /** The scrubbers for the responses about bridges and VNets, by path. */
 export const NETWORK_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
-  [/^\/cluster\/sdn\/vnets$/, listOf(record({ vnet: nameOf('net'), zone: nameOf('zone'), tag: numbers }))],
+  [
+    /^\/cluster\/sdn\/vnets$/,
+    listOf(record<Infer<typeof vnetList>>({ vnet: nameOf('net'), zone: nameOf('zone'), tag: numbers })),
+  ],
   [
     /^\/cluster\/sdn\/zones$/,
     listOf(
-      record({ ...keep('type'), zone: nameOf('zone'), bridge: nameOf('net'), tag: numbers, mtu: numbers }),
+      record<Infer<typeof zoneList>>({
+        ...keep('type'),
+        zone: nameOf('zone'),
+        bridge: nameOf('net'),
+        tag: numbers,
+        mtu: numbers,
+      }),
     ),
   ],
   [
     /^\/nodes\/[^/]+\/network$/,
-    listOf(record({ ...keep('type'), iface: nameOf('net'), address: hostAddress, address6: hostAddress })),
+    listOf(
+      record<Infer<typeof interfaceList>>({
+        ...keep('type'),
+        iface: nameOf('net'),
+        address: hostAddress,
+        address6: hostAddress,
+      }),
+    ),
   ],
   [
     /^\/nodes\/[^/]+\/sdn\/zones\/[^/]+\/content$/,
     listOf(
-      record({
+      record<Infer<typeof zoneContent>>({
         ...keep('status'),
         vnet: nameOf('net'),
         statusmsg: text((message) => ABSENT_VNET.exec(message)?.[0]),

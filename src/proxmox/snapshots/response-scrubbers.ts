@@ -1,18 +1,37 @@
 import { IGNORE_TAG, STAY_TAG } from '../../balancing/model/exclusions.ts';
-import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
+import type { machineTypes } from '../guests/start-requirements.ts';
+import type { BackupJob } from '../guests/ties/backup-jobs.ts';
+import type { haGroup, haResource, haRule } from '../inventory/ha-rules.ts';
+import type { HaManagerStatus } from '../inventory/ha-state.ts';
+import type { vmList } from '../inventory/host-memory.ts';
+import type { NodeMinute } from '../loads/node-history.ts';
+import type { storageConfigs } from '../nodes/storage-servers.ts';
+import type { clusterStatus, DatacenterOptions, replicationJobs, TaskEntry } from '../responses/cluster.ts';
+import type {
+  GuestResource,
+  loadedNodeResource,
+  NodeResource,
+  storageResource,
+} from '../responses/cluster-resources.ts';
+import type { NodeStatus } from '../responses/node-status.ts';
+import type { Infer } from '../responses/schema.ts';
 import { formatUpid, parseUpid, parseVmid } from '../responses/upid.ts';
-import { nodesNamedIn } from '../tasks/task-log.ts';
+import { nodesNamedIn, type taskLog } from '../tasks/task-log.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { FAILOVER_SCRUBBERS } from './failover-scrubbers.ts';
-import { NETWORK_SCRUBBERS, networkCard } from './network-scrubbers.ts';
+import { GUEST_SCRUBBERS } from './guest-scrubbers.ts';
+import { NETWORK_SCRUBBERS } from './network-scrubbers.ts';
 import {
   byFixedKey,
   byName,
+  dropped,
   hostAddress,
   keep,
   listOf,
   nameOf,
-  numberOrFlag,
+  numbers,
+  numeric,
+  presence,
   type Rename,
   record,
   type Scrubber,
@@ -28,8 +47,16 @@ const tags = text((value, rename) =>
   ),
 );
 
-const resource = record({
-  ...keep('type', 'status', 'hastate', 'lock', 'content', 'plugintype', 'maxcpu', 'network-type'),
+type Resource =
+  | GuestResource
+  | NodeResource
+  | Infer<typeof loadedNodeResource>
+  | Infer<typeof storageResource>;
+
+const resource = record<Resource>({
+  ...keep('type', 'status', 'hastate', 'lock', 'content', 'plugintype', 'network-type'),
+  ...numeric('vmid', 'template', 'uptime', 'cpu', 'maxcpu', 'mem', 'memhost', 'maxmem'),
+  ...numeric('shared', 'disk', 'maxdisk'),
   sdn: nameOf('zone'),
   network: nameOf('zone'),
   node,
@@ -39,11 +66,23 @@ const resource = record({
   storage: nameOf('storage'),
 });
 
-const member = record({ ...keep('type'), name: node, ip: hostAddress });
-const clusterEntry = record({ ...keep('type'), name: nameOf('cluster') });
+type StatusEntry<Type> = Extract<Infer<typeof clusterStatus>[number], { readonly type: Type }>;
 
-const task = record({
+const member = record<StatusEntry<'node'>>({
   ...keep('type'),
+  ...numeric('nodeid', 'online', 'local'),
+  name: node,
+  ip: hostAddress,
+});
+const clusterEntry = record<StatusEntry<'cluster'>>({
+  ...keep('type'),
+  ...numeric('quorate', 'version'),
+  name: nameOf('cluster'),
+});
+
+const task = record<TaskEntry>({
+  ...keep('type'),
+  ...numeric('starttime', 'endtime'),
   upid: text(anonymousUpid),
   node,
   id: text((id) => (parseVmid(id) === undefined ? '' : id)),
@@ -65,12 +104,13 @@ const logLine = text((line, rename) =>
     .join(', '),
 );
 
-const agent = record(keep('mode', 'state'));
+const agent = record({ ...keep('mode', 'state'), ...numeric('timestamp') });
 
-const haManager = record({
-  manager_status: record({
+const haManager = record<HaManagerStatus>({
+  manager_status: record<HaManagerStatus['manager_status']>({
+    ...numeric('timestamp'),
     node_status: byName('node', verbatim),
-    node_request: byName('node', record({})),
+    node_request: byName('node', record(numeric('maintenance'))),
     service_status: byFixedKey(record({ ...keep('state'), node })),
     disarm: agent,
     master_node: node,
@@ -86,8 +126,11 @@ const nodesWithPriorities = text((value, rename) =>
   }),
 );
 
-const storageConfig = record({
+const storageConfig = record<Infer<typeof storageConfigs>>({
   ...keep('type', 'content'),
+  ...numeric('shared', 'disable'),
+  // It shows that the storage belongs to an external Ceph cluster.
+  monhost: presence,
   storage: nameOf('storage'),
   nodes: nodesWithPriorities,
   server: hostAddress,
@@ -97,89 +140,56 @@ const storageConfig = record({
 });
 
 /** Scrubs an HA rule (PVE 9) or an HA group (PVE 8). */
-const haRule = record({
+const haRuleOrGroup = record<Infer<typeof haRule> | Infer<typeof haGroup>>({
   ...keep('type', 'affinity', 'resources'),
+  ...numeric('disable', 'strict', 'restricted', 'nofailback'),
   rule: nameOf('rule'),
   group: nameOf('rule'),
   nodes: nodesWithPriorities,
   // Only the presence of errors matters, not their text.
-  errors: byFixedKey(() => 1),
+  errors: byFixedKey(presence),
 });
 
-const datacenterOptions = record({
+const haService = record<Infer<typeof haResource>>({
+  ...keep('sid', 'type', 'state'),
+  ...numeric('failback', 'auto-rebalance', 'max_relocate'),
+  group: nameOf('rule'),
+});
+
+const replicationJob = record<Infer<typeof replicationJobs>>({
+  ...keep('remove_job'),
+  ...numeric('guest', 'disable'),
+  target: node,
+  source: node,
+});
+
+const datacenterOptions = record<DatacenterOptions>({
   ...keep('crs'),
   'tag-style': record(keep('case-sensitive')),
   ha: record(keep('shutdown_policy')),
 });
 
-const nodeStatus = record({
+const nodeStatus = record<NodeStatus>({
   ...keep('pveversion'),
-  cpuinfo: record(keep('model', 'flags', 'mhz', 'vendor')),
-  'current-kernel': record(keep('machine')),
-  ksm: record({}),
-  loadavg: listOf(verbatim),
-  memory: record({}),
-  swap: record({}),
+  ...numeric('uptime', 'wait'),
+  cpuinfo: record<NodeStatus['cpuinfo']>({
+    ...keep('model', 'flags', 'vendor'),
+    ...numeric('cpus', 'cores', 'sockets', 'mhz'),
+  }),
+  // A kernel's name may be that of the company that built it.
+  kversion: dropped,
+  'current-kernel': record<NodeStatus['current-kernel']>({ ...keep('machine'), release: dropped }),
+  ksm: record<NodeStatus['ksm']>(numeric('shared')),
+  loadavg: listOf(numbers),
+  memory: record<NodeStatus['memory']>(numeric('total', 'used', 'free')),
+  swap: record<NodeStatus['swap']>(numeric('total', 'used')),
 });
 
-/** The volume options that affect a migration. */
-const VOLUME_OPTION = /^(?:size|media|replicate|shared|keepattrs|idmap)=/;
-
-/** Scrubs values such as `ceph:vm-100-disk-0,size=8G`, `file=local:iso/x.iso` and `/srv/data,mp=/data`. */
-const volumeValue = text((value, rename) => {
-  const [first = '', ...options] = value.split(',');
-  const [, key = '', volume = ''] = /^((?:volume|file)=)?(.*)$/s.exec(first) ?? [];
-  const kept = options.filter((option) => VOLUME_OPTION.test(option));
-  return [`${key}${volumeId(volume, rename)}`, ...kept].join(',');
-});
-
-function volumeId(volume: string, rename: Rename): string {
-  if (volume === 'none' || volume === 'cdrom') return volume;
-  const colon = volume.indexOf(':');
-  if (volume.startsWith('/') || colon <= 0) return `/${rename('volume', volume)}`;
-  const path = volume.slice(colon + 1).split('/');
-  return `${rename('storage', volume.slice(0, colon))}:${path.map((part) => volumePart(part, rename)).join('/')}`;
-}
-
-/**
- * Anonymises one segment of a volume's path. Keeps text that only shows the owning VMID and the volume type,
- * such as `100`, `vm-100-disk-0.qcow2` or `base-900-disk-0`.
- */
-function volumePart(part: string, rename: Rename): string {
-  if (/^(?:\d+|iso|(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.[a-z0-9]+)?)$/.test(part))
-    return part;
-  const [owner = ''] = /^(?:vm|base|subvol|basevol)-\d+-/.exec(part) ?? [];
-  return owner + rename('volume', part.slice(owner.length));
-}
-
-/**
- * Scrubs values such as `local:snippets/start.sh` and
- * `user=local:snippets/a.yaml,meta=local:snippets/b.yaml`.
- */
-const snippets = text((value, rename) =>
-  value.replace(/[^,]+/g, (part) => volumeId(part.replace(/^\w+=/, ''), rename)),
+const nodeMinute = record<NodeMinute>(
+  numeric('time', 'cpu', 'iowait', 'memused', 'arcsize', 'pressurecpusome', 'pressurememorysome'),
 );
 
-/** Reduces a VM's `args` to two facts: whether they set the CPU, and whether they name a host file. */
-const qemuArguments = text((args) => {
-  const cpu = /(?:^|\s)-cpu\b/.test(args) ? '-cpu' : '';
-  return `${cpu}${hasDependency('qemu', 'args', args, 'HostResource') ? ' /path' : ''}` || undefined;
-});
-
-/**
- * Keeps the raw LXC options that make a container depend on its node. Their values may contain paths, so they
- * are replaced with placeholders. Only `lxc.idmap` keeps its value.
- */
-const rawOptions: Scrubber = (pairs) =>
-  [pairs].flat().flatMap((pair) => {
-    const [key = '', value = ''] = [pair].flat().map(String);
-    const has = (dependency: Dependency) => hasDependency('rawLxc', key, value, dependency);
-    if (has('Device') || has('DeviceAccess')) return [[key, '']];
-    if (has('HostResource')) return [[key, key === 'lxc.idmap' ? value : '/path']];
-    return has('DeviceHook') ? [[key, 'command']] : [];
-  });
-
-const backupJob = record({
+const backupJob = record<BackupJob>({
   ...keep('vmid', 'exclude', 'all', 'enabled'),
   id: nameOf('backup'),
   node,
@@ -187,67 +197,11 @@ const backupJob = record({
   storage: nameOf('storage'),
 });
 
-/** Replaces the name of a custom CPU model. Built-in types are kept. */
-export function anonymousCpuType(type: string, rename: Rename): string {
-  return type.replace(/custom-.*/, (name) => `custom-${rename('model', name)}`);
-}
-
-/** Keeps the type and the flags of a value such as `x86-64-v2,hidden=1,flags=+aes`. */
-const cpu = text((value, rename) => {
-  const [type = '', ...options] = value.split(',');
-  const flags = options.filter((option) => option.startsWith('flags='));
-  return [anonymousCpuType(type, rename), ...flags].join(',');
-});
-
-const guestConfig = record(
-  {
-    ...keep('affinity', 'hotplug', 'hugepages', 'lock', 'machine', 'memory', 'rng0', 'vga'),
-    hookscript: snippets,
-    cicustom: snippets,
-    args: qemuArguments,
-    cpu,
-    // Only their presence matters, which shows that the container needs a newer release.
-    entrypoint: () => 'command',
-    env: () => 'NAME=value',
-    lxc: rawOptions,
-    parent: nameOf('backup'),
-  },
-  [
-    [/^numa\d*$/, verbatim],
-    [/^net\d+$/, networkCard],
-    [/^dev\d+$/, text((value) => (hasDependency('lxc', 'dev0', value, 'Device') ? 'device' : undefined))],
-    [/^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused|mp)\d+$|^rootfs$/, volumeValue],
-  ],
-);
-
-const obstacles = listOf((item, rename) =>
-  typeof item === 'string' ? rename('mapping', item) : record(keep('sid', 'cause'))(item, rename),
-);
-
-const refusals = byName(
-  'node',
-  record({
-    unavailable_storages: listOf(nameOf('storage')),
-    'unavailable-resources': obstacles,
-    'blocking-ha-resources': obstacles,
-  }),
-);
-
-const precondition = record({
-  allowed_nodes: listOf(node),
-  'allowed-nodes': listOf(node),
-  not_allowed_nodes: refusals,
-  'not-allowed-nodes': refusals,
-  local_disks: listOf(record({ volid: volumeValue, referenced_in_snapshot: byName('backup', numberOrFlag) })),
-  local_resources: listOf(verbatim),
-  'mapped-resource-info': byFixedKey(record({ name: nameOf('mapping') })),
-  'dependent-ha-resources': listOf(verbatim),
-});
-
 /** The scrubber for each response that a plan needs, by path. */
 const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   ...FAILOVER_SCRUBBERS,
   ...NETWORK_SCRUBBERS,
+  ...GUEST_SCRUBBERS,
   [/^\/version$/, record(keep('version', 'release'))],
   [/^\/storage$/, listOf(storageConfig)],
   [/^\/cluster\/resources$/, listOf(resource)],
@@ -257,27 +211,19 @@ const SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   ],
   [/^\/cluster\/tasks$/, listOf(task)],
   [/^\/cluster\/options$/, datacenterOptions],
-  [
-    /^\/cluster\/replication$/,
-    listOf(record({ ...keep('remove_job', 'disable'), target: node, source: node })),
-  ],
-  [/^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/, record(keep('reported-model', 'flags'))],
+  [/^\/cluster\/replication$/, listOf(replicationJob)],
   [/^\/cluster\/backup$/, listOf(backupJob)],
   [/^\/cluster\/ha\/status\/manager_status$/, haManager],
-  [/^\/cluster\/ha\/resources$/, listOf(record({ ...keep('sid', 'type', 'state'), group: nameOf('rule') }))],
-  [/^\/cluster\/ha\/(rules|groups)$/, listOf(haRule)],
+  [/^\/cluster\/ha\/resources$/, listOf(haService)],
+  [/^\/cluster\/ha\/(rules|groups)$/, listOf(haRuleOrGroup)],
   [/^\/nodes\/[^/]+\/status$/, nodeStatus],
-  [/^\/nodes\/[^/]+\/rrddata$/, listOf(record({}))],
-  [/^\/nodes\/[^/]+\/storage\/[^/]+\/content$/, listOf(record({ volid: snippets }))],
-  [/^\/nodes\/[^/]+\/qemu$/, listOf(record(keep('vmid')))],
-  [/^\/nodes\/[^/]+\/capabilities\/qemu\/machines$/, listOf(record(keep('id', 'type', 'version')))],
-  [/^\/nodes\/[^/]+\/tasks\/[^/]+\/log$/, listOf(record({ t: logLine }))],
-  [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/config$/, guestConfig],
-  [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/, precondition],
+  [/^\/nodes\/[^/]+\/rrddata$/, listOf(nodeMinute)],
+  [/^\/nodes\/[^/]+\/qemu$/, listOf(record<Infer<typeof vmList>>(numeric('vmid', 'mem', 'memhost')))],
   [
-    /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/status\/current$/,
-    record(keep('running-machine', 'status', 'qmpstatus')),
+    /^\/nodes\/[^/]+\/capabilities\/qemu\/machines$/,
+    listOf(record<Infer<typeof machineTypes>>(keep('id', 'type', 'version'))),
   ],
+  [/^\/nodes\/[^/]+\/tasks\/[^/]+\/log$/, listOf(record<Infer<typeof taskLog>>({ n: numbers, t: logLine }))],
 ];
 
 /** Returns the scrubber for a path, or undefined if no plan needs its response. */

@@ -11,9 +11,29 @@ export const verbatim: Scrubber = (value) => value;
 export const numberOrFlag: Scrubber = (value) =>
   typeof value === 'number' || typeof value === 'boolean' || value === null ? value : undefined;
 
+/** Keeps numbers, flags, and text such as `9000`, `2.5` or `10 20-29`. Drops any other text. */
+export const numbers = text((value) => (/^(?:[\d\s,;-]*|\d+\.\d+)$/.test(value) ? value : undefined));
+
+/** Keeps only the fact that a field is set. */
+export const presence: Scrubber = () => 1;
+
+/** Drops a field that we read, but that no plan depends on. */
+export const dropped: Scrubber = () => undefined;
+
 /** Keeps the given fields unchanged. */
-export function keep(...fields: readonly string[]): Readonly<Record<string, Scrubber>> {
-  return Object.fromEntries(fields.map((field) => [field, verbatim]));
+export function keep<Field extends string>(...fields: readonly Field[]) {
+  return sameFor(fields, verbatim);
+}
+
+/** Keeps the given fields if they are numbers or flags. */
+export function numeric<Field extends string>(...fields: readonly Field[]) {
+  return sameFor(fields, numbers);
+}
+
+function sameFor<Field extends string>(fields: readonly Field[], scrub: Scrubber) {
+  return Object.fromEntries(fields.map((field) => [field, scrub])) as Readonly<
+    Record<NoInfer<Field>, Scrubber>
+  >;
 }
 
 export function text(change: (value: string, rename: Rename) => string | undefined): Scrubber {
@@ -32,20 +52,22 @@ export function listOf(scrub: Scrubber): Scrubber {
     Array.isArray(value) ? value.map((item) => scrub(item, rename) ?? null) : numberOrFlag(value, rename);
 }
 
+/** The fields of an object type, of the entries of a list type, or of all members of a union. */
+type FieldOf<T> = T extends readonly (infer Entry)[] ? FieldOf<Entry> : T extends object ? keyof T : never;
+
 /**
- * Scrubs the fields that match a name or pattern. Other fields are kept only if they are numbers or flags.
+ * Scrubs the fields that match a name or a pattern, and drops all others.
+ *
+ * @typeParam Read The type of what we read from the response. Each of its fields must be named, so that a field
+ *   that a reader starts to use cannot be missing from anonymised snapshots.
  */
-export function record(
-  fields: Readonly<Record<string, Scrubber>>,
+export function record<Read = never>(
+  fields: Readonly<Record<string, Scrubber> & Record<FieldOf<NoInfer<Read>>, Scrubber>>,
   patterns: readonly (readonly [RegExp, Scrubber])[] = [],
 ): Scrubber {
   const scrubberFor = (key: string) =>
     Object.hasOwn(fields, key) ? fields[key] : patterns.find(([pattern]) => pattern.test(key))?.[1];
-  return entries((key, value, rename) => {
-    const scrub = scrubberFor(key);
-    // Drop unusual keys, because they may be user-chosen names.
-    return /^[a-z][a-z0-9_-]*$/i.test(key) ? [key, (scrub ?? numberOrFlag)(value, rename)] : undefined;
-  });
+  return entries((key, value, rename) => [key, scrubberFor(key)?.(value, rename)]);
 }
 
 /** Scrubs an object whose keys are user-chosen names, and renames the keys. */
@@ -59,13 +81,13 @@ export function byFixedKey(scrub: Scrubber): Scrubber {
 }
 
 function entries(
-  change: (key: string, value: unknown, rename: Rename) => readonly [string, unknown] | undefined,
+  change: (key: string, value: unknown, rename: Rename) => readonly [string, unknown],
 ): Scrubber {
   return (value, rename) => {
     if (!isRecord(value)) return numberOrFlag(value, rename);
     const changed = Object.entries(value).flatMap(([key, part]) => {
       const entry = change(key, part, rename);
-      return entry === undefined || entry[1] === undefined ? [] : [entry];
+      return entry[1] === undefined ? [] : [entry];
     });
     return Object.fromEntries(changed);
   };

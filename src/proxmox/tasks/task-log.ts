@@ -4,7 +4,7 @@ import { INTEGER, list, object, text } from '../responses/schema.ts';
 import { parseUpid } from '../responses/upid.ts';
 
 /** GET /nodes/{node}/tasks/{upid}/log (docs/development/proxmox-api.md §7.3). */
-const taskLog = list(object({ n: INTEGER, t: text() }));
+export const taskLog = list(object({ n: INTEGER, t: text() }));
 
 const PAGE_LINES = 50;
 

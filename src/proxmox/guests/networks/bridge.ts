@@ -10,7 +10,7 @@ import { ALL_VLANS, parseVlans, type VlanSet } from './vlan-set.ts';
  * GET /nodes/{node}/network/{iface} (docs/development/proxmox-api.md §4.14). The other fields of a bridge
  * concern the node's own addresses, spanning tree, MAC learning or comments, and no card depends on them.
  */
-const bridgeConfig = partial({
+export const bridgeConfig = partial({
   type: text(),
   active: ANYTHING,
   method: text(),

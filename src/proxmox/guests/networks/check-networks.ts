@@ -17,19 +17,18 @@ import { formatVlans, NO_VLANS, parseVlans } from './vlan-set.ts';
 import { readVnetStates } from './vnet-states.ts';
 
 /** GET /nodes/{node}/network (docs/development/proxmox-api.md §4.14). */
-const interfacesIn = parsedOnce(
-  list(object({ iface: text() })),
-  (interfaces) => new Set(interfaces.map(({ iface }) => iface)),
-);
+export const interfaceList = list(object({ iface: text() }));
+const interfacesIn = parsedOnce(interfaceList, (interfaces) => new Set(interfaces.map(({ iface }) => iface)));
 /** GET /cluster/sdn/vnets and /cluster/sdn/zones. Both list only what the user has SDN.Audit for. */
+export const vnetList = list(object({ vnet: text() }, { zone: text(), tag: DECIMAL }));
 const vnetsIn = parsedOnce(
-  list(object({ vnet: text() }, { zone: text(), tag: DECIMAL })),
+  vnetList,
   (vnets) => new Map(vnets.map(({ vnet, zone, tag }) => [vnet, { zone, tag }])),
 );
-const zonesIn = parsedOnce(
-  list(object({ zone: text(), type: text() }, { bridge: text(), tag: DECIMAL, mtu: DECIMAL })),
-  (zones) => zones,
+export const zoneList = list(
+  object({ zone: text(), type: text() }, { bridge: text(), tag: DECIMAL, mtu: DECIMAL }),
 );
+const zonesIn = parsedOnce(zoneList, (zones) => zones);
 
 export interface NetworkFindings {
   /** The networks that do not work on a target, the worst effect first. */

@@ -19,8 +19,9 @@ export type VnetState = 'Available' | 'Pending' | 'Absent' | 'Faulty' | 'Unrepor
 export const ABSENT_VNET = /not generated|missing|unknown zone/;
 
 /** GET /nodes/{node}/sdn/zones/{zone}/content. */
+export const zoneContent = list(object({ vnet: text() }, { status: text(), statusmsg: text() }));
 const statesIn = parsedOnce(
-  list(object({ vnet: text() }, { status: text(), statusmsg: text() })),
+  zoneContent,
   (vnets) => new Map(vnets.map(({ vnet, status, statusmsg }) => [vnet, stateOf(status, statusmsg)])),
 );
 

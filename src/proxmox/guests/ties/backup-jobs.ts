@@ -18,7 +18,7 @@ const backupJobs = list(
   }),
 );
 
-type BackupJob = Infer<typeof backupJobs>[number];
+export type BackupJob = Infer<typeof backupJobs>[number];
 
 const enabledJobsIn = parsedOnce(backupJobs, (jobs) =>
   jobs.filter((job) => isSet(job.enabled ?? 1)).map((job) => ({ ...job, selects: selectorOf(job) })),

@@ -6,10 +6,8 @@ import { optionsOf } from './guest-options.ts';
 import { type Finding, type TieContext, tiesByTarget } from './tie-context.ts';
 
 /** GET /nodes/{node}/storage/{storage}/content. Without Datastore.Allocate, it lists no snippets. */
-const volumesIn = parsedOnce(
-  list(object({ volid: text() })),
-  (files) => new Set(files.map(({ volid }) => volid)),
-);
+export const storageContent = list(object({ volid: text() }));
+const volumesIn = parsedOnce(storageContent, (files) => new Set(files.map(({ volid }) => volid)));
 
 /** A guest has at most one hookscript and four cloud-init files. */
 const MAX_SNIPPETS = 5;

@@ -28,4 +28,52 @@ describe('an anonymised snapshot', () => {
     const tasks = (...statuses: string[]) => ({ '/cluster/tasks': statuses.map((status) => ({ status })) });
     expect(scrubbed(tasks('WARNINGS: 2', 'WARNINGS: acme'))).to.deep.equal(tasks('WARNINGS: 2', 'failed'));
   });
+
+  for (const [path, known] of [
+    ['/nodes/node1/qemu/100/config', { cores: 2, memory: 4096, onboot: 1 }],
+    ['/nodes/node1/qemu/100/status/current', { status: 'running' }],
+    ['/nodes/node1/status', { uptime: 60, memory: { total: 8, used: 2, free: 6 } }],
+    ['/cluster/options', { crs: 'ha=static' }],
+  ] as const) {
+    it(`drops the unknown fields of ${path}, even if they are numbers`, () => {
+      const unknown = { cipassword: 4711, acme: true, owner: 'acme', contact: { phone: 5550100 } };
+      expect(scrubbed({ [path]: { ...known, ...unknown } })).to.deep.equal({ [path]: known });
+    });
+  }
+
+  it('drops an unknown response and an unknown part of the snapshot', () => {
+    const recorded = { responses: { '/cluster/acme': { id: 1 } }, owner: 'acme' };
+    expect(anonymise(recorded).snapshot).to.deep.equal({ times: {}, responses: {}, errors: {} });
+  });
+
+  for (const [fact, path, response, expected] of [
+    [
+      "a device's resource mapping",
+      '/nodes/node1/qemu/100/config',
+      { hostpci0: 'mapping=acme-gpu,pcie=1', hostpci1: '0000:01:00', virtiofs0: 'acme-share,cache=never' },
+      { hostpci0: 'mapping=mapping1', virtiofs0: 'dirid=mapping2' },
+    ],
+    [
+      'a refusal for an unknown reason',
+      '/nodes/node1/qemu/100/migrate',
+      { not_allowed_nodes: { node1: { 'missing-licences': ['acme'] } } },
+      { not_allowed_nodes: { node1: { 'missing-licences': 1 } } },
+    ],
+    [
+      'an external Ceph cluster',
+      '/storage',
+      [{ type: 'rbd', monhost: '192.0.2.7' }],
+      [{ type: 'rbd', monhost: 1 }],
+    ],
+    [
+      "Ceph's flags",
+      '/nodes/node1/ceph/status',
+      { health: { checks: { OSD_FLAGS: { detail: [{ message: 'host acme has flags noout' }] } } } },
+      { health: { checks: { OSD_FLAGS: { detail: [{ message: 'has flags noout' }] } } } },
+    ],
+  ] as const) {
+    it(`keeps ${fact}, without names`, () => {
+      expect(scrubbed({ [path]: response })).to.deep.equal({ [path]: expected });
+    });
+  }
 });

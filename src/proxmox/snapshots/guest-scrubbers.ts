@@ -1,0 +1,181 @@
+import { type cpuModel, DEVICE_MAPPING, DIRECTORY_MAPPING, type vmMachine } from '../guests/examine-vm.ts';
+import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
+import type { storageContent } from '../guests/ties/snippets.ts';
+import type { containerPrecondition, LocalDisk, VmPrecondition } from '../responses/guest-responses.ts';
+import type { Infer } from '../responses/schema.ts';
+import { networkCard } from './network-scrubbers.ts';
+import {
+  byFixedKey,
+  byName,
+  keep,
+  listOf,
+  nameOf,
+  numberOrFlag,
+  numeric,
+  presence,
+  type Rename,
+  record,
+  type Scrubber,
+  text,
+  verbatim,
+} from './scrubber.ts';
+
+const node = nameOf('node');
+
+/** The volume options that affect a migration. */
+const VOLUME_OPTION = /^(?:size|media|replicate|shared|keepattrs|idmap)=/;
+
+/** Scrubs values such as `ceph:vm-100-disk-0,size=8G`, `file=local:iso/x.iso` and `/srv/data,mp=/data`. */
+const volumeValue = text((value, rename) => {
+  const [first = '', ...options] = value.split(',');
+  const [, key = '', volume = ''] = /^((?:volume|file)=)?(.*)$/s.exec(first) ?? [];
+  const kept = options.filter((option) => VOLUME_OPTION.test(option));
+  return [`${key}${volumeId(volume, rename)}`, ...kept].join(',');
+});
+
+function volumeId(volume: string, rename: Rename): string {
+  if (volume === 'none' || volume === 'cdrom') return volume;
+  const colon = volume.indexOf(':');
+  if (volume.startsWith('/') || colon <= 0) return `/${rename('volume', volume)}`;
+  const path = volume.slice(colon + 1).split('/');
+  return `${rename('storage', volume.slice(0, colon))}:${path.map((part) => volumePart(part, rename)).join('/')}`;
+}
+
+/**
+ * Anonymises one segment of a volume's path. Keeps text that only shows the owning VMID and the volume type,
+ * such as `100`, `vm-100-disk-0.qcow2` or `base-900-disk-0`.
+ */
+function volumePart(part: string, rename: Rename): string {
+  if (/^(?:\d+|iso|(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.[a-z0-9]+)?)$/.test(part))
+    return part;
+  const [owner = ''] = /^(?:vm|base|subvol|basevol)-\d+-/.exec(part) ?? [];
+  return owner + rename('volume', part.slice(owner.length));
+}
+
+/**
+ * Scrubs values such as `local:snippets/start.sh` and
+ * `user=local:snippets/a.yaml,meta=local:snippets/b.yaml`.
+ */
+const snippets = text((value, rename) =>
+  value.replace(/[^,]+/g, (part) => volumeId(part.replace(/^\w+=/, ''), rename)),
+);
+
+/** Reduces a VM's `args` to two facts: whether they set the CPU, and whether they name a host file. */
+const qemuArguments = text((args) => {
+  const cpu = /(?:^|\s)-cpu\b/.test(args) ? '-cpu' : '';
+  return `${cpu}${hasDependency('qemu', 'args', args, 'HostResource') ? ' /path' : ''}` || undefined;
+});
+
+/**
+ * Keeps the raw LXC options that make a container depend on its node. Their values may contain paths, so they
+ * are replaced with placeholders. Only `lxc.idmap` keeps its value.
+ */
+const rawOptions: Scrubber = (pairs) =>
+  [pairs].flat().flatMap((pair) => {
+    const [key = '', value = ''] = [pair].flat().map(String);
+    const has = (dependency: Dependency) => hasDependency('rawLxc', key, value, dependency);
+    if (has('Device') || has('DeviceAccess')) return [[key, '']];
+    if (has('HostResource')) return [[key, key === 'lxc.idmap' ? value : '/path']];
+    return has('DeviceHook') ? [[key, 'command']] : [];
+  });
+
+/** Replaces the name of a custom CPU model. Built-in types are kept. */
+export function anonymousCpuType(type: string, rename: Rename): string {
+  return type.replace(/custom-.*/, (name) => `custom-${rename('model', name)}`);
+}
+
+/** Keeps the type and the flags of a value such as `x86-64-v2,hidden=1,flags=+aes`. */
+const cpu = text((value, rename) => {
+  const [type = '', ...options] = value.split(',');
+  const flags = options.filter((option) => option.startsWith('flags='));
+  return [anonymousCpuType(type, rename), ...flags].join(',');
+});
+
+/** Reduces a VM's device to the resource mapping that it uses. */
+function mappingIn(pattern: RegExp, prefix: string): Scrubber {
+  return text((value, rename) => {
+    const name = pattern.exec(value)?.[1];
+    return name === undefined ? undefined : prefix + rename('mapping', name);
+  });
+}
+
+const guestConfig = record(
+  {
+    ...keep('affinity', 'hotplug', 'hugepages', 'lock', 'machine', 'memory', 'rng0', 'vga'),
+    ...numeric('cores', 'onboot', 'smp', 'sockets'),
+    hookscript: snippets,
+    cicustom: snippets,
+    args: qemuArguments,
+    cpu,
+    // Only their presence matters, which shows that the container needs a newer release.
+    entrypoint: () => 'command',
+    env: () => 'NAME=value',
+    lxc: rawOptions,
+    parent: nameOf('backup'),
+  },
+  [
+    [/^numa\d*$/, verbatim],
+    [/^net\d+$/, networkCard],
+    [/^(?:hostpci|usb)\d+$/, mappingIn(DEVICE_MAPPING, 'mapping=')],
+    [/^virtiofs\d+$/, mappingIn(DIRECTORY_MAPPING, 'dirid=')],
+    [/^dev\d+$/, text((value) => (hasDependency('lxc', 'dev0', value, 'Device') ? 'device' : undefined))],
+    [/^(?:ide|sata|scsi|virtio|efidisk|tpmstate|unused|mp)\d+$|^rootfs$/, volumeValue],
+  ],
+);
+
+const obstacles = listOf((item, rename) =>
+  typeof item === 'string' ? rename('mapping', item) : record(keep('sid', 'cause'))(item, rename),
+);
+
+const refusals = byName(
+  'node',
+  record(
+    {
+      unavailable_storages: listOf(nameOf('storage')),
+      'unavailable-resources': obstacles,
+      'blocking-ha-resources': obstacles,
+    },
+    // A reason that we do not know still refuses the node. Its key is Proxmox's, but its details may name anything.
+    [[/^[a-z][a-z_-]*$/, presence]],
+  ),
+);
+
+const precondition = record<VmPrecondition | Infer<typeof containerPrecondition>>({
+  allowed_nodes: listOf(node),
+  'allowed-nodes': listOf(node),
+  not_allowed_nodes: refusals,
+  'not-allowed-nodes': refusals,
+  local_disks: listOf(
+    record<LocalDisk>({
+      ...numeric('size', 'cdrom', 'is_cloudinit', 'is_vmstate', 'replicate'),
+      volid: volumeValue,
+      referenced_in_snapshot: byName('backup', numberOrFlag),
+    }),
+  ),
+  local_resources: listOf(verbatim),
+  'mapped-resource-info': byFixedKey(
+    record<NonNullable<VmPrecondition['mapped-resource-info']>[string]>({
+      ...numeric('live-migration'),
+      name: nameOf('mapping'),
+    }),
+  ),
+  'dependent-ha-resources': listOf(verbatim),
+});
+
+/** The scrubbers for the responses that the examination of a guest reads, by path. */
+export const GUEST_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
+  [
+    /^\/cluster\/qemu\/custom-cpu-models\/[^/]+$/,
+    record<Infer<typeof cpuModel>>(keep('reported-model', 'flags')),
+  ],
+  [
+    /^\/nodes\/[^/]+\/storage\/[^/]+\/content$/,
+    listOf(record<Infer<typeof storageContent>>({ volid: snippets })),
+  ],
+  [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/config$/, guestConfig],
+  [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/, precondition],
+  [
+    /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/status\/current$/,
+    record<Infer<typeof vmMachine>>(keep('running-machine', 'status', 'qmpstatus')),
+  ],
+];
