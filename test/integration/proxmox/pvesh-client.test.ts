@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { silentLogger } from '../../../src/lib/logger.ts';
@@ -90,11 +90,9 @@ describe('the client through pvesh', function () {
   });
 
   it('does not know what became of a pvesh that was killed', async () => {
-    program(
-      'pvesh',
-      `case $1 in create|delete) kill -KILL $$;; *) exec '${process.execPath}' "$PVESH" "$@";; esac`,
-    );
-    const pvesh = new URL('../../support/proxmox-node/pvesh.ts', import.meta.url).pathname;
+    const pvesh = join(on.folder, 'whole-pvesh');
+    renameSync(join(on.folder, 'bin', 'pvesh'), pvesh);
+    program('pvesh', 'case $1 in create|delete) kill -KILL $$;; *) exec "$PVESH" "$@";; esac');
 
     expect((await client({ PVESH: pvesh }).post(PATH, FORM)).kind).to.equal('Unknown');
     expect(messageOf(await client({ PVESH: pvesh }).delete('/pools', {}))).to.include(

@@ -1,33 +1,22 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator } from '../../../simulator/simulator.ts';
 import { pveGet } from '../simulator/pve-request.ts';
 import { labScenario } from '../simulator/scenarios.ts';
-
-/** What the programs on the nodes know of the simulated cluster. */
-export interface SimulatedNodes {
-  readonly urls: Readonly<Record<string, string>>;
-  readonly addresses: Readonly<Record<string, string>>;
-  readonly ca: string;
-  /** The password of root@pam. */
-  readonly password: string;
-}
+import type { SimulatedNodes } from './node-api.ts';
+import { startPvesh } from './pvesh.ts';
 
 /** A root shell on a simulated node. */
 export interface NodeEnvironment {
   readonly env: Readonly<Record<string, string>>;
   /** The nodes on which systemd was asked to run something, in order. */
   units(): readonly string[];
-  /** Stops the systemd units on all nodes. */
+  /** Stops `pvesh` and the systemd units on all nodes. */
   stop(): void;
 }
 
 const PASSWORD = 'correct horse battery';
-/** `cslb` calls `pvesh` hundreds of times, and Node starts twice as fast with compiled code. */
-const { NODE_COMPILE_CACHE = '' } = process.env;
-const PVESH = fileURLToPath(new URL('./pvesh.ts', import.meta.url));
 
 /** Returns scenario settings with one listener per node and a root login. */
 export function withNodeShells(): Partial<ScenarioDocument> {
@@ -37,7 +26,6 @@ export function withNodeShells(): Partial<ScenarioDocument> {
 
 /** Fakes of a node's programs. `PVE_NODE` names the node on which one runs. */
 const PROGRAMS: Readonly<Record<string, string>> = {
-  pvesh: `NODE_COMPILE_CACHE='${NODE_COMPILE_CACHE}' exec '${process.execPath}' '${PVESH}' "$@"`,
   id: 'echo "$PVE_UID"',
   // The priority stays the same, because concurrent tests would starve the process.
   nice: 'exec "$@"',
@@ -93,6 +81,8 @@ export async function nodeEnvironment(
     writeFileSync(join(bin, name), `#!/bin/sh\n${script}\n`);
     chmodSync(join(bin, name), 0o755);
   }
+  const pvesh = await startPvesh(folder);
+  writeFileSync(join(bin, 'pvesh'), `#!/bin/bash\n${pvesh.script}\n`, { mode: 0o755 });
   const units = join(folder, 'units');
   const lines = () => (existsSync(units) ? readFileSync(units, 'utf8').trim().split('\n') : []);
   return {
@@ -105,6 +95,7 @@ export async function nodeEnvironment(
     },
     units: () => lines().map((line) => line.split(' ')[1] ?? ''),
     stop() {
+      pvesh.close();
       for (const line of lines()) {
         try {
           process.kill(-Number.parseInt(line, 10), 'SIGKILL');
