@@ -89,7 +89,8 @@ export async function startSshServer(
 ): Promise<SshServer> {
   const port = await freePort();
   const config = join(folder, `sshd-${port}`);
-  const variables = Object.entries(env).map(([name, value]) => `"${name}=${value}"`);
+  // bash would run the developer's ~/.bashrc in each session.
+  const variables = Object.entries({ HOME: folder, ...env }).map(([name, value]) => `"${name}=${value}"`);
   writeFileSync(
     config,
     `Port ${port}
