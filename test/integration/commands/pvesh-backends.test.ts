@@ -52,9 +52,9 @@ describe('cslb through pvesh', function () {
     args: readonly string[],
     env: Readonly<Record<string, string>>,
   ): Promise<void> {
-    const { binary, args: before } = checkoutProgram([]);
+    const { binary, args: before, environment } = checkoutProgram([]);
     const cslb = spawn(binary, [...before, ...args], {
-      env: { XDG_STATE_HOME: on.folder, ...env },
+      env: { ...environment, XDG_STATE_HOME: on.folder, ...env },
       detached: true,
       stdio: 'ignore',
     });

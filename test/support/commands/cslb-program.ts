@@ -28,8 +28,8 @@ export function checkoutProgram(
   return {
     binary: process.execPath,
     args: [...nodeFlags, main],
-    // The caller's environment must not affect the program.
-    environment: { PATH: process.env.PATH },
+    // The caller's environment must not affect the program. The compile cache only shortens its start.
+    environment: { PATH: process.env.PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE },
     files,
   };
 }

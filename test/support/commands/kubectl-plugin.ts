@@ -18,7 +18,13 @@ export async function openPluginShell(kubeconfig: string): Promise<PluginShell> 
   const main = await builtMain();
   for (const name of ['kubectl-cslb', 'kubectl_complete-cslb']) symlinkSync(main, join(folder, name));
   const path = [folder, await ensureControlPlane(process.env), dirname(process.execPath), process.env.PATH];
-  const environment = { PATH: path.join(delimiter), KUBECONFIG: kubeconfig, HOME: folder, KUBERC: 'off' };
+  const environment = {
+    PATH: path.join(delimiter),
+    KUBECONFIG: kubeconfig,
+    HOME: folder,
+    KUBERC: 'off',
+    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
+  };
   return {
     environment,
     run: (commandLine) => runCommand('/bin/sh', ['-c', commandLine], environment),
