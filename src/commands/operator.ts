@@ -123,7 +123,7 @@ async function runOperator(
       const observer = metrics.proxmoxClient;
       const proxmox = createProxmoxClient({ ...connection, openAccount, clock, logger, observer });
       const openCacheAccount: OpenAccount = (maxBytes) => cacheMemory.open(tenant, maxBytes);
-      return createProxmoxCluster(proxmox, openAccount, { openCacheAccount });
+      return createProxmoxCluster(proxmox, openAccount, { openCacheAccount, clock });
     },
     openKubernetes: (credentials, tenant) =>
       openTenantClient({ kubeConfig: connectInline(credentials), ...access }, (maxBytes) =>
@@ -167,7 +167,7 @@ async function runOperator(
 function graceAfter(signal: AbortSignal, ended: AbortSignal): AbortSignal {
   const grace = new AbortController();
   whenAborted(signal, () => {
-    clock.sleep(GRACE_MS, ended).then(
+    clock.deadline(GRACE_MS, ended).then(
       () => grace.abort(new Error(`shutdown took longer than ${GRACE_MS / 1_000} s`)),
       () => undefined,
     );

@@ -54,7 +54,7 @@ export async function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Pr
 export const WORK_ENDED = new Error('The work has ended.');
 
 export interface Timeout {
-  readonly clock: Pick<Clock, 'sleep'>;
+  readonly clock: Pick<Clock, 'deadline'>;
   readonly milliseconds: number;
   /** The abort reason on a timeout. */
   readonly reason?: Error;
@@ -74,7 +74,7 @@ export async function withTimeout<T>(
   // Avoid AbortSignal.any: `signal` may live as long as the process, and Node 22 leaks a little memory for
   // each signal derived from it.
   const removeListener = whenAborted(signal, () => limited.abort(signal.reason));
-  clock.sleep(milliseconds, ended.signal).then(
+  clock.deadline(milliseconds, ended.signal).then(
     () => limited.abort(reason ?? new Error(`no data received for ${milliseconds / 1_000} s`)),
     () => undefined,
   );

@@ -6,6 +6,11 @@ export interface Clock {
   monotonic(): number;
   /** Resolves after `milliseconds`. Rejects with the signal's reason when that is aborted first. */
   sleep(milliseconds: number, signal?: AbortSignal): Promise<void>;
+  /**
+   * Like `sleep`, for a timer that runs beside other work, such as a timeout. Abort the signal when that work
+   * ends. A test can skip a sleep, because its caller is idle, but it must not skip a deadline.
+   */
+  deadline(milliseconds: number, signal: AbortSignal): Promise<void>;
 }
 
 // Node fires a timer immediately if it is set for longer than this, so longer sleeps are split.
@@ -15,10 +20,11 @@ export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   sleep,
+  deadline: sleep,
 };
 
 /**
- * Sleeps on a plain timer. Most sleeps are timeouts that get cancelled, and `node:timers/promises` would
+ * Sleeps on a plain timer. Most timers are deadlines that get cancelled, and `node:timers/promises` would
  * capture a stack trace for each of them.
  */
 function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
@@ -53,6 +59,7 @@ export function scaledClock(base: Clock, speed: number): Clock {
     now: () => wallStart + elapsed(),
     monotonic: elapsed,
     sleep: (milliseconds, signal) => base.sleep(milliseconds / speed, signal),
+    deadline: (milliseconds, signal) => base.deadline(milliseconds / speed, signal),
   };
 }
 

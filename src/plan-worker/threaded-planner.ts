@@ -10,7 +10,7 @@ import { type PlanningThread, startPlanningThread } from './planning-thread.ts';
 import { createRoundRobinQueue } from './round-robin-queue.ts';
 
 export interface ThreadedPlannerOptions {
-  readonly clock: Pick<Clock, 'sleep' | 'monotonic'>;
+  readonly clock: Pick<Clock, 'deadline' | 'monotonic'>;
   readonly logger: Logger;
   readonly startThread?: () => Promise<PlanningThread>;
   /** Makes a plan in the main thread, or returns undefined if that would take too long. */
@@ -73,7 +73,7 @@ export function createThreadedPlanner(options: ThreadedPlannerOptions): Planner 
     } finally {
       removeListener();
       idle = new AbortController();
-      clock.sleep(IDLE_MS, idle.signal).then(endThread, () => undefined);
+      clock.deadline(IDLE_MS, idle.signal).then(endThread, () => undefined);
     }
   }
 

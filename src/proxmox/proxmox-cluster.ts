@@ -1,4 +1,5 @@
 import { whenAborted } from '../lib/abort.ts';
+import { systemClock } from '../lib/clock.ts';
 import { readPermissions, seesAllGuests } from './access/missing-privileges.ts';
 import { type ClusterProbe, probe } from './access/probe.ts';
 import { cacheTokenExpiry } from './access/token-expiry.ts';
@@ -52,7 +53,7 @@ export type ProxmoxCluster = ReturnType<typeof createProxmoxCluster>;
 export function createProxmoxCluster(
   client: ProxmoxClient,
   openAccount?: OpenAccount,
-  { readsInBackground = true, openCacheAccount = openAccount } = {},
+  { readsInBackground = true, openCacheAccount = openAccount, clock = systemClock } = {},
 ) {
   const qdeviceLookup = createQDeviceLookup();
   const failoverFacts = cacheFailoverFacts(qdeviceLookup);
@@ -98,7 +99,7 @@ export function createProxmoxCluster(
      */
     async probe(signal: AbortSignal): Promise<ClusterProbe> {
       const { loads: observed, ...found } = await withSharedAccount((reader) =>
-        probe(reader, signal, hostMemory),
+        probe(reader, signal, { hostMemory, clock }),
       );
       await loads.observe(observed, found.proxmoxTime, signal);
       cache.resume(found.proxmoxTime);

@@ -56,7 +56,7 @@ export async function takeClusterLock(
 
   async function keepRenewing(): Promise<void> {
     for (;;) {
-      await clock.sleep(RENEW_INTERVAL_MS, released.signal).catch(() => undefined);
+      await clock.deadline(RENEW_INTERVAL_MS, released.signal).catch(() => undefined);
       if (released.signal.aborted || !isCertain()) return;
       const startedAt = clock.monotonic();
       const nowSeconds = clock.now() / 1_000;

@@ -161,7 +161,7 @@ export function createApiTransport(options: ApiClientOptions) {
       const removeListener = whenAborted(signal, () => stream.destroy());
       const ended = new AbortController();
       let timedOut = false;
-      clock.sleep(timeoutMs, ended.signal).then(
+      clock.deadline(timeoutMs, ended.signal).then(
         () => {
           timedOut = true;
           stream.destroy();

@@ -133,7 +133,7 @@ export function createEventRecorder({ client, component, instance, clock, logger
     /** Accepts no more events, and sends the queued ones for at most `milliseconds`. */
     async stop(milliseconds: number): Promise<void> {
       stopped = true;
-      const deadline = clock.sleep(milliseconds, stopping.signal).catch(() => undefined);
+      const deadline = clock.deadline(milliseconds, stopping.signal).catch(() => undefined);
       await Promise.race([sending, deadline]);
       stopping.abort(new Error('the event recorder was stopped'));
       await sending;

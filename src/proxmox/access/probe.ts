@@ -1,3 +1,5 @@
+import { withTimeout } from '../../lib/abort.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import type { HostMemory } from '../inventory/host-memory.ts';
 import { observeLoads } from '../loads/load-store.ts';
@@ -23,6 +25,12 @@ const version = object({ version: text({ minLength: 1, maxLength: 64 }) });
  */
 const HOST_MEMORY_TIMEOUT_MS = 3_000;
 
+/** Where a probe stores how much host memory the VMs use, and the clock for the timeout of that read. */
+interface HostMemorySampling {
+  readonly hostMemory: HostMemory;
+  readonly clock: Pick<Clock, 'deadline'>;
+}
+
 /** The identity and health of a cluster. */
 export type ClusterProbe = Omit<Awaited<ReturnType<typeof probe>>, 'loads'>;
 
@@ -30,7 +38,7 @@ export type ClusterProbe = Omit<Awaited<ReturnType<typeof probe>>, 'loads'>;
  * Reads a cluster's identity and health in five or six requests. Throws `MissingPrivilegesError` if the
  * credentials cannot read the cluster status.
  */
-export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemory?: HostMemory) {
+export async function probe(reader: ProxmoxReader, signal: AbortSignal, sampling?: HostMemorySampling) {
   const bound = bind(reader, signal);
   const [versionResponse, permissionsResponse] = await Promise.all([
     bound.read(version, '/version'),
@@ -55,13 +63,13 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
   const guests = resources.filter((entry) => isGuest(entry) && !entry.template);
   const responses = [versionResponse, permissionsResponse, status, resourcesResponse];
   const identity = await readIdentity(bound, name, responses);
-  if (hostMemory?.isNew()) {
+  if (sampling?.hostMemory.isNew()) {
     // Read the VMs' host memory use once, because the first load sample needs it. Later, `readInventory`
     // keeps these values up to date.
-    const limited = bind(reader, AbortSignal.any([signal, AbortSignal.timeout(HOST_MEMORY_TIMEOUT_MS)]));
-    await hostMemory
-      .refresh(limited, resources, online, resourcesResponse.proxmoxTime)
-      .catch(() => signal.throwIfAborted());
+    const { hostMemory, clock } = sampling;
+    await withTimeout({ clock, milliseconds: HOST_MEMORY_TIMEOUT_MS }, signal, (limited) =>
+      hostMemory.refresh(bind(reader, limited), resources, online, resourcesResponse.proxmoxTime),
+    ).catch(() => signal.throwIfAborted());
   }
   return {
     version: versionResponse.data.version,
@@ -70,7 +78,7 @@ export async function probe(reader: ProxmoxReader, signal: AbortSignal, hostMemo
     nodes: { total: nodes.length, online: online.length },
     /** The names of the nodes that are not online, sorted. */
     offlineNodes: nodes.flatMap((node) => (node.isOnline ? [] : node.name)).toSorted(),
-    loads: observeLoads(resources, hostMemory?.estimate(resources)),
+    loads: observeLoads(resources, sampling?.hostMemory.estimate(resources)),
     /** The guest counts, excluding templates. */
     guests: { total: guests.length, running: guests.filter((guest) => guest.status === 'running').length },
     missingPrivileges: missing,

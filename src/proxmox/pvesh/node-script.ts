@@ -1,3 +1,4 @@
+import { type Timeout, withTimeout } from '../../lib/abort.ts';
 import type { ClusterMember } from '../responses/cluster.ts';
 import { commandLine, type NodeShell, type NotRun } from './node-shell.ts';
 
@@ -22,20 +23,26 @@ export interface ScriptResult {
   readonly time: number;
 }
 
-/** Runs a script with a timeout of `seconds`. Throws the signal's reason if aborted. */
+const TIMED_OUT = new Error('there was no response in time');
+
+/** Runs a script. Throws the signal's reason if aborted. */
 export async function runScript(
   shell: NodeShell,
   { endpoint, node }: ScriptTarget,
   script: string,
-  seconds: number,
+  timeout: Omit<Timeout, 'reason'>,
   signal: AbortSignal,
 ): Promise<ScriptOutcome> {
-  const timeout = AbortSignal.timeout(seconds * 1_000);
   const command = node ? onNode(node, script) : script;
   // Append the exit code and the node's time. Output without this trailer means that the script was cut off.
   const withTrailer = `(${command}\n)\nprintf '\\n%s %s' "$?" "$(date +%s)"`;
   try {
-    const output = await shell.run(endpoint, withTrailer, AbortSignal.any([signal, timeout]));
+    const output = await withTimeout({ ...timeout, reason: TIMED_OUT }, signal, (limited) =>
+      shell.run(endpoint, withTrailer, limited).catch((error: unknown) => {
+        limited.throwIfAborted();
+        throw error;
+      }),
+    );
     if (output.kind === 'NotRun') return output;
     const { stdout, stderr } = output;
     const end = /\n(\d+) (\d+)$/.exec(stdout);
@@ -44,8 +51,8 @@ export async function runScript(
     return { kind: 'Ended', result: { stdout: stdout.slice(0, end.index), stderr, exitCode, time } };
   } catch (error) {
     signal.throwIfAborted();
-    if (!timeout.aborted) throw error;
-    return { kind: 'CutOff', why: 'there was no response in time', stdout: '' };
+    if (error !== TIMED_OUT) throw error;
+    return { kind: 'CutOff', why: TIMED_OUT.message, stdout: '' };
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Clock } from '../../lib/clock.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { type ClientOptions, createClient, type ProxmoxClient } from '../client/client.ts';
 import { endpointFailure, responseFailure } from '../client/connection-failure.ts';
@@ -23,7 +24,7 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
   return createClient({
     ...options,
     redaction: createRedaction(),
-    transport: createPveshTransport(options.shell),
+    transport: createPveshTransport(options.shell, options.clock),
     authenticate: () => ({
       headers: async () => ({ read: {}, write: {} }),
       refused: () => false,
@@ -34,15 +35,15 @@ export function createPveshClient(options: ClientOptions & { readonly shell: Nod
 }
 
 /** The timeout of the script that starts a task. It is only reached if the shell stops responding. */
-const START_TIMEOUT_SECONDS = 60;
+const START_TIMEOUT_MS = 60_000;
 const CLUSTER_STATUS = '/cluster/status';
 /** `pvesh` prints only a response's data, so this finds the `changes` that the API sends with a node's interfaces. */
 const NETWORK_DIFF = ['diff', '-b', '-u', '/etc/network/interfaces', '/etc/network/interfaces.new'];
 
 /** Sends requests through `pvesh` on a node. */
-function createPveshTransport(shell: NodeShell): Transport {
+function createPveshTransport(shell: NodeShell, clock: Clock): Transport {
   const nodesByEndpoint = new Map<string, readonly ClusterMember[]>();
-  const read = createReadBatches(shell);
+  const read = createReadBatches(shell, clock);
 
   /**
    * Runs a request for `/nodes/{node}/...` directly on that node. If the node's address is not known yet, it
@@ -93,7 +94,8 @@ function createPveshTransport(shell: NodeShell): Transport {
       }
       const args = pveshArgs(WRITE_COMMANDS[method], path, form ?? query);
       const script = startScript(commandLine('pvesh', ...args));
-      const outcome = await runScript(shell, targetOf(request), script, START_TIMEOUT_SECONDS, signal);
+      const timeout = { clock, milliseconds: START_TIMEOUT_MS };
+      const outcome = await runScript(shell, targetOf(request), script, timeout, signal);
       if (outcome.kind === 'Ended' && outcome.result.exitCode === UNKNOWN_EXIT_CODE) {
         const why = lastLine(outcome.result.stderr) || 'its task has not started yet';
         const message = `${endpoint} did not report the outcome of ${method} ${path}: ${why}.`;

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { orAborted, whenAborted } from '../../lib/abort.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { createConcurrencyLimit } from '../client/concurrency-limit.ts';
 import { runScript, type ScriptOutcome, type ScriptResult, type ScriptTarget } from './node-script.ts';
@@ -27,16 +28,16 @@ const MAX_CONCURRENT_BATCHES = 5;
 const START_TIMEOUT_SECONDS = 30;
 
 /** Batches concurrent reads into one script per node, because most of a read's cost is startup. */
-export function createReadBatches(shell: NodeShell) {
+export function createReadBatches(shell: NodeShell, clock: Clock) {
   const queues = new Map<string, ReturnType<typeof createQueue>>();
   return async (read: PveshRead, signal: AbortSignal): Promise<ScriptOutcome> => {
-    const queue = getOrCreate(queues, read.endpoint, () => createQueue(shell));
+    const queue = getOrCreate(queues, read.endpoint, () => createQueue(shell, clock));
     return await orAborted(queue(read, signal), signal);
   };
 }
 
 /** Creates the read queue of one endpoint. */
-function createQueue(shell: NodeShell) {
+function createQueue(shell: NodeShell, clock: Clock) {
   const limited = createConcurrencyLimit(MAX_CONCURRENT_BATCHES, 0);
   const waiting = new Set<WaitingRead>();
 
@@ -50,7 +51,7 @@ function createQueue(shell: NodeShell) {
     const [first] = batch;
     if (!first) return;
     try {
-      const outcomeAt = await run(shell, first, batch);
+      const outcomeAt = await run(shell, clock, first, batch);
       for (const [index, { end }] of batch.entries()) end.resolve(outcomeAt(index));
     } catch (error) {
       for (const { end } of batch) end.reject(error);
@@ -68,6 +69,7 @@ function createQueue(shell: NodeShell) {
 /** Runs a batch, and aborts it once all of its callers have aborted. */
 async function run(
   shell: NodeShell,
+  clock: Clock,
   target: ScriptTarget,
   batch: readonly WaitingRead[],
 ): Promise<(index: number) => ScriptOutcome> {
@@ -81,8 +83,9 @@ async function run(
   );
   const seconds =
     START_TIMEOUT_SECONDS + READ_TIMEOUT_SECONDS * Math.ceil(batch.length / MAX_CONCURRENT_READS);
+  const timeout = { clock, milliseconds: seconds * 1_000 };
   try {
-    const end = await runScript(shell, target, readScript(batch), seconds, batchAbort.signal);
+    const end = await runScript(shell, target, readScript(batch), timeout, batchAbort.signal);
     if (end.kind === 'NotRun') return () => end;
     const results = readResults(end.kind === 'Ended' ? end.result.stdout : end.stdout);
     return (index) => {

@@ -4,7 +4,6 @@ import { expect } from 'chai';
 import { parse, parseDocument } from 'yaml';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
@@ -48,7 +47,7 @@ describe('the advice of cslb', () => {
       const args = [...words.split(' '), '--config-file', configFile()];
       const { code, stdout, stderr } = await runCslb(args, {
         env: { ...lab.env, CSLB_TOKEN_SECRET: OPERATOR_TOKEN.secret, ...env },
-        clock: { ...lab.clock(), sleep: systemClock.sleep },
+        clock: lab.clock(),
       });
       const text = `${stdout} ${stderr}`.replaceAll(/\s+/g, ' ');
       expect(code, text).to.be.oneOf([0, 3]);

@@ -3,7 +3,6 @@
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { container, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
@@ -14,7 +13,6 @@ import {
 } from '../../support/proxmox-node/simulated-nodes.ts';
 
 const PACKAGING = new URL('../../../packaging/debian/', import.meta.url);
-const MAX_WAIT_MS = 30_000;
 
 describe("cslb reboot on the node pve2, with the Debian package's configuration,", function () {
   // Each of the many calls starts some processes.
@@ -36,12 +34,8 @@ describe("cslb reboot on the node pve2, with the Debian package's configuration,
     labs.save('pve/.members', '{}');
     labs.save('pve/cslb-policy.yaml', packaged('policy.yaml'));
     const env = { ...shell.env, CSLB_CONFIG_FILE: labs.save('cslb.yaml', packaged('cslb.yaml')) };
-    const clock: Clock = {
-      ...lab.clock(),
-      // Waits advance the clock further than usual, to reduce the number of calls. Timeouts need real time.
-      sleep: (milliseconds, signal) =>
-        milliseconds > MAX_WAIT_MS ? systemClock.sleep(milliseconds, signal) : lab.advance(10 * milliseconds),
-    };
+    // Waits advance the clock further than usual, to reduce the number of calls.
+    const clock = lab.clock((milliseconds) => lab.advance(10 * milliseconds));
     const cslb = (line: string) => runCslb(line.split(' '), { env, clock });
     return { cluster: lab.simulator.cluster, cslb, mountPoint };
   }

@@ -22,11 +22,7 @@ import { eventually } from '../../support/processes/eventually.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const REQUEST_TIMEOUT_MS = 60_000;
-/**
- * The longest backoff, including jitter. Backoffs run ten times faster here. Longer waits are timeouts, which
- * the test advances manually.
- */
-const MAX_BACKOFF_MS = 36_000;
+/** Backoffs run this many times faster here. The test advances timeouts manually. */
 const SPEED = 10;
 
 const added = (name: string, version: string, size = 1) => event('ADDED', storedWidget(name, version, size));
@@ -56,12 +52,7 @@ describe('the reflector, over a connection', () => {
 
   function reflect() {
     const limits = createVirtualClock();
-    const pauses = scaledClock(systemClock, SPEED);
-    const clock: Clock = {
-      ...limits,
-      sleep: (milliseconds, signal) =>
-        (milliseconds > MAX_BACKOFF_MS ? limits : pauses).sleep(milliseconds, signal),
-    };
+    const clock: Clock = { ...limits, sleep: scaledClock(systemClock, SPEED).sleep };
     const client = createApiClient({
       kubeConfig,
       userAgent: 'test',

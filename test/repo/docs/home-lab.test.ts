@@ -5,7 +5,6 @@ import { parseScenario } from '../../../simulator/scenario/read-document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
@@ -17,6 +16,7 @@ import {
 } from '../../support/documentation/documented-blocks.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
+import { commandClock } from '../../support/virtual-time/command-clock.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const PAGE = 'docs/guides/home-lab.md';
@@ -24,8 +24,6 @@ const [SCENARIO = ''] = blocksOf(PAGE, 'yaml scenario');
 const PRACTICE_ADDRESS = '127.0.0.1:8263';
 const SHOWN_COMMANDS = [...new Set([...commandsOf(PAGE), ...inlineCommandsOf(PAGE)])];
 const PRACTICE_COMMANDS = SHOWN_COMMANDS.filter((command) => command.includes(PRACTICE_ADDRESS));
-/** Longer sleeps are the timeouts of requests, which need real time. */
-const MAX_WAIT_MS = 30_000;
 /** A command that waits sleeps at least this long, so that it sends fewer requests. */
 const MIN_WAIT_MS = 16_000;
 
@@ -40,12 +38,7 @@ describe(PAGE, function () {
     const simulator = await startSimulator({ scenario: parseScenario(SCENARIO), clock: time });
     running = simulator;
     await advance(60_000);
-    async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-      if (milliseconds > MAX_WAIT_MS) return await systemClock.sleep(milliseconds, signal);
-      signal?.throwIfAborted();
-      await advance(Math.max(milliseconds, MIN_WAIT_MS));
-    }
-    const clock = { now: time.now, monotonic: time.monotonic, sleep };
+    const clock = commandClock(time, (milliseconds) => advance(Math.max(milliseconds, MIN_WAIT_MS)));
     const typedCommands = new Set<string>();
     async function type(command: string, more: readonly string[] = [], code = 0): Promise<string> {
       typedCommands.add(command);

@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
-import { type Clock, systemClock } from '../../../src/lib/clock.ts';
+import type { Clock } from '../../../src/lib/clock.ts';
 import { runningSimulators } from '../simulator/running-simulators.ts';
 import { OPERATOR_TOKEN } from '../simulator/scenarios.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
 import type { VirtualClock } from '../virtual-time/virtual-clock.ts';
 
 /** A simulated cluster, and what a command needs to connect to it. */
@@ -15,18 +16,9 @@ export interface LiveLab {
   readonly env: Readonly<Record<string, string>>;
   /** Lets time pass in the cluster. */
   advance(milliseconds: number): Promise<void>;
-  /**
-   * Returns a clock for a command. Sleeping calls `sleep`, which by default advances the cluster's time.
-   * Timeouts do not call it, because the requests that they guard need real time.
-   */
-  clock(sleep?: (milliseconds: number) => Promise<void>): Clock;
+  /** Returns a clock for a command. Sleeping calls `wait`, which by default advances the cluster's time. */
+  clock(wait?: (milliseconds: number) => Promise<void>): Clock;
 }
-
-/**
- * Waits of this length are timeouts. It equals the migrate request's timeout, and no command sleeps that
- * long.
- */
-const MIN_TIMEOUT_MS = 120_000;
 
 export interface LiveLabs {
   /** A directory for the current test's files. */
@@ -79,12 +71,5 @@ export function openLiveLab(
     CSLB_CA_FILE: certificate,
     XDG_STATE_HOME: join(folder, 'state'),
   };
-  const { now, monotonic } = simulator.clock;
-  const clock: LiveLab['clock'] = (sleep = advance) => ({
-    now,
-    monotonic,
-    sleep: (milliseconds, signal) =>
-      milliseconds < MIN_TIMEOUT_MS ? sleep(milliseconds) : systemClock.sleep(milliseconds, signal),
-  });
-  return { simulator, env, advance, clock };
+  return { simulator, env, advance, clock: (wait = advance) => commandClock(simulator.clock, wait) };
 }

@@ -8,6 +8,7 @@ import { installCrds } from '../crds/install-crds.ts';
 import { connectAsAdmin } from '../crds/widget-crd.ts';
 import type { PolicySpec } from '../lab/lab-objects.ts';
 import { openScenarioWorld, type ScenarioWorld } from '../scenarios/scenario-world.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
 
 /** An operator, a simulated cluster and a real API server, for `kubectl cslb`. Time passes while a command waits. */
 export interface CommandWorld
@@ -36,8 +37,8 @@ interface CommandResult {
   readonly text: string;
 }
 
-/** A command that watches sleeps this many times longer, so that it sends fewer requests. */
-const WATCH_FACTOR = 8;
+/** A command that waits sleeps this many times longer, so that it sends fewer requests. */
+const WAIT_FACTOR = 8;
 const MAX_VIRTUAL_MS = 6 * 3_600_000;
 
 export async function openCommandWorld(
@@ -69,22 +70,21 @@ export async function openCommandWorld(
     ...world,
     runUntilItWaits: (words) =>
       new Promise((resolve, reject) => {
-        const sleep = () => new Promise<void>(() => resolve());
-        const ended = start(words, recordedIo({ env, clock: { ...world.clock, sleep } }));
+        const wait = () => new Promise<void>(() => resolve());
+        const ended = start(words, recordedIo({ env, clock: commandClock(world.clock, wait) }));
         ended.then((code) => reject(new Error(`It has ended with ${code}.`)), reject);
       }),
     async run(words, { onWait, clockAheadMs = 0, ...options } = {}) {
       const endsAt = world.clock.monotonic() + MAX_VIRTUAL_MS;
-      async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+      async function wait(milliseconds: number): Promise<void> {
         if (world.clock.monotonic() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
         onWait?.(io.written.stdout);
-        signal?.throwIfAborted();
-        await world.pass(milliseconds < 1_000 ? milliseconds : milliseconds * WATCH_FACTOR);
+        await world.pass(milliseconds * WAIT_FACTOR);
       }
       const io = recordedIo({
         ...options,
         env: { ...options.env, ...env },
-        clock: { ...world.clock, now: () => world.clock.now() + clockAheadMs, sleep },
+        clock: { ...commandClock(world.clock, wait), now: () => world.clock.now() + clockAheadMs },
       });
       const code = await start(words, io);
       return { code, ...io.written, text: io.written.stdout.replaceAll(/\s+/g, ' ') };

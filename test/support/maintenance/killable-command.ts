@@ -12,12 +12,15 @@ import { type RecordedIo, recordedIo } from '../commands/command-io.ts';
 import { createKillableCalls } from '../policies/killable-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';
 import { createFakeProxmoxCluster } from '../proxmox-cluster/fake-proxmox-cluster.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { addBoundGuest } from './meddling-person.ts';
 
 export const NODES = ['pve3', 'pve5'];
 /** A guest that cannot leave its node, and that Proxmox does not start with it. */
 export const BOUND = 900;
+/** A command that waits sleeps at least this long, so that there are fewer calls to die at. */
+const MIN_WAIT_MS = 45_000;
 const MAX_RUN_MS = 4 * 3_600_000;
 const POLICY = defaultPolicy().spec;
 
@@ -45,16 +48,14 @@ export function killableReboot() {
       stored = text;
     },
   };
-  // Long sleeps are the timeouts of requests. Polls are stretched, so that there are fewer calls to die at.
-  async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-    if (milliseconds > 30_000) return await clock.sleep(milliseconds, signal);
+  async function wait(milliseconds: number): Promise<void> {
     if (clock.monotonic() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
-    await clock.advance(milliseconds === 2_000 ? 45_000 : milliseconds);
+    await clock.advance(Math.max(milliseconds, MIN_WAIT_MS));
   }
   /** The user's steps, each with the number of reboot requests and calls before it. */
   const steps: { readonly text: string; readonly calls: number }[] = [];
   const io: RecordedIo = {
-    ...recordedIo({ clock: { ...clock, sleep } }),
+    ...recordedIo({ clock: commandClock(clock, wait) }),
     async runShell(command, { CSLB_NODE }) {
       steps.push({ text: `${command} ${CSLB_NODE} ${proxmox.power.requests.length}`, calls: calls.count });
       return command === 'fail' ? { kind: 'Failed', problem: 'exited with code 1' } : { kind: 'Succeeded' };

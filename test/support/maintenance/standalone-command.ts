@@ -1,16 +1,14 @@
 import { expect } from 'chai';
 import type { Simulator } from '../../../simulator/simulator.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
 import type { RecordedIoOptions } from '../commands/command-io.ts';
 import { openLiveLab } from '../commands/live-lab.ts';
 import { runCslb } from '../commands/run-cslb.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 
-/** A command that waits sleeps this many times longer, so that it sends fewer requests. */
-const WAIT_FACTOR = 8;
-/** Longer sleeps are the timeouts of requests, which need real time. */
-const MAX_WAIT_MS = 30_000;
+/** A command that waits sleeps at least this long, so that it sends fewer requests. */
+const MIN_WAIT_MS = 16_000;
 const MAX_VIRTUAL_MS = 6 * 3_600_000;
 /** What a user without Kubernetes cannot act on. */
 const KUBERNETES_TERMS = /\bspec\.|\bstatus\.[a-z]|\bthe operator\b/i;
@@ -32,17 +30,15 @@ export function standaloneCommand(
   pass: (milliseconds: number) => Promise<unknown>,
 ) {
   const { env } = openLiveLab(simulator, folder, createVirtualClock(), OPERATOR_TOKEN);
-  const { now, monotonic } = simulator.clock;
+  const { monotonic } = simulator.clock;
   return async (words: string | readonly string[], { stopsWhen, ...options }: RunOptions = {}) => {
     const stop = new AbortController();
     const endsAt = monotonic() + MAX_VIRTUAL_MS;
-    async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
-      if (milliseconds > MAX_WAIT_MS) return await systemClock.sleep(milliseconds, signal);
-      if (stopsWhen?.() || monotonic() > endsAt) stop.abort(new Error('Interrupted'));
-      signal?.throwIfAborted();
-      await pass(milliseconds <= 2_000 ? milliseconds * WAIT_FACTOR : milliseconds);
-    }
-    const clock = { now, monotonic, sleep };
+    const clock = commandClock(simulator.clock, async (milliseconds) => {
+      if (!stop.signal.aborted && (stopsWhen?.() || monotonic() > endsAt))
+        stop.abort(new Error('Interrupted'));
+      else await pass(Math.max(milliseconds, MIN_WAIT_MS));
+    });
     const args = typeof words === 'string' ? words.split(' ') : words;
     const result = await runCslb(args, {
       ...options,

@@ -20,13 +20,14 @@ export interface InstantClock extends Clock {
   advance(milliseconds: number): void;
 }
 
-/** A clock that never waits. */
+/** A clock that skips every sleep. */
 export function instantClock(): InstantClock {
   const slept: number[] = [];
   let ahead = 0;
   return {
     now: () => systemClock.now() + ahead,
     monotonic: () => systemClock.monotonic() + ahead,
+    deadline: systemClock.deadline,
     slept,
     advance(milliseconds) {
       ahead += milliseconds;

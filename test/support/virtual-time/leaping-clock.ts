@@ -13,6 +13,7 @@ export function createLeapingClock(speed: number): LeapingClock {
     now: () => base.now() + leapt,
     monotonic: () => base.monotonic() + leapt,
     sleep: base.sleep,
+    deadline: base.deadline,
     leap(milliseconds) {
       leapt += milliseconds;
     },

@@ -13,14 +13,18 @@ export function createPausableClock(clock: Clock): PausableClock {
   let offset = 0;
   // Set while it is paused.
   let resumed: PromiseWithResolvers<void> | undefined;
+
+  async function onceResumed(timer: Promise<void>, signal?: AbortSignal): Promise<void> {
+    await timer;
+    await resumed?.promise;
+    signal?.throwIfAborted();
+  }
+
   return {
     now: () => clock.now() + offset,
     monotonic: () => clock.monotonic(),
-    async sleep(milliseconds, signal) {
-      await clock.sleep(milliseconds, signal);
-      await resumed?.promise;
-      signal?.throwIfAborted();
-    },
+    sleep: (milliseconds, signal) => onceResumed(clock.sleep(milliseconds, signal), signal),
+    deadline: (milliseconds, signal) => onceResumed(clock.deadline(milliseconds, signal), signal),
     pause() {
       resumed ??= Promise.withResolvers<void>();
     },

@@ -100,6 +100,7 @@ export function createTraffic(): Traffic {
     return {
       now: clock.now,
       monotonic: clock.monotonic,
+      deadline: clock.deadline,
       sleep: (milliseconds, signal) => counted(what, () => clock.sleep(milliseconds, signal)),
     };
   }

@@ -29,31 +29,34 @@ export function createVirtualClock(start = Date.UTC(2026, 0, 1)): VirtualClock {
     sleepers.splice(index, 0, sleeper);
   }
 
+  function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (signal?.aborted) {
+        reject(signal.reason);
+        return;
+      }
+      const onAbort = () => {
+        sleepers.splice(sleepers.indexOf(sleeper), 1);
+        reject(signal?.reason);
+      };
+      const sleeper: Sleeper = {
+        due: present + Math.max(0, milliseconds),
+        order: count++,
+        wake: () => {
+          signal?.removeEventListener('abort', onAbort);
+          resolve();
+        },
+      };
+      signal?.addEventListener('abort', onAbort, { once: true });
+      insert(sleeper);
+    });
+  }
+
   return {
     now: () => present,
     monotonic: () => present - start,
-    sleep(milliseconds, signal) {
-      return new Promise((resolve, reject) => {
-        if (signal?.aborted) {
-          reject(signal.reason);
-          return;
-        }
-        const onAbort = () => {
-          sleepers.splice(sleepers.indexOf(sleeper), 1);
-          reject(signal?.reason);
-        };
-        const sleeper: Sleeper = {
-          due: present + Math.max(0, milliseconds),
-          order: count++,
-          wake: () => {
-            signal?.removeEventListener('abort', onAbort);
-            resolve();
-          },
-        };
-        signal?.addEventListener('abort', onAbort, { once: true });
-        insert(sleeper);
-      });
-    },
+    sleep,
+    deadline: sleep,
     async advance(milliseconds) {
       const end = present + milliseconds;
       await settle();

@@ -5,6 +5,7 @@ import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import { demoMaintenance, demoPolicy, runningEntry } from '../../../support/policies/demo-policy.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 const SINCE = '2026-01-08T03:00:00Z';
 const NOW = Date.parse(SINCE);
@@ -51,7 +52,7 @@ describe('a stop with kubectl cslb', () => {
       waitedMs += milliseconds;
       server.put(meanwhile(stored()));
     };
-    const clock = { now: () => NOW, monotonic: () => waitedMs, sleep };
+    const clock = { ...createVirtualClock(NOW), monotonic: () => waitedMs, sleep };
     const { code, stdout } = await runKubectlCslb(server, line.split(' '), { clock });
     return { code, stdout, text: stdout.replaceAll('\n', ' ') };
   }

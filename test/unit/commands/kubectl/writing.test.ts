@@ -242,7 +242,7 @@ describe('kubectl cslb, when it changes policies,', () => {
       server.overload(/^PATCH/, 100, 'nothing');
       let passed = 0;
       const later = {
-        now: clock.now,
+        ...clock,
         monotonic: () => passed,
         sleep: async (milliseconds: number) => {
           passed += milliseconds;
