@@ -197,7 +197,10 @@ async function balanceOnce(
   let misspelledEntries: readonly string[] = [];
   try {
     const readOnlyUser = createReadOnlyUser(cluster.client);
-    const proxmox = createProxmoxCluster(readOnlyUser.reader, undefined, { readsInBackground: false });
+    const proxmox = createProxmoxCluster(readOnlyUser.reader, undefined, {
+      readsInBackground: false,
+      clock: io.clock,
+    });
     // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
     await proxmox.probe(signal);
     await runBalance({

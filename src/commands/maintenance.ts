@@ -169,7 +169,10 @@ async function maintain(
       const { store, lock } = opened;
       const signal = AbortSignal.any([stop, lock.lost]);
       try {
-        const proxmox = createProxmoxCluster(client, undefined, { readsInBackground: false });
+        const proxmox = createProxmoxCluster(client, undefined, {
+          readsInBackground: false,
+          clock: io.clock,
+        });
         // Probe the cluster first, because planning needs the ZFS cache sizes that the probe reads.
         await proxmox.probe(signal);
         // `cslb balance` reads a configuration file only if it is named.

@@ -28,7 +28,7 @@ export function startReadProgress(reader: ProxmoxReader, io: ProgressIo): ReadPr
 
   async function report(): Promise<void> {
     for (;;) {
-      await clock.sleep(INTERVAL_MS, ended.signal);
+      await clock.deadline(INTERVAL_MS, ended.signal);
       ended.signal.throwIfAborted();
       if (waiting === 0) continue;
       const seconds = Math.round((clock.monotonic() - start) / 1000);

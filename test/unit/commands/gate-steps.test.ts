@@ -6,6 +6,7 @@ import { gateHooksOf } from '../../../src/commands/maintain/gates/gate-options.t
 import { runHook } from '../../../src/commands/maintain/gates/run-hook.ts';
 import type { MaintenanceHome } from '../../../src/commands/maintain/maintenance-home.ts';
 import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 import { createPolicyWorld } from '../../support/policies/policy-world.ts';
@@ -124,11 +125,10 @@ describe("a cslb command that runs the user's step at a gate", () => {
       },
       request: async () => void calls.push('request'),
     };
-    const io = { ...recordedIo({ typed: [] }), prompt: () => reply.promise };
+    const clock: Clock = { ...systemClock, deadline: (_, signal) => setImmediate(undefined, { signal }) };
+    const io = { ...recordedIo({ typed: [], clock }), prompt: () => reply.promise };
     const hooks = gateHooksOf({ 'confirm-each': true }, io);
-    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, hooks, {
-      sleep: (_, signal) => setImmediate(undefined, { signal }),
-    });
+    const keeper = createGateKeeper({ io, stop: NEVER_ABORTED, home }, hooks);
     await keeper.attend(atGate(), (step) => step());
     expect(calls).to.deep.equal(['read', 'read', 'request']);
   });

@@ -2,7 +2,6 @@ import { ANSWER_ANNOTATIONS, failedGate, GATES, type GateName, waitingGate } fro
 import type { GateStatus, PreviewStatus } from '../../../api/generated/node-maintenance.ts';
 import { RETRY_NODES } from '../../../api/resource.ts';
 import { WORK_ENDED } from '../../../lib/abort.ts';
-import { type Clock, systemClock } from '../../../lib/clock.ts';
 import { invalidInput, isOperatorError } from '../../../lib/errors.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { MaintenanceHome, MaintenanceSession } from '../maintenance-home.ts';
@@ -34,22 +33,14 @@ export interface KeeperSession extends Omit<MaintenanceSession, 'home'> {
 
 const READ_INTERVAL_MS = 5_000;
 
-/**
- * Passes and fails the gates of a maintenance with the hooks of one command line.
- *
- * @param hookClock The clock of the user's hooks, which are other processes or people, and so take real time.
- */
-export function createGateKeeper(
-  { io, stop, home }: KeeperSession,
-  hooks: GateHooks,
-  hookClock: Pick<Clock, 'sleep'> = systemClock,
-): GateKeeper {
+/** Passes and fails the gates of a maintenance with the hooks of one command line. */
+export function createGateKeeper({ io, stop, home }: KeeperSession, hooks: GateHooks): GateKeeper {
   /** Keeps reading during a hook, because without an operator only a reading renews the lock and watches guests. */
   async function readUntil(name: string, ended: AbortSignal): Promise<void> {
     while (!ended.aborted) {
       // Errors are ignored while the hook runs. The next reading reports an error that persists.
-      await hookClock
-        .sleep(READ_INTERVAL_MS, ended)
+      await io.clock
+        .deadline(READ_INTERVAL_MS, ended)
         .then(() => home.read(name))
         .catch(() => undefined);
     }
