@@ -2,9 +2,10 @@ import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
 import { scheduleWarning, timeZoneWarning } from '../api/validation/schedule-warnings.ts';
 import { validateManifest } from '../api/validation/validate-manifest.ts';
 import { invalidInput, isOperatorError, usageError } from '../lib/errors.ts';
-import { fieldsOf } from '../lib/fields.ts';
+import { fieldsOf, isRecord } from '../lib/fields.ts';
 import { countOf, present } from '../lib/text/listing.ts';
 import { windowProblem } from '../policy/windows.ts';
+import { commandLine } from '../proxmox/pvesh/node-shell.ts';
 import type { Command, CommandIo } from './command.ts';
 import { findManifests, type ManifestSource, RENDER_COMMANDS } from './files/manifest-directory.ts';
 import { type ManifestDocument, nameOf, readManifestFile } from './files/manifest-file.ts';
@@ -88,8 +89,19 @@ async function validateSource({ kind, path }: ManifestSource, io: CommandIo): Pr
   return (await readManifestFile(path, io)).flatMap((document): readonly Result[] => {
     if (isOurs(document.value)) return [validateDocument(path, document)];
     const fields = fieldsOf(document.value);
-    return fields.apiVersion && fields.kind ? [{ kind: 'OtherKind', messages: [] }] : [];
+    if (fields.apiVersion && fields.kind) return [{ kind: 'OtherKind', messages: [] }];
+    return isRecord(fields.policies) || isRecord(fields.clusters) ? [chartValues(path)] : [];
   });
+}
+
+/** Returns the result for a document that looks like values of the policies chart. */
+function chartValues(path: string): Result {
+  const render = commandLine('helm', 'template', './helm/pve-cslb-policies', '--values', path);
+  const advice = `If it has values for the policies chart, run \`${render} | cslb validate -\``;
+  return {
+    kind: 'NotRendered',
+    messages: [`${nameOf(path)}: WARNING: not checked, because it is not a manifest. ${advice}.`],
+  };
 }
 
 function validateDocument(file: string, document: ManifestDocument): Result {

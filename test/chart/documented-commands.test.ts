@@ -120,6 +120,16 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     expect(stdout).to.equal('DryRun');
   });
 
+  it('upgrade with notes that link to upgrading.md instead of repeating the set-up', async () => {
+    const { stdout } = await type(install);
+    expect(stdout).to.include('/docs/operations/upgrading.md').and.not.include('kubectl cslb init');
+  });
+
+  it('show the commit that is installed, as upgrading.md says', async () => {
+    const [show = ''] = blocksBelow('docs/operations/upgrading.md', 'Which release you run');
+    expect((await type(show)).stdout).to.match(/tag: "?89abcde/);
+  });
+
   it('uninstall, and leave nothing', async () => {
     // Without a kubelet, no operator has run to create the Lease.
     await controlPlane.kubectl(['create', '--filename=-'], JSON.stringify(LEASE));

@@ -127,6 +127,7 @@ describe('the notes of the operator chart', () => {
     expect(commands.map(({ 1: command }) => command)).to.deep.equal(['kubectl', 'helm', 'kubectl']);
     expect(commands.map(({ 2: namespace }) => namespace)).to.deep.equal(Array(3).fill('pve-cslb-system'));
     expect(text).to.include('policies.lab.spec.strategy=Optimize');
+    expect(text).to.include('kubectl cslb init HOST --name lab --namespace pve-cslb-system');
     expect(text).not.to.include('WARNING');
   });
 
@@ -138,6 +139,7 @@ describe('the notes of the operator chart', () => {
 
   it('name what the operator may read, if the values say so', async () => {
     const text = await notes('rbac.secretNames={east-pve}');
+    expect(text).to.include('kubectl cslb init HOST --name east ');
     expect(text).to.include('kubectl create secret generic east-pve ');
     expect(text).to.include('--set clusters.lab.credentials.existingSecret=east-pve ');
   });

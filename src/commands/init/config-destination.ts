@@ -21,7 +21,9 @@ import { printSection } from './progress.ts';
 
 const INITIAL_SETTINGS = `
 strategy: Optimize
-dry_run: true # Remove this line to migrate guests.
+# While dry_run is true, cslb balance only shows its plan. Remove it to let that command migrate guests.
+# It does not affect cslb drain or cslb reboot, which ask before they act.
+dry_run: true
 `;
 
 /** Opens a configuration file for `cslb balance`. Saving preserves the user's other settings and comments. */

@@ -1,8 +1,11 @@
+import { sumBy } from '../../lib/collections.ts';
 import { DAY_MS, parseDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/errors.ts';
+import { countOf, present } from '../../lib/text/listing.ts';
+import type { ClusterFacts } from '../../presentation/cluster-facts.ts';
 import type { PastMigration } from '../../presentation/cluster-view.ts';
 import { durationOf } from '../../presentation/relative-time.ts';
-import { clusterHistory } from '../../presentation/view-migrations.ts';
+import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
 import { outcomeOf } from '../terminal/guest-columns.ts';
 import { explainedLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
@@ -26,9 +29,13 @@ export const history = policyCommand({
     const isWanted = ({ endTime }: PastMigration) => Date.parse(endTime) >= since;
     const report = (object: StoredPolicy | StoredMaintenance) =>
       reportOf(object, { history: (object.status?.history ?? []).filter(isWanted) });
+    function linesOf(facts: ClusterFacts): readonly string[] {
+      const ended = clusterHistory(facts).filter(isWanted);
+      return ended.length === 0 ? emptyHistoryLines(facts) : historyLines(ended, tableViewOf(io, style));
+    }
     const sections = all.map((facts) => ({
       title: facts.policy ? titleOf(facts.policy) : `PveCluster ${facts.name}`,
-      lines: historyLines(clusterHistory(facts).filter(isWanted), tableViewOf(io, style)),
+      lines: linesOf(facts),
     }));
     return {
       lines: [...joinSections(sections, style), ...unreadableNotes(all)],
@@ -38,12 +45,18 @@ export const history = policyCommand({
   },
 });
 
+/** Mentions the migrations in flight, because a user who has just approved a plan expects to see them here. */
+function emptyHistoryLines(facts: ClusterFacts): readonly string[] {
+  const inFlight = sumBy(statusesOf(facts), ({ migrations = [] }) => migrations.length);
+  const note = `${countOf(inFlight, 'migration')} in flight will be listed here afterwards.`;
+  return present(['No migration has ended in this time.', inFlight > 0 && note]);
+}
+
 /**
  * Formats the history table, oldest first.
  * @param ended Finished migrations, newest first.
  */
 function historyLines(ended: readonly PastMigration[], view: TableView): readonly string[] {
-  if (ended.length === 0) return ['No migration has ended in this time.'];
   const entries = ended.toReversed().map((entry) => ({
     ...entry,
     ...(entry.outcome !== 'Succeeded' && entry.message !== undefined && { error: entry.message }),

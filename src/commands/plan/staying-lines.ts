@@ -64,7 +64,9 @@ function groupLines(staying: readonly Staying[], { isVerbose }: TableView): read
   const width = String(groups[0]?.[1].length).length;
   return groups.flatMap(([reason, guests]) => {
     const named = guests.map(({ vmid, name }) => `${printable(name, 20)} (${vmid})`.trim());
-    const text = `${abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS)}: ${reason}`;
+    const list = abbreviateList(named, isVerbose ? named.length : MAX_NAMED_GUESTS);
+    // A reason speaks of one guest.
+    const text = guests.length === 1 ? `${list}: ${reason}` : `${list}. For each: ${reason}`;
     return wrapWithPrefix(`  ${String(guests.length).padStart(width)}  `, printable(text));
   });
 }

@@ -78,6 +78,9 @@ describe('cslb init', () => {
       strategy: 'Optimize',
       dry_run: true,
     });
+    expect(readFileSync(configFile(), 'utf8')).to.match(
+      /^# .* cslb balance only shows its plan.*\n# .*\ndry_run: true$/m,
+    );
     for (const secret of [ADMIN_PASSWORD, TOTP_CODE, config().token_secret, 'PVE:'])
       expect(run.stdout + run.stderr).to.not.include(secret);
     for (const name of readdirSync(dirname(configFile()))) {

@@ -38,7 +38,9 @@ describe('what can move, according to cslb plan', () => {
   it('comes first for containers and local disks, with every setting that they need', async () => {
     const stdout = await planOf(HOME_LAB);
     expect(stdout.replaceAll(/\s+/g, ' '))
-      .to.match(/^None of 3 running guests can move\. 2 dns \(101\), proxy \(102\): it is a container /)
+      .to.match(
+        /^None of 3 running guests can move\. 2 dns \(101\), proxy \(102\)\. For each: it is a container /,
+      )
       .and.match(
         / To let 3 guests move, set `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\)\. $/,
       );

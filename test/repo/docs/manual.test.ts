@@ -1,5 +1,8 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
+import { parse } from 'yaml';
+import { POLICY_DEFAULTS } from '../../../src/api/generated/balance-policy-defaults.ts';
+import { balanceSettings } from '../../../src/policy/settings.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
@@ -49,4 +52,31 @@ describe('the manual', () => {
     const pages = matchesOf(commands).map(({ page }) => page);
     expect([...new Set(pages)]).to.deep.equal(['docs/guides/install.md']);
   });
+
+  it('tells every recorded release apart in the upgrade notes, newest first like their tables', () => {
+    const notes = read('docs/operations/upgrading.md');
+    const searched = /git rev-list .*'\^\((.*)\)'/.exec(notes)?.[1]?.split('|') ?? [];
+    const recorded = globSync('*/', { cwd: new URL('test/fixtures/released/', ROOT) });
+    expect(searched).to.deep.equal(
+      [...notes.matchAll(/^### From ([\da-f]{7,})/gm)].map(([, commit]) => commit),
+    );
+    expect(searched.map((commit) => commit.slice(0, 7))).to.include.members(
+      recorded.filter((name) => /^[\da-f]{7}$/.test(name)),
+    );
+  });
+
+  for (const [wish, counted] of [
+    ['Both resources', ['cpu', 'memory']],
+    ['Only memory', ['memory']],
+    ['Only CPU', ['cpu']],
+  ] as const) {
+    it(`recommends weights that count ${counted.join(' and ')} for the wish "${wish}"`, () => {
+      const row = new RegExp(`^\\| ${wish} .*\`(\\{.*\\})\``, 'm').exec(read('docs/guides/policy.md'));
+      const { weights } = balanceSettings({
+        ...POLICY_DEFAULTS,
+        weights: parse(row?.[1] ?? expect.fail(wish)),
+      });
+      expect((['cpu', 'memory'] as const).filter((name) => weights[name] > 0)).to.deep.equal(counted);
+    });
+  }
 });

@@ -190,6 +190,16 @@ describe('cslb validate', () => {
     });
   });
 
+  it('exits with 2 for values of the policies chart, and prints the command that checks them', async () => {
+    const file = join(directory, 'my values.yaml');
+    await writeFile(file, 'policies: {lab: {spec: {clusterRef: {name: lab}}}}');
+    const { code, stderr } = await run([file]);
+    expect(code).to.equal(2);
+    expect(stderr)
+      .to.include('not checked, because it is not a manifest')
+      .and.include(`\`helm template ./helm/pve-cslb-policies --values '${file}' | cslb validate -\``);
+  });
+
   it('checks the manifests in and below a directory, and names what needs rendering', async () => {
     const apps = join(directory, 'apps');
     const partial = 'apiVersion: pve-cslb.io/v1alpha1\nkind: BalancePolicy\nspec: {mode: Automatic}';

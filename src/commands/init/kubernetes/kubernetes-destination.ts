@@ -124,14 +124,16 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
       const migration = missingSettings(stored);
       if (migration !== undefined) {
         const patch = JSON.stringify({ spec: { migration } });
-        return printSection(
+        const fields = Object.entries(migration).map(([field, value]) => `${field}: ${value}`);
+        printSection(
           io,
-          'Nothing migrates in mode DryRun. Next, let those guests move, and see the new plan:',
-          [
-            `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '${patch}'`,
-            `kubectl cslb plan ${name} ${scope}`,
-          ],
+          `Nothing migrates in mode DryRun. Next, let those guests move: add this to the spec in your own manifest of BalancePolicy ${name}, and apply it.`,
+          [`migration: {${fields.join(', ')}}`],
         );
+        printSection(io, 'Or keep this policy, and change it in place:', [
+          `kubectl patch balancepolicy ${name} ${scope} --type merge --patch '${patch}'`,
+        ]);
+        return printSection(io, 'Then see the new plan:', [`kubectl cslb plan ${name} ${scope}`]);
       }
       printSection(
         io,

@@ -260,6 +260,13 @@ describe('kubectl cslb', () => {
     expect(await run('history', '--since', 'week')).to.include({ code: 2, stdout: '' });
   });
 
+  it('mentions the migration in flight if the history is empty', async () => {
+    server.put({ ...inNamespace('proxmox'), status: { ...STATUS, history: [] } });
+    expect((await run('history')).stdout).to.equal(
+      'No migration has ended in this time.\n1 migration in flight will be listed here afterwards.\n',
+    );
+  });
+
   it('lists the downtime of each migration last', async () => {
     const history = (STATUS.history ?? []).map((entry) => ({ ...entry, downtime: '9.4s' }));
     server.put({ ...inNamespace('proxmox'), status: { ...STATUS, history } });
