@@ -85,9 +85,15 @@ const includePage = (assets: UiAssets): Plugin => ({
 const UNUSED_PACKAGES = /^(hpagent|jsonpath-plus|openid-client|rfc4648|socks|socks-proxy-agent)$/;
 
 /**
- * Marks the modules of `@kubernetes/client-node` as free of side effects. Otherwise all 700 generated models
- * would be bundled. The package's only side effect is a polyfill for Node 18.
+ * Replacements for two files of `@kubernetes/client-node` that export everything. They would make esbuild parse 25 MB of
+ * generated APIs and models. The build fails if the program imports a name that is missing here.
  */
+const KUBERNETES_INDEXES = {
+  'index.js': `export * from './config.js'; export * from './gen/index.js';`,
+  'gen/index.js': `export * from './http/http.js'; export * from './configuration.js'; export * from './servers.js';`,
+};
+
+/** Bundles only the used parts of `@kubernetes/client-node`. The package's only side effect is a polyfill for Node 18. */
 const dropUnusedKubernetesParts: Plugin = {
   name: 'drop-unused-kubernetes-parts',
   setup({ onResolve, onLoad }) {
@@ -96,8 +102,11 @@ const dropUnusedKubernetesParts: Plugin = {
     onResolve({ filter: /^@kubernetes\/client-node$/ }, () => ({ path: main, sideEffects: false }));
     onResolve({ filter: UNUSED_PACKAGES }, ({ path }) => ({ path, namespace: 'unused' }));
     onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: 'module.exports = {};' }));
-    // The package imports by full file name. Resolving each import through esbuild takes ten times as long as
-    // the rest of the build.
+    onLoad({ filter: /[/\\]client-node[/\\].*index\.js$/ }, ({ path }) => {
+      const contents = Object.entries(KUBERNETES_INDEXES).find(([file]) => join(folder, file) === path)?.[1];
+      return contents === undefined ? undefined : { contents };
+    });
+    // The package imports by full file name, so esbuild need not be asked to resolve its imports.
     onResolve({ filter: /^\.\.?\/.*\.js$/ }, ({ path, resolveDir }) =>
       resolveDir.startsWith(folder) ? { path: join(resolveDir, path), sideEffects: false } : undefined,
     );
@@ -111,7 +120,8 @@ const dropUnusedKubernetesParts: Plugin = {
 const getBuiltinModules: Plugin = {
   name: 'get-builtin-modules',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /./ }, ({ path, kind }) =>
+    // The filter spares the thousands of relative imports a call of this plugin.
+    onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
       kind === 'import-statement' && isBuiltin(path) ? { path, namespace: 'builtin' } : undefined,
     );
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
