@@ -1,6 +1,15 @@
 // @extended: It builds or installs something first.
 
-import { cpSync, mkdtempSync, readdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -25,35 +34,58 @@ const COPIED = [
   'src',
 ];
 
-/** Installs the project as users do. It uses a copy, because installing builds in the source directory. */
-type Installation = (copy: string, prefix: string, node: string) => Promise<void>;
+/** Installs the project as users do, with the Node in the directory `node`. */
+type Installation = (prefix: string, node: string) => Promise<unknown>;
 
 const INSTALLATIONS: ReadonlyMap<string, Installation> = new Map([
   ['the tarball of `npm pack`', installTarball],
   ['a git URL', installFromGit],
 ]);
 
-async function installTarball(copy: string, prefix: string, node: string): Promise<void> {
-  symlinkSync(join(PROJECT, 'node_modules'), join(copy, 'node_modules'));
-  const tarball = await run('npm', ['pack', copy, '--silent', '--pack-destination', copy]);
+let tarball: Promise<Buffer> | undefined;
+
+async function installTarball(prefix: string, node: string): Promise<unknown> {
+  // Every Node installs the same tarball, as it does from a release.
+  tarball ??= withCopy(pack);
+  const file = `${prefix}.tgz`;
+  writeFileSync(file, await tarball);
   // Install offline, because the tarball is self-contained.
-  await run(
+  return await run(
     'npm',
-    ['install', '--global', '--offline', '--engine-strict', '--prefix', prefix, join(copy, tarball.trim())],
+    ['install', '--global', '--offline', '--engine-strict', '--prefix', prefix, file],
     node,
   );
 }
 
-async function installFromGit(copy: string, prefix: string, node: string): Promise<void> {
-  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
-  for (const command of [['init'], ['add', '.'], [...author, 'commit', '--quiet', '--message=all']]) {
-    await run('git', ['-C', copy, ...command]);
+async function pack(copy: string): Promise<Buffer> {
+  symlinkSync(join(PROJECT, 'node_modules'), join(copy, 'node_modules'));
+  const name = await run('npm', ['pack', copy, '--silent', '--pack-destination', copy]);
+  return readFileSync(join(copy, name.trim()));
+}
+
+function installFromGit(prefix: string, node: string): Promise<unknown> {
+  return withCopy(async (copy) => {
+    const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
+    for (const command of [['init'], ['add', '.'], [...author, 'commit', '--quiet', '--message=all']]) {
+      await run('git', ['-C', copy, ...command]);
+    }
+    await run(
+      'npm',
+      ['install', '--global', '--prefer-offline', '--prefix', prefix, `git+file://${copy}`],
+      node,
+    );
+  });
+}
+
+/** Provides a copy of the project, because npm builds in the source directory. An installation must outlive that copy. */
+async function withCopy<T>(use: (copy: string) => Promise<T>): Promise<T> {
+  const copy = mkdtempSync(join(tmpdir(), 'cslb-project-'));
+  try {
+    for (const path of COPIED) cpSync(join(PROJECT, path), join(copy, path), { recursive: true });
+    return await use(copy);
+  } finally {
+    rmSync(copy, { recursive: true });
   }
-  await run(
-    'npm',
-    ['install', '--global', '--prefer-offline', '--prefix', prefix, `git+file://${copy}`],
-    node,
-  );
 }
 
 async function run(command: string, args: readonly string[], path = ''): Promise<string> {
@@ -82,12 +114,9 @@ for (const { version, name, install } of CASES) {
       folder = mkdtempSync(join(tmpdir(), 'cslb-package-'));
       installed = join(folder, 'installed');
       commands = join(installed, 'bin');
-      const copy = join(folder, 'project');
-      for (const path of COPIED) cpSync(join(PROJECT, path), join(copy, path), { recursive: true });
       const node = await nodeDirectory(version);
       searchPath = `${commands}:${node}`;
-      await install(copy, installed, node);
-      rmSync(copy, { recursive: true });
+      await install(installed, node);
     });
     after(() => rmSync(folder, { recursive: true }));
 

@@ -1,13 +1,13 @@
 // @extended: It builds or installs something first.
 
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import project from '../../../package.json' with { type: 'json' };
-import { bundleProgram } from '../../../scripts/build/bundle.ts';
 import { buildExecutable } from '../../../scripts/build/executable.ts';
 import { expectedMoves, policyOf, vectorNamed } from '../../support/balancing/cslb-vectors.ts';
+import { builtMain } from '../../support/commands/built-program.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 
@@ -21,7 +21,7 @@ describe('the single executable file, without Node on the PATH', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'cslb-executable-'));
     executable = join(folder, 'cslb');
-    await bundleProgram(join(folder, 'program'));
+    cpSync(dirname(await builtMain()), join(folder, 'program'), { recursive: true });
     buildExecutable(join(folder, 'program'), executable);
     // The executable must not depend on the build directory.
     rmSync(join(folder, 'program'), { recursive: true });
