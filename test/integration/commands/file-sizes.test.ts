@@ -123,7 +123,8 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
       [
         '300 MB of files that each have a maintenance too',
         80,
-        `--- ${other('a'.repeat(3.8e6))}\n---\n${drain}`,
+        // The parser reads a string in single quotes ten times as fast as one in double quotes.
+        `--- {apiVersion: example.org/v1, kind: Other, spec: '${'a'.repeat(3.8e6)}'}\n---\n${drain}`,
       ],
     ] as const) {
       it(`let \`cslb plan\` compare directories with ${what}`, async () => {
