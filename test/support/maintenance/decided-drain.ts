@@ -8,6 +8,7 @@ import {
   type PolicySpec,
   withOwnSettings,
 } from '../../../src/maintenance/drain/inherited-settings.ts';
+import type { RoomQuestion } from '../../../src/maintenance/drain/room-shortage.ts';
 import { NO_SHUTDOWN } from '../../../src/maintenance/state/kubernetes-shutdown.ts';
 import type { NodeSurvey } from '../../../src/maintenance/state/obstacles.ts';
 import { FIT_NODE } from '../../../src/proxmox/nodes/node-fitness.ts';
@@ -23,13 +24,16 @@ export interface DrainTraits {
   readonly announced?: readonly number[];
   /** The guests that Kubernetes does not let go down. */
   readonly kept?: readonly number[];
+  /** The guests that could move, but go down because they are drained Kubernetes nodes. */
+  readonly drained?: readonly number[];
+  readonly planner?: typeof makePlan;
 }
 
-/** Decides a reboot of pve1 in a cluster model, with the real planner, and counts the plans. `relieveAbove` is 90%. */
-export async function decidedDrain(
+/** Returns the question about a reboot of pve1 in a cluster model. `relieveAbove` is 90%. */
+export function drainQuestion(
   cluster: Cluster,
-  { placement, haOnReboot = 'Freeze', announced = [], kept = [], ...traits }: DrainTraits = {},
-): Promise<DrainDecision & { readonly plans: number }> {
+  { placement, haOnReboot = 'Freeze', announced = [], ...traits }: DrainTraits = {},
+): RoomQuestion {
   const spec = { action: 'Reboot', nodes: ['pve1'], ...traits.spec } as NodeMaintenanceSpec;
   const policy = withOwnSettings(
     {
@@ -53,28 +57,37 @@ export async function decidedDrain(
     wouldStart: [],
     ...traits.survey,
   };
+  return {
+    node: 'pve1',
+    spec,
+    survey,
+    announced,
+    settings: drainSettings(policy, 'pve1', spec.action, cluster.nodes),
+  };
+}
+
+/** Decides `drainQuestion`, by default with the real planner, and notes the plans and examinations that it takes. */
+export async function decidedDrain(
+  cluster: Cluster,
+  { kept = [], drained = [], planner = makePlan, ...traits }: DrainTraits = {},
+): Promise<DrainDecision & { readonly plans: number; readonly examinedVmids: readonly number[] }> {
   let plans = 0;
-  const decision = await decideDrain(
-    {
-      node: 'pve1',
-      spec,
-      survey,
-      announced,
-      settings: drainSettings(policy, 'pve1', spec.action, cluster.nodes),
+  const examinedVmids: number[] = [];
+  const decision = await decideDrain(drainQuestion(cluster, traits), {
+    async plan(settings) {
+      plans += 1;
+      const plan = planner(cluster, settings);
+      return { plan, settings, cluster, clusterWithCooldowns: cluster, coolingUntil: undefined };
     },
-    {
-      async plan(settings) {
-        plans += 1;
-        const plan = makePlan(cluster, settings);
-        return { plan, settings, cluster, clusterWithCooldowns: cluster, coolingUntil: undefined };
-      },
-      examine: async () => examined(),
-      checkShutdown: async (bound) => ({
-        ...NO_SHUTDOWN,
-        vmids: bound.map(({ vmid }) => vmid).filter((vmid) => !kept.includes(vmid)),
-        kept: new Map(kept.map((vmid) => [vmid, 'it is a node of this Kubernetes cluster'])),
-      }),
+    async examine({ vmid }) {
+      examinedVmids.push(vmid);
+      return examined();
     },
-  );
-  return { ...decision, plans };
+    checkShutdown: async (bound) => ({
+      ...NO_SHUTDOWN,
+      vmids: [...bound.map(({ vmid }) => vmid), ...drained].filter((vmid) => !kept.includes(vmid)),
+      kept: new Map(kept.map((vmid) => [vmid, 'it is a node of this Kubernetes cluster'])),
+    }),
+  });
+  return { ...decision, plans, examinedVmids };
 }

@@ -1,64 +1,19 @@
 import { expect } from 'chai';
-import { type Cluster, type Guest, withStats } from '../../../../src/balancing/model/cluster.ts';
-import type { ExaminedGuest } from '../../../../src/balancing/model/guest-examination.ts';
-import { targetsOf } from '../../../../src/balancing/model/plan.ts';
-import {
-  absentNode,
-  examined,
-  gib,
-  haService,
-  NO_HA,
-  node,
-  volume,
-} from '../../../support/balancing/cluster-model.ts';
-import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
+import { withStats } from '../../../../src/balancing/model/cluster.ts';
+import { absentNode, gib, haService, NO_HA, node } from '../../../support/balancing/cluster-model.ts';
 import { type DrainTraits, decidedDrain } from '../../../support/maintenance/decided-drain.ts';
+import {
+  container,
+  DRAIN,
+  liveVm,
+  localVm,
+  MOVES,
+  outcomeOf,
+  SHUTDOWN,
+  withRoom,
+} from '../../../support/maintenance/tight-cluster.ts';
 
-const MOVES = { migration: { containers: 'Restart', localDisks: true } } as const;
-const SHUTDOWN = { ...MOVES, guestsThatCannotMove: 'Shutdown' } as const;
-const DRAIN = { ...MOVES, action: 'Drain' } as const;
 const ha = haService();
-
-function liveVm(
-  vmid: number,
-  size: number,
-  traits: Partial<Guest> = {},
-  found: Partial<ExaminedGuest> = {},
-): Guest {
-  return vm(vmid, 'pve1', size, 0, { memoryMaxBytes: gib(size), examination: examined(found), ...traits });
-}
-
-const container = (vmid: number, size: number, traits: Partial<Guest> = {}) =>
-  liveVm(vmid, size, { type: 'lxc', name: `ct-${vmid}`, ...traits });
-const localVm = (vmid: number, size: number, disk = 1, traits: Partial<Guest> = {}) =>
-  liveVm(vmid, size, traits, { volumes: [volume({ storage: 'local', local: true, bytes: gib(disk) })] });
-
-/** Returns a cluster whose targets have these GiB left below `relieveAbove`, and 50 GiB for disks. */
-function withRoom(room: readonly number[], guests: readonly Guest[], traits: Partial<Cluster> = {}): Cluster {
-  const names = ['pve1', ...room.map((_, at) => `pve${at + 2}`)];
-  const residents = room.map((left, at) => {
-    const inUse = guests
-      .filter((guest) => guest.node === names[at + 1])
-      .reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-    return vm(9_000 + at, `pve${at + 2}`, 90 - left - inUse / gib(1), 0, {
-      examination: examined({ devices: ['usb0'] }),
-    });
-  });
-  const fills = names.map((name) => ({ node: name, totalBytes: gib(100), usedBytes: gib(40) }));
-  return loaded(names, [...guests, ...residents], {
-    storages: [{ name: 'local', shared: false, nodes: names, fills }],
-    ...traits,
-  });
-}
-
-async function outcomeOf(cluster: Cluster, traits: DrainTraits) {
-  const { shutDown, guests, drain } = await decidedDrain(cluster, traits);
-  return {
-    down: shutDown,
-    moved: [...targetsOf(drain.plan.migrations).keys()].sort((one, other) => one - other),
-    stuck: guests.flatMap(({ vmid, why }) => (why ? `${vmid} ${why.remedies}: ${why.message}` : [])),
-  };
-}
 
 describe('when not all guests fit on the other nodes, a reboot', () => {
   const mixed = withRoom([2, 9], [localVm(106, 7), container(206, 5), container(208, 0.2)]);
@@ -239,19 +194,6 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
       Array(3).fill('pve1 is being drained.'),
     );
   });
-
-  it('runs the planner at most four times for 50 guests and 63 targets', async () => {
-    const guests = Array.from({ length: 50 }, (_, at) => container(100 + at, 1 + (at % 5) / 4));
-    const room = Array.from({ length: 63 }, (_, at) => (at < 20 ? 3.1 : 0.5));
-    const {
-      shutDown,
-      guests: leaving,
-      plans,
-    } = await decidedDrain(withRoom(room, guests), { spec: SHUTDOWN });
-    expect(leaving.filter(({ why }) => why !== undefined)).to.deep.equal([]);
-    expect(shutDown).to.have.length(8);
-    expect(plans).to.be.at.most(4);
-  }).timeout(120_000);
 });
 
 describe('when not all guests fit on the other nodes, a drain', () => {
