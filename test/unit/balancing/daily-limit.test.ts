@@ -1,6 +1,8 @@
 import { expect } from 'chai';
+import { planWithinDailyLimit } from '../../../src/balancing/daily-limit.ts';
 import { explainGuests } from '../../../src/balancing/diagnostics/explained-guests.ts';
 import type { Guest } from '../../../src/balancing/model/cluster.ts';
+import type { BalanceSettings, Plan } from '../../../src/balancing/model/plan.ts';
 import { makePlan } from '../../../src/balancing/planner.ts';
 import { explainGuest } from '../../../src/presentation/guest-reasons.ts';
 import { steadyCpuHistory } from '../../support/balancing/cpu-histories.ts';
@@ -90,5 +92,62 @@ describe('the relief of a node under a daily limit', () => {
       counts: false,
       postponed: [102],
     });
+  });
+});
+
+describe('planWithinDailyLimit', () => {
+  /** Limits a planner that moves the `urgent` guests off the overloaded pve1, and then the others for balance. */
+  function limited(
+    traits: OptimizeTraits,
+    urgent: readonly number[],
+    forBalance: readonly number[],
+    result = 'Planned',
+  ) {
+    let plans = 0;
+    const plan = planWithinDailyLimit(
+      CLUSTER,
+      optimize(traits),
+      (_, { strategy, goals, maxMigrations }: BalanceSettings) => {
+        plans += 1;
+        const balances = strategy === 'Cslb' || goals.includes('Balance');
+        const vmids = [...urgent, ...(balances ? forBalance : [])].slice(0, maxMigrations);
+        return {
+          migrations: vmids.map((vmid) => ({
+            vmid,
+            source: urgent.includes(vmid) ? 'pve1' : 'pve2',
+            companions: [],
+          })),
+          nodes: [{ name: 'pve1', role: 'Overloaded' }, { name: 'pve2' }],
+          result: { kind: balances ? result : 'OfUrgentPlan' },
+          unmet: {},
+        } as unknown as Plan;
+      },
+    );
+    const { migrations, countsTowardsDailyLimit: counts, postponed } = plan;
+    return { moved: migrations.map(({ vmid }) => vmid), counts, postponed, plans, result: plan.result.kind };
+  }
+
+  for (const strategy of ['Cslb', 'Optimize'] as const)
+    for (const [title, remaining, urgent, forBalance, moved, counts, postponed] of [
+      ['changes nothing without a limit', undefined, [1], [2], [1, 2], undefined, undefined],
+      ['does not count an empty plan', 0, [], [], [], undefined, undefined],
+      ['counts a plan that just fits', 2, [], [1, 2], [1, 2], true, undefined],
+      ['shortens a longer plan', 1, [], [1, 2], [1], true, [2]],
+      ['empties the plan at the limit', 0, [], [1, 2], [], true, [1, 2]],
+      ['keeps only the relief at the limit', 0, [1, 2], [3], [1, 2], false, [3]],
+      ['plans the relief alone below the limit', 5, [1], [2], [1], false, undefined],
+    ] as const)
+      it(`${title} with ${strategy}`, () => {
+        const traits = { strategy, ...(remaining !== undefined && { remainingDailyMigrations: remaining }) };
+        expect(limited(traits, urgent, forBalance)).to.deep.include({ moved, counts, postponed });
+      });
+
+  for (const remainingDailyMigrations of [0, 2])
+    it(`runs Cslb only once for two migrations if ${remainingDailyMigrations} remain`, () =>
+      expect(limited({ strategy: 'Cslb', remainingDailyMigrations }, [], [1, 2]).plans).to.equal(1));
+
+  it("gives an exempt plan the whole plan's result, unless that is Balanced", () => {
+    const resultFor = (whole: string) => limited({ remainingDailyMigrations: 0 }, [1], [2], whole).result;
+    expect(['Planned', 'Balanced'].map(resultFor)).to.deep.equal(['Planned', 'OfUrgentPlan']);
   });
 });

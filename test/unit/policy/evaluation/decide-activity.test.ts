@@ -1,0 +1,34 @@
+import { expect } from 'chai';
+import { decideActivity } from '../../../../src/policy/evaluation/decide-activity.ts';
+import { inventoryAt, msAt, timeAt } from '../../../support/policies/watch-entries.ts';
+
+describe('decideActivity for an empty plan after two migrations', () => {
+  const ACTING = { kind: 'Acting' };
+  for (const [title, maxMigrationsPerDay, countsTowardsDailyLimit, expected] of [
+    [
+      'if maxMigrationsPerDay has emptied the plan',
+      2,
+      true,
+      { kind: 'DailyLimitReached', limit: 2, until: msAt(86_400) },
+    ],
+    ['below maxMigrationsPerDay', 3, true, ACTING],
+    ['at maxMigrationsPerDay if nothing has to move', 2, undefined, ACTING],
+    ['without maxMigrationsPerDay', undefined, true, ACTING],
+  ] as const)
+    it(`is ${expected.kind} ${title}`, () => {
+      const policy = {
+        spec: { mode: 'Auto', windows: [], maxMigrationsPerDay },
+        status: { dailyMigrations: [{ time: timeAt(0), count: 2 }] },
+      };
+      const context = {
+        record: { policy },
+        clock: { now: () => msAt(60) },
+        watch: { lists: () => ({}) },
+        nodeInMaintenance: () => undefined,
+      };
+      const assessment = { inventory: inventoryAt(60, {}), untrackedMigrations: [], live: {} };
+      const proposal = { migrations: [], latestPlan: { countsTowardsDailyLimit } };
+      const inputs = [context, assessment, proposal, 0] as unknown as Parameters<typeof decideActivity>;
+      expect(decideActivity(...inputs)).to.deep.equal(expected);
+    });
+});
