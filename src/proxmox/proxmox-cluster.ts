@@ -8,6 +8,7 @@ import { createConcurrencyLimit } from './client/concurrency-limit.ts';
 import {
   readDepartureTime,
   readDownCause,
+  readHandoverTime,
   readLastStartTime,
   readRestartCause,
 } from './guests/down-cause.ts';
@@ -137,6 +138,8 @@ export function createProxmoxCluster(
       readLastStartTime(readerOf(signal), guest, since),
     readDepartureTime: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
       readDepartureTime(readerOf(signal), guest, since),
+    readHandoverTime: (guest: GuestOnNode, since: number, signal: AbortSignal) =>
+      readHandoverTime(readerOf(signal), guest, since),
     wasShutDown: (node: string, since: number, signal: AbortSignal) =>
       wasShutDown(readerOf(signal), node, since),
     examineGuest: (guest: GuestToExamine, signal: AbortSignal) =>

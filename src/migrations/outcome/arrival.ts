@@ -15,7 +15,7 @@ export type Arrival =
   /** The guest is being started or resumed. */
   | { readonly kind: 'Unclear' }
   /** The guest is down. `message` gives its state and the cause. */
-  | { readonly kind: 'Down'; readonly message: string };
+  | { readonly kind: 'Down'; readonly harm: GuestHarm; readonly message: string };
 
 /** How long a guest may take to start. Without a timeout, a stuck guest would block its policy forever. */
 export const STARTUP_TIMEOUT_MS = 600_000;
@@ -35,6 +35,7 @@ export async function readArrival(
 ): Promise<Arrival> {
   const down = (harm: GuestHarm): Arrival => ({
     kind: 'Down',
+    harm,
     message: describeOutcome({ ...guest, ...harm }),
   });
   const state = await readGuestState(context, guest, reading, since);

@@ -195,7 +195,7 @@ function evaluateOnSource(
   if (sinceArrivalMs !== undefined || succeeded(exitStatus))
     return ended(
       'Failed',
-      `HA moved the guest to ${targetNode} and back again: one of its rules wants it there.`,
+      `HA moved the guest to ${targetNode} and back again: one of its rules wants it there, or the guest could not run on ${targetNode}.`,
     );
   if (sinceRequestMs < HA_PICKUP_TIMEOUT_MS) return UNDECIDED;
   if (haState !== (wasStopped ? 'stopped' : 'started'))

@@ -4,8 +4,12 @@ import type { MigrationContext } from '../migration-context.ts';
 import { entryMemory } from '../migration-memory.ts';
 import { type MovedGuest, movedGuests, onSource } from '../record/companions.ts';
 import { migrationStartTime, wasRunning } from '../record/migration-record.ts';
+import { mayBeOwnDoing } from '../record/own-doing.ts';
 import { readArrival } from './arrival.ts';
 import type { GuestFindings, HaRequest, RequestEnd } from './evaluate-guest.ts';
+
+/** If a guest is first read this long after its migration, it may have run in between. */
+const UNSEEN_RUN_MS = 30_000;
 
 /** Reads the location and state of one guest of a migration. */
 export async function readGuestFindings(
@@ -30,6 +34,12 @@ export async function readGuestFindings(
     since: migrationStartTime(entry),
     unclearSince,
   });
+  // After `--no-wait` or a restart of the operator, the watch weighs a guest that may have powered itself off.
+  if (context.purpose === 'Balancing' && arrival.kind === 'Down' && mayBeOwnDoing(arrival.harm)) {
+    const handoverTime = await proxmox.readHandoverTime(place, migrationStartTime(entry), signal);
+    if (handoverTime !== undefined && target.proxmoxTime - handoverTime > UNSEEN_RUN_MS)
+      return { vmid, source, target, arrival: { kind: 'Up' }, request };
+  }
   return { vmid, source, target, arrival, request };
 }
 

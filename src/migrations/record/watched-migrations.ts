@@ -44,7 +44,7 @@ export function watchedAfter(
       ),
     ),
     ...(purpose === 'Balancing' && { balancing: true }),
-    // A migration succeeds only once its guests have been seen running on the target.
+    // A migration succeeds only if its guests have been seen running on the target, or have had time to run unseen.
     ...(purpose === 'Balancing' && outcome === 'Succeeded' && { hasRun: true }),
     ...(entry.heartbeat && guest.vmid === entry.vmid && { heartbeat: true }),
     ...(outcome === 'Failed' &&

@@ -54,7 +54,10 @@ async function readsAsDown(
     // The first look has yet to find a guest that is not where its migration should have left it.
     if (reading.kind === 'Absent') return sighting === undefined;
     const state = evidentState(reading)?.kind;
-    return state === undefined || state === 'Changing' || reading.lock === 'migrate';
+    if (state === undefined || state === 'Changing' || reading.lock === 'migrate') return true;
+    // The first look has yet to find out why a guest is back on its source.
+    if (sighting !== undefined || guest.node !== guest.source) return false;
+    return (await proxmox.readHandoverTime(guest, Date.parse(guest.startTime), signal)) !== undefined;
   } catch (error) {
     if (!isLocalOrForbidden(error)) throw error;
     return false;
@@ -86,8 +89,12 @@ export function firstGuestBefore(
   const arriving = inFlight
     .filter((entry) => entry.target === node.name && wasRunning(entry))
     .flatMap(movedGuests);
+  // A guest that has left the node at once may have failed there, so it is awaited too.
   const arrived = (lists.watchedGuests ?? []).filter(
-    (guest) => guest.migration !== undefined && guest.node === node.name && guest.target === node.name,
+    (guest) =>
+      guest.migration !== undefined &&
+      guest.target === node.name &&
+      (guest.node === node.name || guest.disturbed),
   );
   const onTrial = [...arriving, ...arrived.filter(isUndisturbedArrival)].find(isOnTrial);
   if (onTrial) return { vmid: onTrial.vmid, isOnTrial: true };

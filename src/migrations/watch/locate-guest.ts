@@ -6,8 +6,8 @@ import { CONFIRM_MS, type GuestFinding, type LookContext } from './guest-finding
 
 /** Finds out what has become of a guest that cannot be read on its node, and of that node. */
 
-/** What a node has done since a guest arrived on it. `Up` includes a node about which nothing is known. */
-export type NodeFate = 'Up' | 'ShutDown' | 'WentDown';
+/** What a node has done since a guest arrived on it. */
+export type NodeFate = 'Up' | 'ShutDown' | 'WentDown' | 'Unknown';
 
 /** A guest's start and its node's boot are read from different clocks. No node resets and boots in this time. */
 const BOOT_MARGIN_MS = 15_000;
@@ -42,25 +42,45 @@ export async function locateGuest(
     };
   }
   if (fate === 'ShutDown') return { kind: 'Released' };
-  return hasMoved ? await followGuest(context, guest, node, isAbsent) : { kind: 'Unreadable' };
+  // Only the node's fate tells HA's recovery from an ordinary migration.
+  return hasMoved && fate === 'Up'
+    ? await followGuest(context, guest, node, isAbsent)
+    : { kind: 'Unreadable' };
 }
 
 /** Reads whether the guest's target has gone down under it. An orderly shutdown leaves a `stopall` task. */
 export async function readNodeFate(
   { proxmox, signal, inventory }: LookContext,
-  { node, target, since: arrival }: WatchedGuest,
+  { node, target, migration, startTime, since: arrival }: WatchedGuest,
 ): Promise<NodeFate> {
   if (node !== target) return 'Up';
-  const since = Date.parse(arrival);
+  // A migration's end is recorded only once its target responds, which may be after that node's boot.
+  const since = Date.parse(migration === undefined ? arrival : startTime);
   const status = await ifNodeResponds(proxmox.readUptime(node, signal));
   if (status) {
     if (status.proxmoxTime - status.uptimeSeconds * 1_000 <= since + BOOT_MARGIN_MS) return 'Up';
     return (await proxmox.isShuttingDown(node, since, signal)) ? 'ShutDown' : 'WentDown';
   }
-  // Without quorum, the node that answers may be the one that is cut off.
   const { cluster, quorate } = await inventory();
-  if (!quorate || cluster.nodes.find(({ name }) => name === node)?.availability !== 'Offline') return 'Up';
+  // Without quorum, the node that answers may be the one that is cut off.
+  if (!quorate || cluster.nodes.find(({ name }) => name === node)?.availability !== 'Offline')
+    return 'Unknown';
   return (await proxmox.wasShutDown(node, since, signal)) ? 'ShutDown' : 'WentDown';
+}
+
+/**
+ * Whether a guest that is listed on its source has reached its target, which then went down or could not start it. HA
+ * may take such a guest away again before its migration's end is recorded.
+ */
+export async function hasFailedOnTarget(context: LookContext, guest: WatchedGuest): Promise<boolean> {
+  if (guest.node !== guest.source || guest.proven || guest.disturbed) return false;
+  const { proxmox, signal } = context;
+  const since = Date.parse(guest.startTime);
+  if ((await ifNodeResponds(proxmox.readHandoverTime(guest, since, signal))) === undefined) return false;
+  const onTarget = { ...guest, node: guest.target };
+  const fate = await readNodeFate(context, onTarget);
+  if (fate !== 'Up') return fate === 'WentDown';
+  return (await proxmox.readDownCause(onTarget, since, signal)).kind === 'StartFailed';
 }
 
 async function followGuest(
@@ -78,10 +98,15 @@ async function followGuest(
   // A user may have stopped the guest on its new node before this look. Our own migration's tasks are older.
   if (isStopRequested(await proxmox.readDownCause({ ...guest, node }, since, signal)))
     return { kind: 'Released' };
-  const { proxmoxTime: now } = await inventory();
+  const { cluster, proxmoxTime: now } = await inventory();
   if (!isAbsent || isHarmed(guest) || guest.node !== guest.target)
     return { kind: 'Moved', node, leftTime: now };
   if (cause?.kind === 'StartFailed') {
+    // HA starts a guest on another node after a failed start.
+    if (cluster.guests.some(({ vmid, ha }) => vmid === guest.vmid && ha !== undefined)) {
+      const harm = { state: 'Restarted', detail: cause.errorText } as const;
+      return { kind: 'Suspect', harm, confirmMs: 0, isHaManaged: true, node };
+    }
     // A container's failed start may be its arrival, but a VM arrives running.
     const hasRun = guest.type === 'qemu' || guest.proven === true;
     return { kind: 'Moved', node, leftTime: hasRun ? since : now };

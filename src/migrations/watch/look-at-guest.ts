@@ -6,9 +6,10 @@ import type { Sighting } from '../guest-watch.ts';
 import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
 import { harmOf, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
+import { isUndisturbedArrival } from '../record/node-trust.ts';
 import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
-import { locateGuest, readNodeFate } from './locate-guest.ts';
+import { hasFailedOnTarget, locateGuest, readNodeFate } from './locate-guest.ts';
 
 /** Takes one look at a watched or harmed guest. All times are on the Proxmox clock. */
 
@@ -34,6 +35,12 @@ export async function lookAtGuest(
   guest: ListedGuest,
   last: Sighting | undefined,
 ): Promise<Look> {
+  if (!isHarmed(guest) && (await hasFailedOnTarget(context, guest))) {
+    // The next look begins on the target, so that the harm counts against that node.
+    const { proxmoxTime } = await context.inventory();
+    const finding = { kind: 'Moved', node: guest.target, leftTime: proxmoxTime } as const;
+    return { finding, heartbeatTime: undefined, proxmoxTime };
+  }
   const reading = await ifNodeResponds(context.proxmox.readGuest(guest, context.signal));
   if (reading?.kind !== 'Present') {
     const { proxmoxTime } = await context.inventory();
@@ -97,7 +104,10 @@ async function judgeRunning(
   const isSilent = guest.heartbeat === true && !hasHeartbeat && (listedAs ?? 'Frozen') === 'Frozen';
   const restart =
     !isSilent && isSameProcess(reading, last) ? 'None' : await readRestart(context, guest, reading);
-  if (hasCrashed(guest, reading, restart)) return suspect(reading, { state: 'Restarted', locked }, 0);
+  if (hasCrashed(guest, reading, restart)) {
+    const detail = isHarmed(guest) ? guest.detail : undefined;
+    return suspect(reading, { state: 'Restarted', locked, detail }, 0);
+  }
   const wasRestarted = restart !== 'None';
   const mayBeBooting = wasRestarted && listedAs === undefined;
   if (isSilent && (!mayBeBooting || (await hasReportedSinceStart(context, guest, reading, last)))) {
@@ -116,8 +126,8 @@ function isSameProcess(reading: PresentGuest, last: Sighting | undefined): boole
   return Math.abs(startTime - last.wellSince) <= SAME_PROCESS_MS;
 }
 
-function readRestart(
-  { proxmox, signal }: LookContext,
+async function readRestart(
+  context: LookContext,
   guest: ListedGuest,
   { haManaged }: PresentGuest,
 ): Promise<RestartCause> {
@@ -125,8 +135,23 @@ function readRestart(
   // A guest that has stayed on its source was never meant to start there.
   const arrival = guest.node === guest.target ? Date.parse(guest.since) : since;
   // The watch of an HA guest begins well after its start, and HA restarts it within seconds.
-  const upSince = haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
-  return proxmox.readRestartCause(guest, { since, upSince }, signal);
+  const watchedSince = haManaged ? arrival : arrival + ARRIVAL_MARGIN_MS;
+  const handoverTime = (await readLiveArrival(context, guest)) ?? arrival;
+  const upSince = Math.min(watchedSince, handoverTime + ARRIVAL_MARGIN_MS);
+  return await context.proxmox.readRestartCause(guest, { since, upSince }, context.signal);
+}
+
+/** Returns when a newly watched VM arrived. Its watch begins much later if the target or the operator was down. */
+async function readLiveArrival(
+  { proxmox, signal }: LookContext,
+  guest: ListedGuest,
+): Promise<number | undefined> {
+  const { type, source, startTime } = guest;
+  if (type !== 'qemu' || source === undefined) return undefined;
+  if (isHarmed(guest) || guest.proven || !isUndisturbedArrival(guest)) return undefined;
+  return await ifNodeResponds(
+    proxmox.readHandoverTime({ ...guest, node: source }, Date.parse(startTime), signal),
+  );
 }
 
 /** Whether a VM has booted after a user's restart, which then no longer explains its silence. */
@@ -146,7 +171,8 @@ async function hasReportedSinceStart(
 function hasCrashed(guest: ListedGuest, { haManaged }: PresentGuest, restart: RestartCause): boolean {
   // A container that its failed migration has shut down has to be started, and no task shows that shutdown.
   if (!isHarmed(guest)) return restart === 'Crash' && (haManaged || guest.restart === undefined);
-  if (guest.state === 'Restarted') return restart !== 'User';
+  const wasRecovered = guest.nodeWentDown === true && guest.node !== guest.target;
+  if (guest.state === 'Restarted' || wasRecovered) return restart !== 'User';
   // Starting a listed guest is its repair, unless HA or the node's boot does it. Only a user ends HA's error state.
   return restart === 'Crash' && (haManaged || guest.nodeWentDown === true) && guest.state !== 'HaError';
 }

@@ -120,12 +120,14 @@ async function storeLooks(
     const isRestarted = !isHarmed(guest) && mayRestart(guest, judged) && (await restart(context, guest));
     sightings.set(guest.vmid, {
       startTime: guest.startTime,
-      nextLookAt: clock.monotonic() + pollMsOf(before, guest, judged),
+      nextLookAt: nextLookTime(pollMsOf(before, guest, judged), clock.monotonic()),
       heartbeatTime: look.heartbeatTime,
       wellSince: look.wellSince,
       // The container gets the usual time to show that its start has worked.
       suspectSince: isRestarted ? look.proxmoxTime : suspectSince,
     });
+    // Nothing is known about the guest on its new node, so it is due at once.
+    if (look.finding.kind === 'Moved') sightings.delete(guest.vmid);
     if (!isRestarted) changes.push((record) => afterLook(record, guest, judged));
   }
   await context.store((record) => changes.reduce((changed, change) => change(changed), record));
@@ -142,6 +144,11 @@ function announceChanges(announce: WatchAnnouncer, before: WatchRecord, after: W
     announce.possiblyHarmed(guest);
   for (const guest of unacceptedGuests(before).filter(missingFrom(unacceptedGuests(after))))
     announce.recovered(guest);
+}
+
+/** Rare looks are due together, so that the guests of a dead node share one inventory. Times are monotonic. */
+function nextLookTime(pollMs: number, now: number): number {
+  return pollMs === POLL_MS.rare ? (Math.floor(now / pollMs) + 1) * pollMs : now + pollMs;
 }
 
 /** Returns the time until the next look. Old harm is read rarely, so that a long stall costs few requests. */

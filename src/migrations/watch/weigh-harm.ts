@@ -5,6 +5,7 @@ import { isFailingRepeatedly } from '../record/failing-targets.ts';
 import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backoff.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
 import { countsAgainst, liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
+import { mayBeOwnDoing } from '../record/own-doing.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
 
 /**
@@ -22,22 +23,6 @@ export interface FoundHarm {
   readonly time: number;
   /** Whether a maintenance is working on a node of the cluster. Its next step may be a reboot. */
   readonly isMaintaining: boolean;
-}
-
-const MAY_BE_OWN_DOING: Readonly<Record<HarmedGuest['state'], boolean>> = {
-  Stopped: true,
-  Restarted: true,
-  Frozen: true,
-  Paused: false,
-  IoError: false,
-  Halted: false,
-  Locked: false,
-  HaError: false,
-};
-
-/** Whether a guest can get into this state by itself. It can neither lock itself nor make its start fail. */
-export function mayBeOwnDoing({ state, locked, detail }: GuestHarm): boolean {
-  return MAY_BE_OWN_DOING[state] && !locked && detail === undefined;
 }
 
 /** Moves a watched guest to the harmed or the possibly harmed ones. */
@@ -95,7 +80,9 @@ function incidentsInARow(record: WatchRecord, { node, vmid, type, time }: Incide
 
 function entryOf(guest: WatchedGuest, { harm, node, nodeWentDown, time }: FoundHarm): HarmedGuest {
   const { proven: _, restart: _1, balancing: _2, hasRun: _3, disturbed: _4, ...kept } = guest;
-  const entry = { ...kept, node, state: harm.state, harmTime: formatTime(time) };
+  // HA may have recovered the guest on its source, where our migration's tasks would explain that start.
+  const startTime = node !== guest.node && node === guest.source ? guest.since : guest.startTime;
+  const entry = { ...kept, node, startTime, state: harm.state, harmTime: formatTime(time) };
   return withState({ ...entry, ...(nodeWentDown && { nodeWentDown }) }, harm);
 }
 

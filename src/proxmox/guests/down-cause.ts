@@ -1,4 +1,4 @@
-import { ascending, maxBy } from '../../lib/collections.ts';
+import { ascending, maxBy, minBy } from '../../lib/collections.ts';
 import { isRunning, type TaskEntry } from '../responses/cluster.ts';
 import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
@@ -145,6 +145,22 @@ export async function readDepartureTime(
     .filter(({ type }) => isMigrateTask(type))
     .map(({ endtime = Number.POSITIVE_INFINITY }) => endtime * 1_000);
   return ends.length === 0 ? undefined : Math.max(...ends);
+}
+
+/**
+ * Returns when the guest's first migration from this node since `since` ended, in Proxmox time. Undefined unless that
+ * migration has succeeded. A request to HA moves nothing, so it does not count.
+ */
+export async function readHandoverTime(
+  reader: BoundReader,
+  guest: GuestOnNode,
+  since: number,
+): Promise<number | undefined> {
+  const migrations = (await readTasksSince(reader, guest, since)).filter(
+    ({ type }) => isMigrateTask(type) && type !== 'hamigrate',
+  );
+  const { status, endtime } = minBy(migrations, ({ starttime }) => starttime) ?? {};
+  return succeeded(status) && endtime !== undefined ? endtime * 1_000 : undefined;
 }
 
 async function readTasksSince(reader: BoundReader, guest: GuestOnNode, since: number) {

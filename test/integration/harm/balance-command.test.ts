@@ -28,6 +28,17 @@ describe('when a migrated guest powers itself off, cslb balance', () => {
         .and.contain('`qm start 101` on pve3');
     });
   }
+
+  it('exits with 1 only once if an earlier run with --no-wait has left the migration unseen', async () => {
+    const lab = await labs.start();
+    lab.simulator.control.addHarm({ effect: 'power-off', when: 'arrival', after: '5m', times: 1 });
+    await run(lab, [...ARGS, '--no-wait']);
+    await lab.advance(900_000);
+    const { code, stderr } = await run(lab, [...ARGS, '--no-wait']);
+    expect(code).to.equal(1);
+    expect(stderr).to.contain('may have done that itself');
+    expect((await run(lab, [...ARGS, '--no-wait'])).code).to.equal(0);
+  });
 });
 
 describe('when a migrated guest is paused, cslb balance', () => {

@@ -74,6 +74,13 @@ describe('a policy whose migrated guest may have stopped itself', () => {
     });
   }
 
+  it('does not stall for an HA container that reboots itself @extended', async () => {
+    const world = await open(guestsOn(container, [10, 8], { ...FILLED, ...HA }), CONTAINERS);
+    world.control.addHarm({ effect: 'self-reboot', when: 'arrival', after: '1m', times: 1 });
+    await expectNoStall(world, 20, () => world.migrations().length > 2);
+    expect(world.migrations()).to.have.length.above(2);
+  });
+
   it('balances containers with local disks although one of them ends its job after the migration @extended', async () => {
     const world = await open(guestsOn(container, [10, 8], { ...FILLED, ...ON_ZFS }), CONTAINERS);
     world.control.addHarm({ effect: 'power-off', when: 'arrival', after: '1m', times: 1 });

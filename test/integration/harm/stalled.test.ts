@@ -20,6 +20,13 @@ async function harmOneGuest(world: HarmWorld): Promise<void> {
   await world.minutes(30, () => world.policyStalled() !== undefined);
 }
 
+async function requestsInHalfAnHour(world: HarmWorld): Promise<number> {
+  await world.minutes(12);
+  const start = world.clock.now();
+  await world.minutes(30);
+  return world.simulator.requests().filter(({ time }) => time > start).length;
+}
+
 describe('an operator that a harmed guest has stalled', () => {
   const openWorld = harmWorlds();
 
@@ -81,6 +88,21 @@ describe('an operator that a harmed guest has stalled', () => {
     expect(world.policy()).to.deep.include({ conditions, lastEvaluationTime });
   });
 
+  it('needs at most twice the requests of an idle operator if a node stays off with its new guests @extended', async () => {
+    const world = await openWorld(outdatedCluster(guestsOn(vm, [12, 12])), { suspend: true });
+    world.removeMaintenance();
+    world.balance({ suspend: true });
+    const idle = await requestsInHalfAnHour(world);
+
+    world.balance();
+    await world.minutes(30, () => world.watched().filter(({ proven }) => proven).length >= 6);
+    world.control.setNodeOffline('pve3');
+    const stalled = await requestsInHalfAnHour(world);
+
+    expect(world.harmed()).to.have.length.of.at.least(6);
+    expect(stalled).to.be.at.most(2 * idle);
+  });
+
   for (const [work, maintenance] of [
     ['a policy', undefined],
     ['a policy and a drain', { action: 'Drain', nodes: ['pve1'] }],
@@ -90,18 +112,12 @@ describe('an operator that a harmed guest has stalled', () => {
       const world = await openWorld(outdatedCluster(guestsOn(vm, [4, 4, 4])), { suspend: true });
       if (!maintenance) world.removeMaintenance();
       world.balance();
-      async function requestsInHalfAnHour() {
-        await world.minutes(12);
-        const start = world.clock.now();
-        await world.minutes(30);
-        return world.simulator.requests().filter(({ time }) => time > start).length;
-      }
-      const idle = await requestsInHalfAnHour();
+      const idle = await requestsInHalfAnHour(world);
 
       if (maintenance) world.edit({ ...maintenance, suspend: false });
       else for (const vmid of [200, 201, 202, 203]) world.control.moveGuest(vmid, 'pve1');
       await harmOneGuest(world);
-      const stalled = await requestsInHalfAnHour();
+      const stalled = await requestsInHalfAnHour(world);
 
       expect(world.policyStalled()).to.include({ reason: 'GuestHarmed' });
       expect(stalled).to.be.at.most(2 * idle);

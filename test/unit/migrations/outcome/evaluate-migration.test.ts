@@ -197,7 +197,10 @@ describe('when HA moves several guests together, their migration', () => {
   it('counts as failed, and names the guest, if one is down on the target although HA reports it as started', () => {
     const [first, second] = groupOf(65, [arrived, arrived]);
     if (!first || !second) throw new Error('no guests');
-    const paused: GuestFindings = { ...second, arrival: { kind: 'Down', message: 'Down on pve2.' } };
+    const paused: GuestFindings = {
+      ...second,
+      arrival: { kind: 'Down', harm: { state: 'Paused' }, message: 'Down on pve2.' },
+    };
     const message = 'On pve2: 100, 101. Guest 101: Down on pve2.';
     expect(evaluateMigration(NODES, [first, paused], 0)).to.include({
       outcome: 'Failed',

@@ -1,0 +1,18 @@
+import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
+import type { GuestHarm } from './harm-messages.ts';
+
+const MAY_BE_OWN_DOING: Readonly<Record<HarmedGuest['state'], boolean>> = {
+  Stopped: true,
+  Restarted: true,
+  Frozen: true,
+  Paused: false,
+  IoError: false,
+  Halted: false,
+  Locked: false,
+  HaError: false,
+};
+
+/** Whether a guest can get into this state by itself. It can neither lock itself nor make its start fail. */
+export function mayBeOwnDoing({ state, locked, detail }: GuestHarm): boolean {
+  return MAY_BE_OWN_DOING[state] && !locked && detail === undefined;
+}
