@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import type { HarmedGuest } from '../../../../src/api/generated/pve-cluster.ts';
 import { createRunWatch } from '../../../../src/commands/balance/run-watch.ts';
-import { whyNotFinished, whyNotProven } from '../../../../src/maintenance/state/harm.ts';
+import { whyHarmed, whyNotFinished, whyNotProven } from '../../../../src/maintenance/state/harm.ts';
 import type { MaintenanceContext } from '../../../../src/maintenance/state/maintenance-context.ts';
-import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
+import { lookContext } from '../../../support/policies/look-context.ts';
+import { inventoryAt, watched } from '../../../support/policies/watch-entries.ts';
 
 const TIME = '2026-01-01T00:00:00Z';
 const HARMED: HarmedGuest = {
@@ -17,11 +19,70 @@ describe('a guest that is listed as harmed at the last moment', () => {
   const context = { migrations: { watch }, record: { status: {} } } as unknown as MaintenanceContext;
 
   it('keeps a node from rebooting, with the reason GuestHarmed', async () => {
-    const inventory = await createPolicyWorld().proxmox.readInventory(new AbortController().signal);
+    const inventory = inventoryAt(0, { pve1: 1_000, pve2: 1_000 });
     expect(await whyNotProven(context, 'pve1', inventory)).to.include({ reason: 'GuestHarmed' });
   });
 
   it('keeps the maintenance from completing, with the reason GuestHarmed', async () => {
     expect(await whyNotFinished(context)).to.include({ reason: 'GuestHarmed' });
   });
+});
+
+/** Returns the context of a maintenance with this status, in which every watched guest runs. */
+function contextWith(lists: WatchRecord, status: object = {}) {
+  const watch = {
+    lists: () => lists,
+    sightingOf: () => undefined,
+    describeHarm: () => lists.harmedGuests && 'Harm.',
+  };
+  const record = { status };
+  return {
+    migrations: { ...lookContext({}), watch, record, others: () => ({ entries: [] }) },
+    record,
+  } as unknown as MaintenanceContext;
+}
+
+describe('whyNotProven', () => {
+  for (const [title, proven, reason] of [
+    ['delays a reboot for a new guest on the node that booted last', false, 'Maintaining'],
+    ['allows a reboot once the guest on the node that booted last is proven', true, undefined],
+  ] as const)
+    it(title, async () => {
+      const context = contextWith({ watchedGuests: [watched({ proven })] });
+      expect(
+        (await whyNotProven(context, 'pve1', inventoryAt(0, { pve1: 9_000, pve2: 400 })))?.reason,
+      ).to.equal(reason);
+    });
+});
+
+describe('whyNotFinished', () => {
+  for (const [title, changes, reason] of [
+    ['waits for a guest that the maintenance has migrated', {}, 'Maintaining'],
+    ['ignores a guest that a policy has migrated', { migration: 'm2' }, undefined],
+    ['waits for a guest that was started after its reboot', { migration: undefined }, 'Maintaining'],
+    ["ignores a guest of another maintenance's reboot", { migration: undefined, target: 'pve3' }, undefined],
+  ] as const)
+    it(title, async () => {
+      const context = contextWith(
+        { watchedGuests: [watched(changes)] },
+        { history: [{ id: 'm1' }], nodes: [{ name: 'pve2' }] },
+      );
+      expect((await whyNotFinished(context))?.reason).to.equal(reason);
+    });
+});
+
+describe('whyHarmed', () => {
+  for (const [title, node, message] of [
+    [
+      "names the kernels of the guest's node",
+      { name: 'pve2', kernelAfter: '6.17' },
+      'Harm. The kernel of pve2 was 6.8 before its reboot, and 6.17 after it.',
+    ],
+    ['names no kernel before the reboot', { name: 'pve2' }, 'Harm.'],
+    ['names no kernel of another node', { name: 'pve1', kernelAfter: '6.17' }, 'Harm.'],
+  ] as const)
+    it(title, () => {
+      const context = contextWith({ harmedGuests: [HARMED] }, { nodes: [{ kernelBefore: '6.8', ...node }] });
+      expect(whyHarmed(context)).to.deep.equal({ reason: 'GuestHarmed', message, stalled: true });
+    });
 });

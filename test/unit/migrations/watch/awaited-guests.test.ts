@@ -5,10 +5,13 @@ import type { WatchRecord } from '../../../../src/migrations/record/watch-record
 import {
   balancingPausedUntil,
   describeAwaited,
+  describeFirstGuest,
   firstGuestBefore,
   guestsBeforeReboot,
   readDoubt,
 } from '../../../../src/migrations/watch/awaited-guests.ts';
+import { absentNode, cluster } from '../../../support/balancing/cluster-model.ts';
+import { lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
 import {
   harmed,
   incident,
@@ -45,6 +48,12 @@ describe('firstGuestBefore a migration of VM 103 to pve2', () => {
     ['is the guest on its way there', {}, [flying()], waitsFor(102)],
     ['is no stopped guest on its way there', {}, [flying({ memory: '0' })], undefined],
     ['is no guest on its way elsewhere', {}, [flying({ target: 'pve3' })], undefined],
+    [
+      'is a guest that has left pve2 at once',
+      { watchedGuests: [watched({ node: 'pve3', disturbed: true })] },
+      [],
+      waitsFor(101),
+    ],
     ['is the unproven guest there', { watchedGuests: [watched()] }, [], waitsFor(101)],
     ['is an unproven container there', { watchedGuests: [watched({ type: 'lxc' })] }, [], waitsFor(101)],
     [
@@ -117,7 +126,7 @@ describe('firstGuestBefore a migration of VM 103 to pve2', () => {
         companions: [],
         ...changes,
       };
-      const inventory = inventoryAt(100, { pve2: LONG_AGO });
+      const inventory = inventoryAt(100, { pve1: LONG_AGO, pve2: LONG_AGO });
       expect(
         firstGuestBefore(migration as unknown as PlannedMigration, record, inFlight, inventory),
       ).to.deep.equal(expected);
@@ -159,25 +168,36 @@ describe('guestsBeforeReboot of pve1', () => {
     ['has no proven guest', { proven: true }, { pve1: 5_000, pve2: 1_000 }, []],
     ['has no guest on a node that booted earlier', {}, { pve1: 5_000, pve2: 2_000, pve3: 1_000 }, []],
     ['has no guest if the nodes booted together', {}, { pve1: 1_089, pve2: 1_000 }, []],
+    ['has no guest if pve1 booted last', { node: 'pve1' }, { pve2: 5_000, pve1: 1_000 }, []],
     ['has no guest if pve1 is unknown', {}, { pve2: 1_000 }, []],
   ] as const)
     it(title, () => {
       const guests = guestsBeforeReboot('pve1', { watchedGuests: [watched(guest)] }, inventoryAt(0, uptimes));
       expect(guests.map(({ vmid }) => vmid)).to.deep.equal(vmids);
     });
+
+  it('has no guest if no node is online', () => {
+    const inventory = {
+      ...inventoryAt(0, {}),
+      cluster: cluster({ nodes: [absentNode('pve1', 'Maintenance')] }),
+    };
+    expect(guestsBeforeReboot('pve1', { watchedGuests: [watched()] }, inventory)).to.deep.equal([]);
+  });
 });
 
 interface Doubt {
   readonly sighting?: object | undefined;
   readonly reading?: object;
+  readonly node?: string;
+  readonly handedOverAt?: number;
   readonly inFlight?: readonly MigrationEntry[];
 }
 
 /** Returns a context in which VM 101 is watched, and its node answers with `reading`. */
-function contextOf({ sighting, reading = {}, inFlight = [] }: Doubt) {
+function contextOf({ sighting, node = 'pve2', inFlight = [], ...answers }: Doubt) {
   return {
-    watch: { lists: () => ({ watchedGuests: [watched()] }), sightingOf: () => sighting },
-    proxmox: { readGuest: async () => ({ kind: 'Present', status: 'running', ...reading }) },
+    watch: { lists: () => ({ watchedGuests: [watched({ node })] }), sightingOf: () => sighting },
+    proxmox: lookContext(answers).proxmox,
     record: { status: {} },
     others: () => ({ entries: inFlight }),
   } as unknown as Parameters<typeof readDoubt>[0];
@@ -188,6 +208,15 @@ describe('readDoubt', () => {
   const CASES: readonly (readonly [string, Doubt, boolean, object?])[] = [
     ['has no doubt about a running guest', {}, false],
     ['doubts a guest that the last look has suspected', { sighting: { suspectSince: 1 } }, true],
+    ['leaves a guest whose node does not respond to the watch', { reading: UNREACHABLE }, false],
+    ['has no doubt about a guest that has reached its target', { handedOverAt: 0 }, false],
+    ['has no doubt about a guest that never left its source', { node: 'pve1' }, false],
+    ['doubts a guest that is back on its source', { node: 'pve1', handedOverAt: 0 }, true],
+    [
+      'leaves a guest that is back and has been looked at to the watch',
+      { node: 'pve1', handedOverAt: 0, sighting: {} },
+      false,
+    ],
     ['doubts a stopped guest', { reading: STOPPED }, true],
     ['doubts a guest that is being resumed', { reading: { status: 'inmigrate' } }, true],
     ['doubts a locked guest', { reading: { lock: 'migrate' } }, true],
@@ -238,9 +267,16 @@ describe('readDoubt', () => {
         listed &&
         ({ cluster: { guests: [{ vmid: 101, ...listed }] } } as unknown as Parameters<typeof readDoubt>[1]);
       expect(await readDoubt(contextOf(doubt), inventory)).to.equal(
-        isInDoubt ? 'guest 101 on pve2 may have been harmed, and is being checked' : undefined,
+        isInDoubt
+          ? `guest 101 on ${doubt.node ?? 'pve2'} may have been harmed, and is being checked`
+          : undefined,
       );
     });
+
+  it('rethrows an error that concerns the whole cluster', async () =>
+    expect(await readDoubt(contextOf({ reading: new Error('no endpoint') })).catch(String)).to.include(
+      'no endpoint',
+    ));
 });
 
 describe('describeAwaited', () => {
@@ -258,6 +294,12 @@ describe('describeAwaited', () => {
       'Waiting until guests have run for 90 s, and their balloon drivers report: 101 on pve2.',
     ],
     [
+      'expects no report from a booted VM without a balloon driver',
+      [watched({ migration: undefined })],
+      {},
+      'Waiting until guests have run for 90 s: 101 on pve2.',
+    ],
+    [
       'names a guest in doubt',
       [],
       { reading: { status: 'stopped' } },
@@ -266,4 +308,13 @@ describe('describeAwaited', () => {
     ['is undefined if there is nothing to wait for', [], {}, undefined],
   ] as const)
     it(title, async () => expect(await describeAwaited(contextOf(doubt), guests)).to.equal(message));
+});
+
+describe('describeFirstGuest', () => {
+  for (const [trust, isOnTrial, time] of [
+    ['an unproven', false, '90 s'],
+    ['a suspect', true, '10 minutes'],
+  ] as const)
+    it(`names ${time} for ${trust} node`, () =>
+      expect(describeFirstGuest({ vmid: 101, isOnTrial }, 'pve2')).to.include(`on pve2 for ${time} first`));
 });

@@ -144,6 +144,11 @@ describe('afterLook at a watched guest', () => {
   for (const [title, changes, look, expected] of CASES)
     it(title, () => expect(recordAfter('watchedGuests', watched(changes), look)).to.deep.equal(expected));
 
+  it('keeps the order of the list if nothing is new', () => {
+    const record = { watchedGuests: [watched(), watched({ vmid: 102 })] };
+    expect(afterLook(record, watched(), lookAt(5, WELL))).to.deep.equal(record);
+  });
+
   it('ignores a look at an entry that has been replaced since', () => {
     const record = { watchedGuests: [watched({ migration: 'm2' })] };
     expect(afterLook(record, watched(), lookAt(60, STOPPED))).to.equal(record);
@@ -246,6 +251,14 @@ describe('afterLook at a harmed guest', () => {
   ];
   for (const [title, changes, look, expected] of CASES)
     it(title, () => expect(recordAfter('harmedGuests', harmed(changes), look)).to.deep.equal(expected));
+
+  it('does not drop the guest after a week because another guest is possibly harmed', () => {
+    const hint = { possiblyHarmedGuests: [harmed({ vmid: 102 })] };
+    expect(recordAfter('harmedGuests', harmed(), lookAt(8 * DAY, STOPPED), hint)).to.deep.equal({
+      ...stays(),
+      ...hint,
+    });
+  });
 });
 
 describe('suspicionAfter', () => {

@@ -92,6 +92,11 @@ describe('withProof', () => {
 });
 
 describe('withPassedWatch', () => {
+  it('renews no proof if only another node has an incident', () => {
+    const record = { incidents: [incident({ node: 'pve3' })] };
+    expect(withPassedWatch(record, watched())).to.deep.equal(record);
+  });
+
   it("ends only the incidents of the guest's node from before its arrival", () => {
     const kept = [incident({ node: 'pve3' }), incident({ time: timeAt(0) })];
     expect(withPassedWatch({ incidents: [incident(), ...kept] }, watched()).incidents).to.deep.equal(kept);

@@ -155,3 +155,15 @@ describe('withHarm and full lists', () => {
     ]);
   });
 });
+
+describe('withHarm for a guest on its source', () => {
+  for (const [title, node, seconds] of [
+    ["ignores the migration's tasks if HA has recovered the guest there", 'pve2', 0],
+    ["keeps the migration's tasks if the guest never left", 'pve1', -30],
+  ] as const)
+    it(title, () =>
+      expect(found({ node }, { node: 'pve1', isMaintaining: true }).harmedGuests?.[0]?.startTime).to.equal(
+        timeAt(seconds),
+      ),
+    );
+});

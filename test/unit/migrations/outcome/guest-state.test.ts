@@ -1,0 +1,45 @@
+import { expect } from 'chai';
+import { readGuestState } from '../../../../src/migrations/outcome/guest-state.ts';
+import { lookContext, readingAt } from '../../../support/policies/look-context.ts';
+import { msAt, watched } from '../../../support/policies/watch-entries.ts';
+
+describe('readGuestState', () => {
+  const down = (state: string, more: object = {}) => ({
+    kind: 'Down',
+    harm: { state, locked: false, ...more },
+  });
+  const ha = (haState: string) => ({ haManaged: true, haState });
+  const INTENDED = { kind: 'Intended' };
+  for (const [title, changes, expected, cause = 'Unexplained'] of [
+    ['runs', { status: 'running' }, { kind: 'Running' }],
+    ['has become a template', { template: true }, INTENDED],
+    ['sleeps', { status: 'suspended' }, INTENDED],
+    ['hibernates', { lock: 'suspended' }, INTENDED],
+    ['a backup has stopped', { lock: 'backup' }, { kind: 'Busy' }],
+    ['is being resumed', { status: 'inmigrate' }, { kind: 'Changing' }],
+    ['is being started', {}, { kind: 'Changing' }, 'Pending'],
+    ['has stopped without a task', {}, down('Stopped')],
+    ['has an I/O error', { status: 'io-error' }, down('IoError')],
+    ['has panicked', { status: 'guest-panicked' }, down('Halted')],
+    ['did not start', {}, down('Stopped', { detail: 'no bridge' }), 'StartFailed'],
+    ['a user has stopped', {}, INTENDED, 'Intended'],
+    ['HA should run', ha('started'), down('Stopped')],
+    ['HA was asked to stop', ha('request_stop'), INTENDED],
+    ['HA relocates', ha('relocate'), { kind: 'Busy' }],
+    ['HA has stopped and given up', ha('error'), down('HaError'), 'Intended'],
+    ['has stopped after a slow shutdown', {}, INTENDED, 'ShutdownTimedOut'],
+    ['is paused after a slow shutdown', { status: 'paused' }, down('Paused'), 'ShutdownTimedOut'],
+    [
+      'is locked after a slow shutdown',
+      { lock: 'migrate' },
+      down('Stopped', { locked: true }),
+      'ShutdownTimedOut',
+    ],
+  ] as const)
+    it(`is ${expected.kind} for a guest that ${title}`, async () => {
+      const reading = readingAt(60, { status: 'stopped', ...changes });
+      expect(
+        await readGuestState(lookContext({ causes: { pve2: cause } }), watched(), reading, msAt(0)),
+      ).to.deep.equal(expected);
+    });
+});

@@ -1,0 +1,174 @@
+import { expect } from 'chai';
+import { OperatorError } from '../../../../src/lib/errors.ts';
+import type { Sighting } from '../../../../src/migrations/guest-watch.ts';
+import type { ListedGuest, WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
+import { type WatchContext, watchGuests } from '../../../../src/migrations/watch/watch-guests.ts';
+import { guest } from '../../../support/balancing/cluster-model.ts';
+import { type Answers, lookContext, readingAt, UNREACHABLE } from '../../../support/policies/look-context.ts';
+import { balanced, harmed, msAt, timeAt, watched } from '../../../support/policies/watch-entries.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
+
+interface Situation {
+  readonly answers?: Answers;
+  /** The last look at guest 101. */
+  readonly last?: Partial<Sighting>;
+  readonly proxmox?: object;
+  readonly context?: Partial<WatchContext>;
+}
+
+/** Runs one round of the watch. `events` has its requests, announcements and warnings. */
+async function round(before: WatchRecord, { answers = {}, last, proxmox, context }: Situation = {}) {
+  let lists = before;
+  const events: string[] = [];
+  const note =
+    (event: string) =>
+    ({ vmid }: ListedGuest) =>
+      events.push(`${event} ${vmid}`);
+  const sightings = new Map(last && [[101, { startTime: timeAt(-30), nextLookAt: 0, ...last }]]);
+  const { signal, proxmox: reads } = lookContext(answers);
+  async function startGuests() {
+    events.push(`start when ${lists.watchedGuests?.[0]?.restart}`);
+    return { kind: 'Accepted' };
+  }
+  const nextMs = await watchGuests({
+    ...{ signal, graceSignal: signal, sightings, clock: createVirtualClock() },
+    proxmox: { ...reads, mayStartGuest: async () => true, startGuests, ...proxmox },
+    leadership: { isCertain: () => true },
+    logger: { debug: () => undefined, warn: note('warning') },
+    announce: Object.fromEntries(
+      ['harmed', 'possiblyHarmed', 'recovered', 'restarted'].map((event) => [event, note(event)]),
+    ),
+    lists: () => lists,
+    async store(change: (record: WatchRecord) => WatchRecord) {
+      lists = change(lists);
+    },
+    isMigrating: () => false,
+    isMaintaining: () => false,
+    mayStartContainers: true,
+    ...context,
+  } as unknown as WatchContext);
+  return { nextMs, lists, events, sightings };
+}
+
+const stoppedAt = (seconds: number) => ({ answers: { seconds, reading: { status: 'stopped' } } });
+const CONFIRMED = { ...stoppedAt(60), last: { suspectSince: msAt(40) } };
+const WATCHED = { watchedGuests: [watched()] };
+const HARMED = { harmedGuests: [harmed()] };
+
+describe('the next look of watchGuests', () => {
+  const PROVEN = { watchedGuests: [watched({ proven: true })] };
+  for (const [title, record, situation, seconds] of [
+    ['an unproven guest', WATCHED, {}, 5],
+    ['a proven guest', PROVEN, {}, 30],
+    ['a proven guest that looks harmed', PROVEN, stoppedAt(100), 5],
+    ['new harm', HARMED, stoppedAt(239), 15],
+    ['harm of three minutes ago', HARMED, stoppedAt(240), 45],
+    [
+      'old harm on a node that does not respond',
+      HARMED,
+      { answers: { seconds: 240, reading: UNREACHABLE } },
+      300,
+    ],
+    ['accepted harm', { harmedGuests: [harmed({ acceptedTime: timeAt(70) })] }, stoppedAt(80), 300],
+  ] as const)
+    it(`is in ${seconds} s for ${title}`, async () =>
+      expect((await round(record, situation)).nextMs).to.equal(seconds * 1_000));
+
+  it('is in 300 s for an old hint, even while another guest stalls the cluster', async () => {
+    const { sightings } = await round(
+      { ...HARMED, possiblyHarmedGuests: [harmed({ vmid: 102 })] },
+      stoppedAt(240),
+    );
+    expect(sightings.get(102)?.nextLookAt).to.equal(300_000);
+  });
+
+  it('is at a multiple of 300 s only for a rare look', async () => {
+    const context = { clock: { ...createVirtualClock(), monotonic: () => 1_000 } };
+    const hint = { possiblyHarmedGuests: [harmed()] };
+    expect((await round(hint, { ...stoppedAt(240), context })).nextMs).to.equal(299_000);
+    expect((await round(WATCHED, { context })).nextMs).to.equal(5_000);
+  });
+
+  it('is undefined if no guest is listed', async () => expect((await round({})).nextMs).to.equal(undefined));
+});
+
+describe('watchGuests', () => {
+  const CONTAINER = { watchedGuests: [watched({ type: 'lxc', node: 'pve1', restart: 'Allowed' })] };
+  const CASES: readonly (readonly [string, WatchRecord, Situation, readonly string[]])[] = [
+    ['announces only new harm', { ...WATCHED, harmedGuests: [harmed({ vmid: 100 })] }, {}, ['harmed 101']],
+    [
+      'announces only a new hint',
+      { watchedGuests: [balanced()], possiblyHarmedGuests: [harmed({ vmid: 100 })] },
+      {},
+      ['possiblyHarmed 101'],
+    ],
+    ['announces a recovery', HARMED, { answers: {} }, ['recovered 101']],
+    ['skips a guest that is migrating again', WATCHED, { context: { isMigrating: () => true } }, []],
+    ['skips a guest that is not due', WATCHED, { last: { ...CONFIRMED.last, nextLookAt: 1 } }, []],
+    [
+      'does not judge a guest that it may not read',
+      WATCHED,
+      { answers: { reading: new OperatorError('Forbidden', 'no') } },
+      [],
+    ],
+    [
+      'stores its intent, and starts a container that was left behind',
+      CONTAINER,
+      {},
+      ['start when Requested', 'restarted 101'],
+    ],
+    [
+      'starts no container in a dry run',
+      CONTAINER,
+      { context: { mayStartContainers: false } },
+      ['harmed 101'],
+    ],
+    [
+      'starts no container without the privilege',
+      CONTAINER,
+      { proxmox: { mayStartGuest: async () => false } },
+      ['harmed 101'],
+    ],
+    [
+      'warns of a refused start',
+      CONTAINER,
+      { proxmox: { startGuests: async () => ({ kind: 'Refused' }) } },
+      ['warning 101'],
+    ],
+  ];
+  for (const [title, record, situation, events] of CASES)
+    it(title, async () =>
+      expect((await round(record, { ...CONFIRMED, ...situation })).events).to.deep.equal(events),
+    );
+
+  it('suspects a container anew from its start', async () =>
+    expect((await round(CONTAINER, CONFIRMED)).sightings.get(101)?.suspectSince).to.equal(msAt(60)));
+
+  it('ends the suspicion of a guest that runs', async () =>
+    expect((await round(WATCHED, { last: CONFIRMED.last })).sightings.get(101)?.suspectSince).to.equal(
+      undefined,
+    ));
+
+  it('forgets the sighting of a guest that is no longer listed', async () =>
+    expect([
+      ...(await round({ watchedGuests: [watched({ vmid: 102 })] }, CONFIRMED)).sightings.keys(),
+    ]).to.deep.equal([102]));
+
+  it('looks at a guest that has moved on its new node in the same round', async () => {
+    const readGuest = async ({ node }: ListedGuest) =>
+      readingAt(60, node === 'pve3' ? { status: 'stopped' } : { kind: 'Absent' });
+    const { sightings } = await round(
+      { watchedGuests: [watched({ node: 'pve1', target: 'pve3' })] },
+      {
+        answers: { guests: [guest(101, 'pve3')] },
+        proxmox: { readGuest },
+      },
+    );
+    expect(sightings.get(101)?.suspectSince).to.equal(msAt(60));
+  });
+
+  it('rethrows an error that concerns the whole cluster', async () =>
+    expect(await round(WATCHED, { answers: { reading: new Error('no endpoint') } }).catch(String)).to.include(
+      'no endpoint',
+    ));
+});
