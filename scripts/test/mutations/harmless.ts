@@ -1,0 +1,107 @@
+import type { HarmlessMutants } from './compare-survivors.ts';
+
+const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
+
+/** The mutants that change no decision. */
+export const HARMLESS: readonly HarmlessMutants[] = [
+  {
+    file: 'src/migrations/record/watch-record.ts',
+    mutants: ['hasAcceptanceExpired: acceptedTime !== undefined -> true'],
+    reason: COMPARES_UNDEFINED,
+  },
+  {
+    file: 'src/migrations/watch/judge-look.ts',
+    mutants: ["confirmedHarm: finding.kind === 'Suspect' -> true"],
+    reason: COMPARES_UNDEFINED,
+  },
+  {
+    file: 'src/migrations/watch/judge-look.ts',
+    mutants: ['afterWatchedLook: guest.disturbed === true -> false'],
+    reason: 'The new entry is a copy of the old one, and so keeps the field.',
+  },
+  {
+    file: 'src/migrations/watch/look-at-guest.ts',
+    mutants: [
+      'hasFreshHeartbeat: heartbeatTime !== undefined -> true',
+      'isSameProcess: startTime === undefined -> false',
+      'hasReportedSinceStart: heartbeatTime === undefined -> false',
+      'hasReportedSinceStart: startTime !== undefined -> true',
+      'withOtherCauses: activeTask !== undefined -> true',
+    ],
+    reason: COMPARES_UNDEFINED,
+  },
+  {
+    file: 'src/migrations/watch/look-at-guest.ts',
+    mutants: ['judgeRunning: isHarmed(guest) -> true', 'judgeRunning: isHarmed(guest) -> true'],
+    reason: 'They narrow a type. A watched guest has neither `state` nor `detail`.',
+  },
+  {
+    file: 'src/migrations/watch/watch-guests.ts',
+    mutants: ['storeLooks: !isHarmed(guest) -> true'],
+    reason: 'It narrows a type. A harmed guest has no `restart`.',
+  },
+  {
+    file: 'src/migrations/watch/watch-guests.ts',
+    mutants: ["watchGuests: look.finding.kind === 'Moved' -> true"],
+    reason: 'It is a shortcut. A second pass looks only at guests that are due anyway.',
+  },
+  {
+    file: 'src/migrations/watch/watch-guests.ts',
+    mutants: ['storeLooks: !isRestarted -> true'],
+    reason: 'The start has replaced the entry, and `afterLook` ignores a look at a replaced entry.',
+  },
+  {
+    file: 'src/migrations/watch/weigh-harm.ts',
+    mutants: ['withHarm: last -> true'],
+    reason: 'It narrows a type. A hint without an earlier incident has returned above.',
+  },
+  {
+    file: 'src/migrations/record/node-trust.ts',
+    mutants: ['withHarmfulNodes: !record.harmedGuests?.length && !record.incidents?.length -> false'],
+    reason: 'It is a shortcut. Empty lists close no node.',
+  },
+  {
+    file: 'src/migrations/record/node-trust.ts',
+    mutants: ['closureOf: last -> true'],
+    reason: 'It narrows a type. A list with an entry has a last one.',
+  },
+  {
+    file: 'src/maintenance/gates/gate-outcome.ts',
+    mutants: ['withGateRetried: gate -> true', 'withGateRetried: node -> true'],
+    reason: 'They narrow types. The node is found exactly if the gate is.',
+  },
+  {
+    file: 'src/proxmox/nodes/node-fitness.ts',
+    mutants: ["readRecoveredGuests: each.availability === 'Maintenance' -> true"],
+    reason: 'It narrows a type. Only a node in maintenance mode has `byRequest`.',
+  },
+  {
+    file: 'src/maintenance/drain/leaving-guests.ts',
+    mutants: ['sortUnplanned: unplanned.length === 0 -> false'],
+    reason: 'It is a shortcut past a loop over no guests.',
+  },
+  {
+    file: 'src/maintenance/drain/failed-targets.ts',
+    mutants: ['lostTarget: degradedNodes.length === 0 -> false'],
+    reason: 'It is a shortcut past a search among no nodes.',
+  },
+  {
+    file: 'src/maintenance/drain/failed-targets.ts',
+    mutants: ["lostTarget: source?.availability === 'Online' -> true"],
+    reason: 'It narrows a type. A guest on any other node has a block, and has returned above.',
+  },
+  {
+    file: 'src/maintenance/drain/plan-guests.ts',
+    mutants: [
+      'planGuests: allowsShutdown(question.spec) -> true',
+      'planGuests: shortage.staying.length === 0 -> false',
+      'withExamined: unexamined.length === 0 -> false',
+    ],
+    reason: 'They are shortcuts. With no guest to shut down or to examine, the rest gives the same result.',
+  },
+  {
+    file: 'src/policy/evaluation/decide-activity.ts',
+    mutants: ['dailyLimitReached: limit === undefined -> false'],
+    reason: COMPARES_UNDEFINED,
+  },
+];
