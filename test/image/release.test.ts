@@ -107,7 +107,9 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
 
   it('has a chart whose notes install the published chart of the policies', async () => {
     const shell = newShell();
-    const notes = await shell(guide('The operator from a release')[0]);
+    await shell(guide('The operator from a release')[0]);
+    // Only an installation prints the first steps, and the command above may have been an upgrade.
+    const notes = await shell(`helm get notes pve-cslb-operator --namespace ${SYSTEM} --revision 1`);
     await shell(/^ +helm install .*$/m.exec(notes.replaceAll('\\\n', ''))?.[0]);
     await shell(guide('Upgrade')[0]);
     expect(await lab.kubectl(['get', 'bpol', '-n', SYSTEM, '--output=name'])).to.include('/lab');
