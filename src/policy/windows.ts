@@ -65,13 +65,15 @@ const MAX_STARTS = 50;
  * one.
  */
 export function lastOpening(windows: readonly MigrationWindow[], now: number): number | undefined {
-  const starts = windows
-    .map(parseWindow)
-    .flatMap(({ cron }) => cron.previousRuns(MAX_STARTS, new Date(now + SEARCH_OFFSET_MS)))
-    .map((start) => start.getTime())
-    .filter((start) => start <= now)
-    .sort((one, other) => other - one);
-  return starts.find((start) => windowState(windows, start - 1).kind === 'Closed');
+  const parsed = windows.map(parseWindow);
+  let time = now;
+  for (let count = 0; count < MAX_STARTS * windows.length; count += 1) {
+    const start = Math.max(...parsed.map(({ cron }) => startsAround(cron, time).last));
+    if (start === 0) return undefined;
+    time = start - 1;
+    if (windowState(windows, time).kind === 'Closed') return start;
+  }
+  return undefined;
 }
 
 /**
