@@ -34,6 +34,7 @@ import { createPausableClock } from '../virtual-time/pausable-clock.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
 import { appliedPolicy, type PolicyChange } from './applied-policy.ts';
 import { type KubernetesSettings, OWN_POD, openOtherCluster } from './discover-nodes.ts';
+import { skippingIdlePolls } from './idle-polls.ts';
 import { type CrashPoint, createKillableCalls, type KillableProcess } from './killable-calls.ts';
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
 import { CHECKPOINTS, checkpointData, createOwnNamespace } from './own-namespace.ts';
@@ -347,12 +348,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       api.put({
         apiVersion: 'pve-cslb.io/v1alpha1',
         kind: 'PveCluster',
-        metadata: {
-          ...namesOf(name),
-          generation: 1,
-          ...(known && { uid: known.metadata.uid }),
-          ...metadata,
-        },
+        metadata: { ...namesOf(name), generation: 1, ...(known && { uid: known.metadata.uid }), ...metadata },
         spec: known?.spec ?? {},
       });
     },
@@ -372,6 +368,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
     crashAt: calls.crashAt,
     async run(milliseconds, done = () => false) {
       const end = clock.monotonic() + milliseconds;
+      const reconcileUnlessIdle = skippingIdlePolls(reconcile, world, end);
       for (;;) {
         if (done()) return true;
         const [key, at] = queue.next() ?? [];
@@ -380,8 +377,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
           return done();
         }
         await clock.advance(Math.max(0, at - clock.monotonic()));
-        queue.delete(key);
-        const result = await reconcile(key);
+        const result = await reconcileUnlessIdle(key, queue.take(key));
         if (running().dead) restart();
         else queue.schedule(key, result);
         for (const { kind, status } of [...policies(), ...maintenances()]) {

@@ -12,12 +12,14 @@ export interface ReconcileQueue {
   schedule(key: string, result: ReconcileResult): void;
   /** Returns the next key and its due time on the monotonic clock. */
   next(): readonly [string, number] | undefined;
-  delete(key: string): void;
+  /** Removes a key, and returns why it was due. */
+  take(key: string): 'Timer' | 'Change';
   clear(): void;
 }
 
 export function createReconcileQueue(clock: Clock): ReconcileQueue {
   const due = new Map<string, number>();
+  const added = new Set<string>();
   const failures = new Map<string, number>();
 
   function pause(key: string): number {
@@ -28,6 +30,7 @@ export function createReconcileQueue(clock: Clock): ReconcileQueue {
 
   return {
     add(key) {
+      added.add(key);
       due.set(key, clock.monotonic());
     },
     schedule(key, result) {
@@ -42,11 +45,13 @@ export function createReconcileQueue(clock: Clock): ReconcileQueue {
       due.set(key, Math.min(due.get(key) ?? Number.POSITIVE_INFINITY, clock.monotonic() + milliseconds));
     },
     next: () => [...due].toSorted((left, right) => left[1] - right[1])[0],
-    delete(key) {
+    take(key) {
       due.delete(key);
+      return added.delete(key) ? 'Change' : 'Timer';
     },
     clear() {
       due.clear();
+      added.clear();
       failures.clear();
     },
   };
