@@ -64,7 +64,9 @@ export async function openChartLab(): Promise<ChartLab> {
     },
     objects: (namespace) => createObjectReader(client, namespace, explain),
     async simulate(scenario) {
-      const cluster = await startLabCluster(scenario, explain);
+      const cluster = await startLabCluster(scenario, explain, () =>
+        operators.some((each) => each.process.isBusy()),
+      );
       clusters.push(cluster);
       return cluster;
     },

@@ -1,4 +1,5 @@
 import type { Reaper } from '../processes/reaper.ts';
+import { isRunnable } from '../processes/runnable.ts';
 import { type ServerProcess, startServerProcess } from '../processes/server-process.ts';
 import { type CslbProgram, type CslbProgramFor, checkoutProgram } from './cslb-program.ts';
 
@@ -6,6 +7,8 @@ import { type CslbProgram, type CslbProgramFor, checkoutProgram } from './cslb-p
 export interface OperatorProcess {
   readonly pid: number;
   isRunning(): boolean;
+  /** Whether it is computing, or waiting for a CPU. */
+  isBusy(): boolean;
   /** Everything it wrote, to stdout and stderr. */
   output(): string;
   /** Returns the parsed log lines. Throws if the process printed anything else. */
@@ -92,6 +95,7 @@ export function startCslb(options: {
   return {
     pid: child.pid,
     isRunning: child.isRunning,
+    isBusy: () => child.isRunning() && isRunnable(child.pid),
     output: child.log,
     logs,
     stop: child.terminate,

@@ -15,6 +15,8 @@ export interface ApiProxy {
    * arrives within two minutes.
    */
   hold(what: string, matches: (request: ProxiedRequest) => boolean): Promise<HeldRequest>;
+  /** Whether a request is waiting for the upstream server to respond. A held request is not. */
+  isWaiting(): boolean;
   close(): Promise<void>;
 }
 
@@ -64,6 +66,7 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
   const single = new Agent({ keepAlive: false, ca });
   const timers = new Set<NodeJS.Timeout>();
   const holds: Hold[] = [];
+  const waiting = new Set<IncomingMessage>();
 
   async function handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await buffer(incoming);
@@ -96,7 +99,8 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
   async function passOn(body: Buffer, incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const gone = new AbortController();
     response.once('close', () => gone.abort());
-    const answer = await send(body, incoming, gone.signal);
+    waiting.add(incoming);
+    const answer = await send(body, incoming, gone.signal).finally(() => waiting.delete(incoming));
     answer.once('error', () => response.destroy());
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     response.flushHeaders();
@@ -150,6 +154,7 @@ export async function startApiProxy(upstream: Upstream, context = () => ''): Pro
         holds.push({ matches, deliver });
       });
     },
+    isWaiting: () => waiting.size > 0,
     async close() {
       for (const timer of timers) clearTimeout(timer);
       await close();

@@ -2,8 +2,9 @@ import type { TaskView } from '../../../simulator/cluster-view.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
 import { freePort } from '../processes/free-port.ts';
-import { createLeapingClock, type LeapingClock } from '../virtual-time/leaping-clock.ts';
+import type { LeapingClock } from '../virtual-time/leaping-clock.ts';
 import { type ApiProxy, startApiProxy } from './api-proxy.ts';
+import { createPacedClock } from './paced-clock.ts';
 
 /** A simulated Proxmox VE cluster of a test, over HTTPS. */
 export interface LabCluster {
@@ -20,20 +21,22 @@ export interface LabCluster {
   stop(): Promise<void>;
 }
 
-/**
- * At this speed, 25 s of settling take 1.25 s. Statistics go stale after 30 s, which leaves a slow machine 1
- * s.
- */
+/** At this speed, 25 s of settling take 1.25 s. */
 const SPEED = 20;
 
+/** @param isOperatorBusy The cluster's time runs fast only while this is false, and no request is open. */
 export async function startLabCluster(
   scenario: ScenarioDocument,
   context: () => string,
+  isOperatorBusy: () => boolean,
   speed = SPEED,
 ): Promise<LabCluster> {
-  const clock = createLeapingClock(speed);
+  const stopped = new AbortController();
+  let isBusy = () => true;
+  const clock = createPacedClock({ speed, isBusy: () => isBusy(), signal: stopped.signal });
   const simulator = await startSimulator({ scenario, clock, port: await freePort() });
   const proxy = await startApiProxy({ url: simulator.url, caCertificate: simulator.caCertificate }, context);
+  isBusy = () => proxy.isWaiting() || isOperatorBusy();
   const writes = () => simulator.requests().filter(({ method }) => method !== 'GET');
   const isMigrate = (path: string) => /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/.test(path);
   return {
@@ -47,6 +50,7 @@ export async function startLabCluster(
         .filter(({ path }) => !isMigrate(path))
         .map(({ method, path }) => `${method} ${path}`),
     async stop() {
+      stopped.abort();
       await proxy.close();
       await simulator.stop();
     },

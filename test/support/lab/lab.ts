@@ -127,7 +127,8 @@ export async function openLab(prefix: string, options: LabOptions = {}): Promise
     },
     operatorOutput: output,
     async simulate(scenario) {
-      const cluster = await startLabCluster(scenario, explain, options.speed);
+      const isBusy = () => proxy.isWaiting() || operators.some((operator) => operator.isBusy());
+      const cluster = await startLabCluster(scenario, explain, isBusy, options.speed);
       clusters.push(cluster);
       return cluster;
     },

@@ -6,8 +6,8 @@ export interface LeapingClock extends Clock {
   leap(milliseconds: number): void;
 }
 
-export function createLeapingClock(speed: number): LeapingClock {
-  const base = scaledClock(systemClock, speed);
+export function createLeapingClock(speed: number, realTime: Clock = systemClock): LeapingClock {
+  const base = scaledClock(realTime, speed);
   let leapt = 0;
   return {
     now: () => base.now() + leapt,
