@@ -163,7 +163,8 @@ describe('the operator balances a cluster and', () => {
     expect(status?.nodes).to.deep.equal({ total: 6, online: 6 });
     expect(status?.guests).to.deep.equal({ total: 11, running: 11 });
     expect(status?.missingPrivileges ?? []).to.deep.equal([]);
-    expect(Date.parse(status?.lastProbeTime ?? '')).to.be.closeTo(Date.now(), 60_000);
+    const createdAt = Date.parse(cluster.metadata.creationTimestamp ?? '');
+    expect(Date.parse(status?.lastProbeTime ?? '')).to.be.within(createdAt, Date.now());
   });
 
   it('is shown by kubectl in columns', async () => {
