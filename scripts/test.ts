@@ -65,11 +65,17 @@ function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[]
     return all.map((files, index) => ({
       suite: name,
       title: all.length === 1 ? name : `${name}, part ${index + 1} of ${all.length}`,
-      run: (output) =>
+      run: (output, onTest) =>
         runMochaSuite(
           suite,
-          { files, tier: CORE_ONLY_SUITES.includes(name) ? undefined : tier, mochaOptions },
+          {
+            files,
+            tier: CORE_ONLY_SUITES.includes(name) ? undefined : tier,
+            mochaOptions,
+            shuffleSeed: process.env.TEST_SHUFFLE_SEED,
+          },
           output,
+          onTest,
         ),
     }));
   });
@@ -79,6 +85,9 @@ function summary(total: Counts): string {
   const time = tier === 'core' && args.length === 0 ? [timeLine(performance.now())] : [];
   return ['', ...slowestFiles(total), ...time, '', ...failureLines(total), closingLine(total)].join('\n');
 }
+
+// Helm, kubectl and tsc are Go programs, and spend much of their short lives collecting garbage.
+process.env.GOGC ??= '400';
 
 const namedTier = TIERS.find((name) => name === process.argv[2]);
 const args = process.argv.slice(namedTier === undefined ? 2 : 3);

@@ -5,6 +5,7 @@ import mocha from 'mocha';
 /**
  * Mocha's spec reporter, which at the end also writes the results as JSON to the file that the reporter
  * option `file` names, with the seconds that each test file took. A hook that fails counts as a failed test.
+ * It tells the parent process each result at once.
  */
 // biome-ignore lint/style/noDefaultExport: mocha takes a reporter only as its module's default export.
 export default class CountsReporter extends mocha.reporters.Spec {
@@ -27,6 +28,8 @@ export default class CountsReporter extends mocha.reporters.Spec {
       const name = relative('.', suite.file ?? '');
       seconds.set(name, (seconds.get(name) ?? 0) + (performance.now() - startedAt) / 1000);
     });
+    runner.on('pass', (test) => process.send?.({ title: test.fullTitle(), hasPassed: true }));
+    runner.on('fail', (test) => process.send?.({ title: test.fullTitle(), hasPassed: false }));
     runner.once('end', () => {
       const failures = this.failures.map((test) => `${test.fullTitle()}: ${test.err?.message}`);
       writeFileSync(

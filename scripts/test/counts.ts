@@ -53,8 +53,8 @@ export function requireTests(suite: Counts): Counts {
   return isEmpty ? { ...NOTHING, failures: ['no test ran'] } : suite;
 }
 
-/** The time budget of `npm test` (docs/development/releasing.md). */
-const BUDGET_MINUTES = 10;
+/** The time budget of `npm test` (test/README.md). */
+const BUDGET_MINUTES = 5;
 
 export function timeLine(milliseconds: number): string {
   const minutes = (milliseconds / 60_000).toFixed(1);

@@ -11,7 +11,8 @@ interface Check {
 
 const CHECKS: readonly Check[] = [
   { title: 'style and suspicious code (biome)', command: ['biome', 'check', '--error-on-warnings'] },
-  { title: 'types (tsc)', command: ['tsc', '--project', '.'] },
+  // Several checkers would repeat each other's work, while the tests need the other cores.
+  { title: 'types (tsc)', command: ['tsc', '--project', '.', '--checkers', '1'] },
   { title: 'types of the page (tsc)', command: ['tsc', '--project', 'src/ui'] },
   { title: 'unused files, exports and dependencies (knip)', command: ['knip'] },
   { title: 'generated files match their sources', command: ['node', 'scripts/generate.ts', '--check'] },

@@ -4,6 +4,7 @@ import { globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Counts, evaluateMochaRun } from './counts.ts';
+import type { TestListener } from './progress.ts';
 import type { Output } from './test-parts.ts';
 import type { Tier } from './tiers.ts';
 
@@ -21,6 +22,8 @@ interface Selection {
   readonly files: readonly string[];
   readonly tier: Tier | undefined;
   readonly mochaOptions: readonly string[];
+  /** Shuffles the tests. */
+  readonly shuffleSeed?: string | undefined;
 }
 
 const CHECK_MS = 500;
@@ -33,22 +36,30 @@ export function testFiles({ name }: MochaSuite): readonly string[] {
 /** Runs some files of a suite in one process. */
 export async function runMochaSuite(
   suite: MochaSuite,
-  { files, tier, mochaOptions }: Selection,
+  { files, tier, mochaOptions, shuffleSeed }: Selection,
   output: Output,
+  onTest: TestListener = () => undefined,
 ): Promise<Counts> {
   const scratch = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
   const countsFile = join(scratch, 'counts.json');
   const tierHooks = tier === undefined ? [] : ['--require=scripts/test/tier-hooks.ts'];
+  const shuffleHooks = shuffleSeed === undefined ? [] : ['--require=scripts/test/shuffle-hooks.ts'];
   try {
     const child = spawn(
       'mocha',
-      [...mochaArguments(suite, countsFile), ...tierHooks, ...mochaOptions, ...files],
+      [...mochaArguments(suite, countsFile), ...tierHooks, ...shuffleHooks, ...mochaOptions, ...files],
       {
         // The compile cache halves the startup time of mocha and of each `cslb` that a test runs from source.
-        env: { NODE_COMPILE_CACHE: resolve('.cache/compiled'), ...process.env, TEST_TIER: tier },
-        stdio: ['inherit', output, output],
+        env: {
+          NODE_COMPILE_CACHE: resolve('.cache/compiled'),
+          ...process.env,
+          TEST_TIER: tier,
+          TEST_SHUFFLE_SEED: shuffleSeed,
+        },
+        stdio: ['inherit', output, output, 'ipc'],
       },
     );
+    child.on('message', onTest);
     const watch = killWhenItLingers(child, countsFile, suite.name);
     const [exitCode]: (number | null)[] = await once(child, 'exit');
     clearInterval(watch);

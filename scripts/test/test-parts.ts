@@ -1,7 +1,9 @@
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { systemClock } from '../../src/lib/clock.ts';
 import type { Counts } from './counts.ts';
+import { showProgress, type TestListener } from './progress.ts';
 
 /** Where a part's processes write: to our own output, or to an open file. */
 export type Output = 'inherit' | number;
@@ -10,7 +12,7 @@ export type Output = 'inherit' | number;
 export interface Part {
   readonly suite: string;
   readonly title: string;
-  run(output: Output): Promise<Counts>;
+  run(output: Output, onTest?: TestListener): Promise<Counts>;
 }
 
 export interface PartResult {
@@ -47,6 +49,8 @@ export async function runConcurrently(parts: readonly Part[]): Promise<readonly 
   );
   const waiting = [...parts.entries()];
   const results: PartResult[] = [];
+  const ended = new AbortController();
+  const onTest = showProgress(console.log, systemClock, ended.signal);
 
   async function runNext(): Promise<void> {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
@@ -54,7 +58,7 @@ export async function runConcurrently(parts: readonly Part[]): Promise<readonly 
       const file = join(folder, `${index}.txt`);
       const output = openSync(file, 'w');
       const startedAt = performance.now();
-      const counts = await run(output);
+      const counts = await run(output, onTest);
       closeSync(output);
       const seconds = Math.round((performance.now() - startedAt) / 1000);
       results.push({ suite, counts });
@@ -70,6 +74,7 @@ export async function runConcurrently(parts: readonly Part[]): Promise<readonly 
     await Promise.all(Array.from({ length: Math.max(1, atOnce) }, runNext));
     return results;
   } finally {
+    ended.abort();
     rmSync(folder, { recursive: true });
   }
 }

@@ -30,6 +30,7 @@ export async function runHelm(
     const environment = {
       PATH: process.env.PATH,
       HOME: home,
+      GOGC: process.env.GOGC,
       HELM_CONFIG_HOME: join(home, 'config'),
       HELM_CACHE_HOME: join(home, 'cache'),
       HELM_DATA_HOME: join(home, 'data'),

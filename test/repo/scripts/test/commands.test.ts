@@ -5,6 +5,33 @@ import { expect } from 'chai';
 const runTests = (...args: readonly string[]) =>
   spawnSync(process.execPath, ['scripts/test.ts', ...args], { encoding: 'utf8' });
 
+describe('npm run test:deflake', () => {
+  const FILE = 'test/unit/lib/clock.test.ts';
+  const deflake = (...args: readonly string[]) =>
+    spawnSync(process.execPath, ['scripts/test/deflake.ts', FILE, ...args], { encoding: 'utf8' });
+
+  it('repeats the tests in another order for each of --rounds', () => {
+    const { status, stdout } = deflake('--rounds', '2', '--seed', '7');
+    const [, first, second] = stdout
+      .split(/^Round \d, with the seed [78]$/m)
+      .map((round) => round.match(/✔ [^(\n]*\w/g));
+    expect(first)
+      .to.have.members(second ?? [])
+      .and.not.deep.equal(second);
+    expect(status).to.equal(0);
+  });
+
+  it('stops at the first failure, and prints the command that repeats it', () => {
+    const { status, stderr } = deflake('--seed', '7', '--grep', 'no such test');
+    expect(stderr).to.include(`npm run test:deflake -- --rounds 1 --seed 7 ${FILE} --grep 'no such test'`);
+    expect(status).to.equal(1);
+  });
+
+  it('refuses --rounds that is no number', () => {
+    expect(deflake('--rounds', 'many')).to.include({ status: 2, stdout: '' });
+  });
+});
+
 describe('the developer commands', () => {
   it('run only the named file, whatever suites the npm script names', () => {
     const { status, stdout } = runTests('core', 'lint', 'repo', './test/unit/lib/clock.test.ts');

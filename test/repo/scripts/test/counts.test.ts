@@ -45,7 +45,7 @@ describe('counts of a test run', () => {
   });
 
   it('say how much of their time the tests took', () => {
-    expect(timeLine(504_000)).to.equal('The core tests took 8.4 minutes. On two cores, their budget is 10.');
+    expect(timeLine(504_000)).to.equal('The core tests took 8.4 minutes. On two cores, their budget is 5.');
   });
 
   it('are what mocha reported', () => {

@@ -1,9 +1,7 @@
-import { closeSync, globSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { runMochaSuite } from '../../../../scripts/test/mocha-suite.ts';
 import { EXTENDED_TAG, filesOfTier, type Tier } from '../../../../scripts/test/tiers.ts';
+import { runSampleSuite } from '../../../support/source/sample-suite.ts';
 
 const SAMPLE = `
 describe('mixed', () => {
@@ -15,20 +13,8 @@ describe('build ${EXTENDED_TAG}', () => {
   it('built', () => console.log('ran built'));
 });`;
 
-async function runSample(tier: Tier | undefined, ...mochaOptions: readonly string[]) {
-  const folder = mkdtempSync(join(tmpdir(), 'cslb-tiers-'));
-  const [file, log] = [join(folder, 'sample.cjs'), join(folder, 'log')];
-  const output = openSync(log, 'w');
-  try {
-    writeFileSync(file, SAMPLE);
-    const suite = { name: 'sample', timeoutSeconds: 60, require: [] };
-    await runMochaSuite(suite, { files: [file], tier, mochaOptions }, output);
-    return readFileSync(log, 'utf8').match(/(?<=^ran )\w+/gm);
-  } finally {
-    closeSync(output);
-    rmSync(folder, { recursive: true });
-  }
-}
+const runSample = (tier: Tier | undefined, ...mochaOptions: readonly string[]) =>
+  runSampleSuite(SAMPLE, { tier, mochaOptions });
 
 describe('the test tiers', () => {
   const all = globSync('test/**/*.test.ts');
