@@ -12,7 +12,7 @@ import { type Control, createControl } from './control.ts';
 import { applyEvent } from './events.ts';
 import { createFaults } from './http/faults.ts';
 import { createRequestLog, type RequestRecord } from './http/request-log.ts';
-import { createApiServer } from './http/server.ts';
+import { type ApiServer, createApiServer } from './http/server.ts';
 import { createListeners } from './listeners.ts';
 import type { ScenarioDocument } from './scenario/document.ts';
 import { createScenario } from './scenario/read-document.ts';
@@ -58,6 +58,8 @@ export interface Simulator {
   readonly cluster: ClusterView;
   readonly control: Control;
   readonly userConfig: UserConfig;
+  /** By URL, a way to read from each node that spares a client in this process the cost of HTTPS. */
+  readonly directReaders: ReadonlyMap<string, ApiServer['read']>;
   /** Returns the most recent requests, oldest first. */
   requests(): readonly RequestRecord[];
   /**
@@ -130,6 +132,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
     cluster: createClusterView(cluster, settle),
     control,
     userConfig,
+    directReaders: new Map(servers.map(({ node, server }) => [urls[node.name] ?? '', server.read])),
     requests: () => requests.all(),
     setReachable(reachable, node) {
       for (const name of node === undefined ? ports.keys() : [node]) listeners.set(name, reachable);

@@ -52,6 +52,8 @@ export interface Faults {
    * uses.
    */
   take(method: string, path: string): FaultEffect | undefined;
+  /** Returns the effects of all faults that may hit the request, and uses up none. */
+  peek(method: string, path: string): readonly FaultEffect[];
   clear(): void;
 }
 
@@ -63,9 +65,7 @@ export function createFaults(random: () => number): Faults {
     take(method, path) {
       const index = faults.findIndex(
         ({ fault: { matches, share } }) =>
-          (matches.method === undefined || matches.method === method) &&
-          path.search(matches.path) >= 0 &&
-          (share === undefined || random() < share),
+          isMatch(matches, method, path) && (share === undefined || random() < share),
       );
       const found = faults[index];
       if (!found) return undefined;
@@ -73,8 +73,14 @@ export function createFaults(random: () => number): Faults {
       if (found.left === 0) faults.splice(index, 1);
       return found.fault.effect;
     },
+    peek: (method, path) =>
+      faults.filter(({ fault }) => isMatch(fault.matches, method, path)).map(({ fault }) => fault.effect),
     clear: () => {
       faults.length = 0;
     },
   };
+}
+
+function isMatch(matches: RequestMatch, method: string, path: string): boolean {
+  return (matches.method === undefined || matches.method === method) && path.search(matches.path) >= 0;
 }

@@ -9,7 +9,7 @@ import { ANONYMOUS, authenticate } from './authentication.ts';
 import { type DispatchContext, dispatch } from './dispatch.ts';
 import type { FaultEffect, Faults } from './faults.ts';
 import { malform, sendEndless } from './malformed.ts';
-import { checkHead, readParameters, splitTarget } from './request.ts';
+import { checkHead, type HttpRequest, readParameters, splitTarget } from './request.ts';
 import type { RequestLog, RequestRecord } from './request-log.ts';
 import { type ApiResponse, type Format, failure, send, success } from './response.ts';
 
@@ -64,7 +64,43 @@ export function createHandler(options: HandlerOptions, stopped: AbortSignal) {
   };
 }
 
-async function replyTo(handler: Handler, request: IncomingMessage, record: RequestRecord): Promise<Reply> {
+/** A GET request from a client in the simulator's own process. */
+export interface DirectRead {
+  /** The path below `/api2/json`. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+  /** The headers, with their names in lower case. */
+  readonly headers: IncomingMessage['headers'];
+}
+
+/**
+ * Answers a GET request without a socket. Returns undefined if only a socket can show what happens to the request,
+ * because its node is off or a fault is aimed at its connection.
+ */
+export async function answerDirectly(
+  options: HandlerOptions,
+  stopped: AbortSignal,
+  { path, query, headers }: DirectRead,
+): Promise<ApiResponse | undefined> {
+  const { context, clock, faults, requests, settle } = options;
+  settle();
+  if (!context.localNode.online || faults.peek('GET', path).some(({ kind }) => kind !== 'answer'))
+    return undefined;
+  const url = `/api2/json${path}?${query}`;
+  const record = requests.add(clock.now(), context.localNode.name, 'GET', url);
+  const request = { method: 'GET', url, headers, [Symbol.asyncIterator]: noBody };
+  const reply = await replyTo({ ...options, stopped }, request, record).catch((error: unknown) => {
+    if (!stopped.aborted) throw error;
+  });
+  if (typeof reply !== 'object') return undefined;
+  record.status = reply.status;
+  settle();
+  return reply;
+}
+
+async function* noBody(): AsyncGenerator<Uint8Array> {}
+
+async function replyTo(handler: Handler, request: HttpRequest, record: RequestRecord): Promise<Reply> {
   const { context, clock, faults, stopped } = handler;
   // An offline node does not respond.
   if (!context.localNode.online) return 'cut';
@@ -100,7 +136,7 @@ function applyFault(
 
 async function executeRequest(
   handler: Handler,
-  request: IncomingMessage,
+  request: HttpRequest,
   record: RequestRecord,
 ): Promise<ApiResponse> {
   const { context, clock, settle, stopped, unauthorizedDelayMs } = handler;

@@ -2,13 +2,18 @@ import type { IncomingMessage } from 'node:http';
 import { ApiError } from '../endpoints/common/api-error.ts';
 import type { Format } from './response.ts';
 
+/** What the API reads of a request. An `IncomingMessage` is one, and so is a request that has no socket. */
+export interface HttpRequest
+  extends Pick<IncomingMessage, 'method' | 'url' | 'headers'>,
+    AsyncIterable<Uint8Array> {}
+
 const METHODS = ['GET', 'POST', 'PUT', 'DELETE'];
 const MAX_BODY_BYTES = 512 * 1024;
 
 /**
  * Rejects the requests that PVE rejects before authentication (docs/development/proxmox-api.md §1.2, §1.3).
  */
-export function checkHead(request: IncomingMessage): void {
+export function checkHead(request: HttpRequest): void {
   const method = request.method ?? '';
   if (!METHODS.includes(method))
     throw new ApiError(501, `method '${method}' not available`, { body: 'None' });
@@ -18,7 +23,7 @@ export function checkHead(request: IncomingMessage): void {
 }
 
 /** Splits the URL into format, path and query. Throws when it is not below `/api2/json` or `/api2/extjs`. */
-export function splitTarget(request: IncomingMessage): {
+export function splitTarget(request: HttpRequest): {
   readonly format: Format;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -36,7 +41,7 @@ export function splitTarget(request: IncomingMessage): {
 
 /** Reads the query and body parameters. Throws if the body is unexpected, too large or malformed. */
 export async function readParameters(
-  request: IncomingMessage,
+  request: HttpRequest,
   query: URLSearchParams,
 ): Promise<Readonly<Record<string, unknown>>> {
   const fromQuery = collect(query);
@@ -65,7 +70,7 @@ function collect(parameters: URLSearchParams): Record<string, unknown> {
   );
 }
 
-async function readBody(request: IncomingMessage): Promise<string> {
+async function readBody(request: HttpRequest): Promise<string> {
   const chunks: Buffer[] = [];
   for await (const chunk of request) chunks.push(Buffer.from(chunk));
   return Buffer.concat(chunks).toString('utf8');

@@ -10,7 +10,7 @@ const COMPILED = routes.map((route) => ({ route, segments: segmentsOf(route.path
 
 /** Finds the endpoint of a request; undefined when there is none. */
 export function matchRoute(method: string, path: string): Match | undefined {
-  const segments = segmentsOf(path);
+  const segments = segmentsOf(path).map(decode);
   for (const candidate of COMPILED) {
     if (candidate.route.method !== method || candidate.segments.length !== segments.length) continue;
     const pathParameters = matchSegments(candidate.segments, segments);
@@ -34,7 +34,7 @@ function matchSegments(
 ): Record<string, string> | undefined {
   const parameters: Record<string, string> = {};
   for (const [index, expected] of pattern.entries()) {
-    const segment = decode(segments[index] ?? '');
+    const segment = segments[index] ?? '';
     if (expected.startsWith('{')) parameters[expected.slice(1, -1)] = segment;
     else if (expected !== segment) return undefined;
   }

@@ -3,7 +3,8 @@ import { createServer as createSecureServer } from 'node:https';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 
 import type { KeyPair } from '../access/certificates.ts';
-import { createHandler, type HandlerOptions } from './handler.ts';
+import { answerDirectly, createHandler, type DirectRead, type HandlerOptions } from './handler.ts';
+import type { ApiResponse } from './response.ts';
 
 export interface ServerOptions extends HandlerOptions {
   readonly certificate: KeyPair;
@@ -15,6 +16,8 @@ export interface ApiServer {
   listen(port: number, host: string): Promise<number>;
   /** Closes the port and all connections. `listen` opens the port again. */
   close(): Promise<void>;
+  /** Answers a GET request without a socket. Returns undefined if the request has to use the port. */
+  read(request: DirectRead): Promise<ApiResponse | undefined>;
 }
 
 interface RunningServer {
@@ -39,6 +42,7 @@ export function createApiServer(options: ServerOptions): ApiServer {
         server.listen(port, host, () => resolve((server.address() as AddressInfo).port));
       });
     },
+    read: async (request) => running && (await answerDirectly(options, running.stopped.signal, request)),
     async close() {
       if (!running) return;
       const { server, sockets, stopped } = running;

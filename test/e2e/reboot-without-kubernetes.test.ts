@@ -1,11 +1,12 @@
 // @extended: It reboots whole clusters, twice each.
 
 import { expect } from 'chai';
-import { type Simulator, startSimulator } from '../../simulator/simulator.ts';
+import type { Simulator } from '../../simulator/simulator.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { openCommandWorld } from '../support/maintenance/command-world.ts';
 import { ORDINARY_CLUSTERS } from '../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../support/virtual-time/virtual-clock.ts';
 
 /** Returns the order of the reboots, the nodes that each guest has left, and where and how the guests are now. */
@@ -35,7 +36,7 @@ describe('cslb reboot', function () {
 
     it(`reboots the cluster ${name} with the same migrations as kubectl cslb reboot`, async () => {
       const clock = createVirtualClock();
-      const simulator = await startSimulator({ scenario, clock });
+      const simulator = await startDirectSimulator({ scenario, clock });
       const world = await openCommandWorld(scenario);
       try {
         await clock.advance(1_000);

@@ -99,12 +99,10 @@ export function openHttpsClient(
   io: CommandIo,
 ): ProxmoxClient {
   const logger = loggerFor(io);
-  return createProxmoxClient({
-    ...connection,
-    requestTimeoutMs: REQUEST_TIMEOUT_MS,
-    clock: systemClock,
-    logger,
-  });
+  return createProxmoxClient(
+    { ...connection, requestTimeoutMs: REQUEST_TIMEOUT_MS, clock: systemClock, logger },
+    io.createProxmoxTransport,
+  );
 }
 
 /** Adds command-line advice to a connection error. */

@@ -102,7 +102,10 @@ const REJECTION_CODES = [
  * ticket. Throws `InvalidSpec` for a missing or invalid endpoint, `CredentialsInvalid` for malformed
  * credentials, and `CertificateUntrusted` for an invalid CA bundle.
  */
-export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClient {
+export function createProxmoxClient(
+  options: ProxmoxClientOptions,
+  createTransport = createHttpsTransport,
+): ProxmoxClient {
   const { clock, logger, credentials, settingNames = PVE_CLUSTER_SETTINGS } = options;
   const endpoints = checkOptions(options, settingNames);
   const redaction = createRedaction();
@@ -112,7 +115,7 @@ export function createProxmoxClient(options: ProxmoxClientOptions): ProxmoxClien
     ...options,
     endpoints,
     redaction,
-    transport: createHttpsTransport(options, redaction.clean),
+    transport: createTransport(options, redaction.clean),
     authenticate: (login) =>
       credentials.kind === 'Token'
         ? createTokenAuthentication(credentials, loginBackoff)

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { balancePolicy } from '../../support/lab/lab-objects.ts';
 import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 const ALL_FLAGS = '--restart-containers --copy-local-disks --shut-down-guests';
@@ -22,7 +23,7 @@ describe('cslb reboot', function () {
   async function open(guests: readonly GuestDocument[]) {
     const clock = createVirtualClock();
     const scenario = ordinaryCluster(guests, { migrationBandwidth: '110Mi' });
-    const simulator = await startSimulator({ scenario, clock });
+    const simulator = await startDirectSimulator({ scenario, clock });
     running = simulator;
     await clock.advance(60_000);
     const tasksOf = (type: string) => simulator.cluster.tasks().filter((task) => task.type === type);

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { guestsOn, harmWorlds } from '../../support/maintenance/harm-world.ts';
@@ -13,6 +13,7 @@ import {
   vm,
 } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 /** Any balancer wants to move guests from pve1 and pve2 to pve3. */
@@ -34,7 +35,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
 
   async function open(scenario: ScenarioDocument) {
     const clock = createVirtualClock();
-    const simulator = await startSimulator({ scenario, clock });
+    const simulator = await startDirectSimulator({ scenario, clock });
     running = simulator;
     await clock.advance(60_000);
     const { cluster, control } = simulator;

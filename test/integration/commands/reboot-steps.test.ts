@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 import { checkoutProgram } from '../../support/commands/cslb-program.ts';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';
@@ -14,6 +14,7 @@ import { OPERATOR_TOKEN } from '../../support/lab/balance-scenario.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock, type VirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 describe("cslb reboot with the user's own steps, without Kubernetes,", function () {
@@ -24,7 +25,7 @@ describe("cslb reboot with the user's own steps, without Kubernetes,", function 
 
   beforeEach(async () => {
     clock = createVirtualClock();
-    simulator = await startSimulator({ scenario: ordinaryCluster([vm(100, 'pve1', 4)]), clock });
+    simulator = await startDirectSimulator({ scenario: ordinaryCluster([vm(100, 'pve1', 4)]), clock });
     await clock.advance(60_000);
   });
 

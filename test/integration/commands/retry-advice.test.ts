@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { startSimulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { ordinaryCluster } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 describe('the retry command that a stalled cslb reboot prints', function () {
@@ -13,7 +13,7 @@ describe('the retry command that a stalled cslb reboot prints', function () {
 
   it("has the user's steps, which are not stored, and finishes the reboot", async () => {
     const clock = createVirtualClock();
-    const simulator = await startSimulator({ scenario: ordinaryCluster([]), clock });
+    const simulator = await startDirectSimulator({ scenario: ordinaryCluster([]), clock });
     try {
       simulator.control.addBootFault({ node: 'pve1', resetAfter: '30s' });
       await clock.advance(60_000);

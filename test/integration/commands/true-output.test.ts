@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
 describe('after a guest was harmed,', function () {
@@ -14,7 +15,7 @@ describe('after a guest was harmed,', function () {
 
   async function open(scenario: ScenarioDocument) {
     const clock = createVirtualClock();
-    simulator = await startSimulator({ scenario, clock });
+    simulator = await startDirectSimulator({ scenario, clock });
     await clock.advance(60_000);
     return { clock, cslb: standaloneCommand(simulator, labs.folder, clock.advance) };
   }

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseScenario } from '../../../simulator/scenario/read-document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
@@ -16,6 +16,7 @@ import {
 } from '../../support/documentation/documented-blocks.ts';
 import { runCommand } from '../../support/processes/run-command.ts';
 import { waitFor } from '../../support/processes/wait-for.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { commandClock } from '../../support/virtual-time/command-clock.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
@@ -35,7 +36,7 @@ describe(PAGE, function () {
 
   it('leads from init to a reboot and a drain with every one of its commands, and shows their output', async () => {
     const { advance, ...time } = createVirtualClock();
-    const simulator = await startSimulator({ scenario: parseScenario(SCENARIO), clock: time });
+    const simulator = await startDirectSimulator({ scenario: parseScenario(SCENARIO), clock: time });
     running = simulator;
     await advance(60_000);
     const clock = commandClock(time, (milliseconds) => advance(Math.max(milliseconds, MIN_WAIT_MS)));

@@ -1,6 +1,7 @@
 import type { CommandIo } from '../../../src/commands/command.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { shellResult, startShell } from '../../../src/lib/run-shell.ts';
+import { createDirectTransport } from '../simulator/direct-reads.ts';
 import type { TestTerminal } from './terminal.ts';
 
 export interface RecordedIo extends CommandIo {
@@ -43,6 +44,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
       },
     },
     clock: options.clock ?? systemClock,
+    createProxmoxTransport: createDirectTransport,
     env: options.env ?? {},
     isTerminal: options.isTerminal ?? options.terminal !== undefined,
     isStderrTerminal: options.isStderrTerminal ?? false,

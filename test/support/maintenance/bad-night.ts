@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { startSimulator } from '../../../simulator/simulator.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { container, nodes, ON_ZFS, ordinaryCluster, vm } from './ordinary-clusters.ts';
 import { standaloneCommand } from './standalone-command.ts';
@@ -37,7 +37,7 @@ interface NightOptions {
 /** Opens a simulated cluster for a patch night of `cslb reboot` in which a person steps in. */
 export async function openBadNight(folder: string) {
   const clock = createVirtualClock();
-  const simulator = await startSimulator({ scenario: FULL_NODES, clock });
+  const simulator = await startDirectSimulator({ scenario: FULL_NODES, clock });
   await clock.advance(60_000);
   const { cluster, control } = simulator;
   const cslb = standaloneCommand(simulator, folder, clock.advance);

@@ -1,8 +1,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { liveLabs } from '../commands/live-lab.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { container, ordinaryCluster, vm } from './ordinary-clusters.ts';
 import { standaloneCommand } from './standalone-command.ts';
@@ -46,7 +47,7 @@ export function patchNightLabs() {
   });
   return async (scenario: ScenarioDocument = TIED_CLUSTER) => {
     const clock = createVirtualClock();
-    const simulator = await startSimulator({ scenario, clock });
+    const simulator = await startDirectSimulator({ scenario, clock });
     running = simulator;
     await clock.advance(60_000);
     const { cluster, control } = simulator;

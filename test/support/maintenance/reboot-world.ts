@@ -1,8 +1,9 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { createMaintenanceObjects, type MaintenanceObjects } from '../policies/maintenance-objects.ts';
 import { CHECKPOINTS, setCheckpoints } from '../policies/own-namespace.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { putConnection } from '../soak/soak-objects.ts';
 import { createSoakOperators, type SoakOperators } from '../soak/soak-operators.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
@@ -38,7 +39,7 @@ export async function openRebootWorld(
   const clock = createVirtualClock();
   const traffic = createTraffic();
   const api = createFakeApiClient();
-  const simulator = await startSimulator({ scenario, clock: traffic.serverClock(clock) });
+  const simulator = await startDirectSimulator({ scenario, clock: traffic.serverClock(clock) });
   putConnection(api, simulator, new Date(clock.now()).toISOString());
   const objects = createMaintenanceObjects(api, clock, () => undefined);
   objects.maintain({ clusterRef: { name: 'soak' }, ...spec });

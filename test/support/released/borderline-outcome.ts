@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startSimulator } from '../../../simulator/simulator.ts';
 import { openLiveLab } from '../commands/live-lab.ts';
 import type { runCslb } from '../commands/run-cslb.ts';
 import { rebootCluster } from '../maintenance/reboot-cluster.ts';
 import type { openRebootWorld } from '../maintenance/reboot-world.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { labScenario } from '../simulator/scenarios.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import type { BorderlineCase } from './borderline-cases.ts';
@@ -36,7 +36,7 @@ async function runCommand(
 ): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'cslb-borderline-'));
   const clock = createVirtualClock();
-  const simulator = await startSimulator({ scenario: labScenario(cluster), clock });
+  const simulator = await startDirectSimulator({ scenario: labScenario(cluster), clock });
   try {
     await clock.advance(60_000);
     const lab = openLiveLab(simulator, folder, clock);

@@ -2,12 +2,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { startSimulator } from '../../../simulator/simulator.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { openLiveLab } from '../commands/live-lab.ts';
 import { type CslbRun, runCslb } from '../commands/run-cslb.ts';
 import { runKubectlCslb } from '../commands/run-kubectl-cslb.ts';
 import { startPolicyServer } from '../kubernetes/policy-server.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { policiesIn, type Release } from './release-folder.ts';
 
@@ -55,7 +55,7 @@ async function runPlugin(args: readonly string[], situations: Release['situation
 async function runOnCluster(args: readonly string[], scenario: string): Promise<CslbRun> {
   const folder = mkdtempSync(join(tmpdir(), 'cslb-released-'));
   const clock = createVirtualClock();
-  const simulator = await startSimulator({ scenario: parse(scenario), clock });
+  const simulator = await startDirectSimulator({ scenario: parse(scenario), clock });
   try {
     // Let the cluster's statistics settle.
     await clock.advance(60_000);

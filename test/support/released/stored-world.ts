@@ -1,8 +1,9 @@
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { CONFIG_MAPS, SECRETS, type StoredCluster, type StoredPolicy } from '../../../src/resources/kinds.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
@@ -36,7 +37,7 @@ export async function openStoredWorld(
 ): Promise<StoredWorld> {
   const clock = createVirtualClock(Date.parse(time));
   const traffic = createTraffic();
-  const simulator = await startSimulator({
+  const simulator = await startDirectSimulator({
     scenario: quickCluster(cluster),
     clock: traffic.serverClock(clock),
   });

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createIdentity } from '../../../simulator/access/certificates.ts';
 import { systemUuid } from '../../../simulator/endpoints/guests/guest-config.ts';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator } from '../../../simulator/simulator.ts';
 import type { ApiClient } from '../../../src/kubernetes/client/api-client.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import { type ResourceKind, resourcePath } from '../../../src/kubernetes/client/resource-kind.ts';
@@ -26,6 +26,7 @@ import {
   type PolicySpec,
   pveCluster,
 } from '../lab/lab-objects.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { startImpostor } from '../simulator/impostor.ts';
 import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
@@ -107,7 +108,7 @@ export async function openScenarioWorld(
     const options = { scenario, clock: traffic.serverClock(clock) };
     const simulator = await (file.foreignCertificates
       ? startImpostor(options, (await createIdentity('lab', [], clock.now())).authority)
-      : startSimulator(options));
+      : startDirectSimulator(options));
     simulators.push(simulator);
     return simulator;
   }

@@ -1,6 +1,7 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
-import { type Simulator, type SimulatorOptions, startSimulator } from '../../../simulator/simulator.ts';
+import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-time/virtual-clock.ts';
+import { startDirectSimulator } from './direct-reads.ts';
 import { labScenario } from './scenarios.ts';
 
 /** Starts simulators on a per-test virtual clock, and stops them after each test. */
@@ -24,7 +25,7 @@ export function runningSimulators(): RunningSimulators {
     },
     async start(changes = {}, options = {}) {
       const scenario = labScenario(changes);
-      const simulator = await startSimulator({ scenario, clock, unauthorizedDelayMs: 0, ...options });
+      const simulator = await startDirectSimulator({ scenario, clock, unauthorizedDelayMs: 0, ...options });
       running.push(simulator);
       return simulator;
     },

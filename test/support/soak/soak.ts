@@ -1,9 +1,9 @@
 import type { ClusterView, TaskView } from '../../../simulator/cluster-view.ts';
-import { startSimulator } from '../../../simulator/simulator.ts';
 import { createRandom } from '../../../src/lib/random.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient, type FakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../lab/balance-scenario.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
 import { passTime } from '../virtual-time/pass-time.ts';
 import { createTraffic } from '../virtual-time/traffic.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
@@ -82,7 +82,7 @@ export async function soak({
   const traffic = createTraffic();
   const api = createFakeApiClient();
   const document = soakCluster(random, seed, release, strategy);
-  const simulator = await startSimulator({ scenario: document, clock: traffic.serverClock(clock) });
+  const simulator = await startDirectSimulator({ scenario: document, clock: traffic.serverClock(clock) });
   const { cluster, control } = simulator;
   const objects = createSoakObjects(api, simulator, new Date(clock.now()).toISOString(), {
     strategy,

@@ -7,6 +7,7 @@ import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
+import { createDirectTransport } from '../simulator/direct-reads.ts';
 import { createPausableClock } from './pausable-clock.ts';
 import type { Traffic } from './traffic.ts';
 import type { VirtualClock } from './virtual-clock.ts';
@@ -74,7 +75,10 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     client,
     openProxmox: (connection) => {
       const clientClock = traffic.clientClock(options.clock);
-      const real = createProxmoxClient({ ...connection, clock: clientClock, random, logger });
+      const real = createProxmoxClient(
+        { ...connection, clock: clientClock, random, logger },
+        createDirectTransport,
+      );
       const counted = traffic.ofProxmox(mortal<ProxmoxClient>(real, killed.signal));
       return createProxmoxCluster(pausable(counted, awake));
     },

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { startSimulator } from '../../../simulator/simulator.ts';
 import { type LiveLab, openLiveLab } from '../../support/commands/live-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
 import { readReleases } from '../../support/released/release-folder.ts';
@@ -13,6 +12,7 @@ import {
   renamed,
   startMigrations,
 } from '../../support/released/resumed-cluster.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
 import { OPERATOR_TOKEN } from '../../support/simulator/scenarios.ts';
 import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
 
@@ -32,7 +32,7 @@ describe('cslb balance', () => {
 
     it(`follows the migration that ${name} has started`, async () => {
       const clock = createVirtualClock(Date.parse(time));
-      const simulator = await startSimulator({ scenario: quickCluster(cluster), clock });
+      const simulator = await startDirectSimulator({ scenario: quickCluster(cluster), clock });
       const [, fingerprint = ''] = runs.identity.split('/');
       const names = new Map([
         [fingerprint, fingerprintOf(simulator.caCertificate)],
