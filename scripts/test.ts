@@ -28,11 +28,11 @@ import {
 import { runLintSuite } from './test/lint-suite.ts';
 import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
 import { type Part, runConcurrently, runSequentially, splitIntoParts } from './test/test-parts.ts';
-import { filesOfTier, TIERS } from './test/tiers.ts';
+import { filesOfTier, TIERS, type Tier } from './test/tiers.ts';
 
 interface Suite extends MochaSuite {
-  /** The number of processes. Each part of `chart` and `e2e` pays for starting its own control plane. */
-  readonly parts: number;
+  /** The number of processes. Each pays for loading and compiling the sources, and many for a control plane. */
+  readonly parts: Readonly<Record<Tier, number>>;
 }
 
 const SEED_HOOKS = ['test/support/properties/seed-hooks.ts'];
@@ -41,13 +41,18 @@ const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 // The timeouts only catch tests that hang. They are generous because a busy machine can be many times slower.
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
-  { name: 'repo', parts: 1, timeoutSeconds: 600, require: SEED_HOOKS },
-  { name: 'unit', parts: 3, timeoutSeconds: 600, require: SEED_HOOKS },
-  { name: 'e2e', parts: 5, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'image', parts: 1, timeoutSeconds: 1_200, require: ['test/support/image/image-hooks.ts'] },
-  { name: 'chart', parts: 2, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'integration', parts: 4, timeoutSeconds: 1_200, require: [] },
-  { name: 'property', parts: 4, timeoutSeconds: 1_200, require: SEED_HOOKS },
+  { name: 'repo', parts: { core: 1, extended: 1 }, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'unit', parts: { core: 2, extended: 2 }, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'e2e', parts: { core: 1, extended: 5 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  {
+    name: 'image',
+    parts: { core: 1, extended: 1 },
+    timeoutSeconds: 1_200,
+    require: ['test/support/image/image-hooks.ts'],
+  },
+  { name: 'chart', parts: { core: 1, extended: 2 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'integration', parts: { core: 2, extended: 4 }, timeoutSeconds: 1_200, require: [] },
+  { name: 'property', parts: { core: 1, extended: 4 }, timeoutSeconds: 1_200, require: SEED_HOOKS },
 ];
 
 const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];
@@ -60,7 +65,7 @@ function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[]
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
     const all = splitIntoParts(
       filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file)),
-      mochaOptions.length + chosen.length === 0 ? suite.parts : 1,
+      mochaOptions.length + chosen.length === 0 ? suite.parts[tier ?? 'extended'] : 1,
     );
     return all.map((files, index) => ({
       suite: name,

@@ -6,12 +6,15 @@ export type Tier = (typeof TIERS)[number];
 
 /**
  * This tag moves tests to the extended tier: those of a title that has it, or all tests of a file that starts with
- * `// @extended`. The core tier does not even load such a file.
+ * `// @extended`.
  */
 export const EXTENDED_TAG = '@extended';
+/** This tag in a title keeps a test of such a file in the core tier. Without one, that tier does not load the file. */
+export const CORE_TAG = '@core';
 
 /** Returns the tier of a test, given its file and its full title. */
 export function tierOf(file: string, fullTitle = ''): Tier {
+  if (fullTitle.includes(CORE_TAG)) return 'core';
   const isTagged =
     fullTitle.includes(EXTENDED_TAG) || readFileSync(file, 'utf8').startsWith(`// ${EXTENDED_TAG}`);
   return isTagged ? 'extended' : 'core';
@@ -24,5 +27,6 @@ export function tierOf(file: string, fullTitle = ''): Tier {
 export function filesOfTier(files: readonly string[], tier: Tier | undefined): readonly string[] {
   if (tier === undefined) return files;
   const { core = [], extended = [] } = Object.groupBy(files, (file) => tierOf(file));
-  return tier === 'core' ? core : [...extended, ...core];
+  if (tier === 'extended') return [...extended, ...core];
+  return [...extended.filter((file) => readFileSync(file, 'utf8').includes(CORE_TAG)), ...core];
 }

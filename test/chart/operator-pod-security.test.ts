@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { objectOf } from '../support/chart/render-chart.ts';
 import { renderOperator } from '../support/chart/workload.ts';

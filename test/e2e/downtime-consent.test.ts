@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { expect } from 'chai';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
 import { container, ON_ZFS, ordinaryCluster, vm } from '../support/maintenance/ordinary-clusters.ts';

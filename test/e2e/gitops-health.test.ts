@@ -71,13 +71,13 @@ describe('a GitOps health check', () => {
   const clusterThat = (name: string, ready: string) =>
     lab.clusterWhen(name, `is ${ready}`, (cluster) => stateOf(cluster, 'Ready') === ready);
 
-  it('sees that no operator has reconciled them yet', async () => {
+  it('sees that no operator has reconciled them yet @core', async () => {
     expect(await judge(await lab.policy('dry'))).to.deep.equal(UNSEEN);
     expect(await judge(await lab.clusterWhen('calm', 'is there', () => true))).to.deep.equal(UNSEEN);
     lab.startOperator();
   });
 
-  it('sees that a cluster is healthy', async () => {
+  it('sees that a cluster is healthy @core', async () => {
     expect(await judge(await clusterThat('calm', 'True Succeeded'))).to.deep.equal(IN_ORDER);
   });
 
@@ -98,7 +98,7 @@ describe('a GitOps health check', () => {
   ];
 
   for (const [index, [what, ready, spec, judgements = IN_ORDER]] of good.entries()) {
-    it(`sees that a policy is healthy when it is ${what}`, async () => {
+    it(`sees that a policy is healthy when it is ${what} @core`, async () => {
       const name = `good-${index}`;
       await addPolicy(name, { cluster: 'calm', ...spec });
       expect(await judge(await policyThat(name, ready))).to.deep.equal(judgements);

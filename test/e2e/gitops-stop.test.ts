@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { expect } from 'chai';
 import type { StoredMaintenance } from '../../src/resources/kinds.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';

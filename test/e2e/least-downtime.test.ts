@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { sharedControlPlane } from '../support/control-plane/shared-control-plane.ts';

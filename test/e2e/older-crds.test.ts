@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';

@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { expect } from 'chai';
 import type { StoredPolicy } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';

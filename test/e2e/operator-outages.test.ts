@@ -1,3 +1,5 @@
+// @extended: It repeats with a real API server what quicker tests check.
+
 import { REQUESTED_AT } from '../../src/api/resource.ts';
 import { BALANCE_POLICIES, PVE_CLUSTERS } from '../../src/resources/kinds.ts';
 import { skewedCluster } from '../support/lab/balance-scenario.ts';

@@ -21,8 +21,11 @@ import { openStoredWorld, type StoredWorld } from '../support/released/stored-wo
 const MINUTE = 60_000;
 const never = new AbortController().signal;
 
+/** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
+const CORE_RELEASES = ['7f9d7f4', '3a1ffec'];
+
 for (const release of readReleases()) {
-  describe(`an upgrade from ${release.name}`, () => {
+  describe(`an upgrade from ${release.name}${CORE_RELEASES.includes(release.name) ? '' : ' @extended'}`, () => {
     let controlPlane: ControlPlane;
     let connection: Connection;
     let namespace: string;

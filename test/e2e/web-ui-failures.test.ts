@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
@@ -122,7 +124,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(await tab.getByRole('progressbar').count()).to.equal(0);
   });
 
-  it('withdraws a positive failover verdict as soon as a node is lost', async () => {
+  it('withdraws a positive failover verdict as soon as a node is lost @core', async () => {
     const conditions = [condition('SurvivesNodeLoss', 'True', 'RoomForFailures')];
     await open(policyWith({ conditions }, placement({ failures: 1 })));
     await sees('Survives a node loss: yes.');
@@ -138,7 +140,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
       .and.not.include('8.0%');
   });
 
-  it('approves only the plan that the dialog was opened for', async () => {
+  it('approves only the plan that the dialog was opened for @core', async () => {
     await open(awaitingApproval(101));
     await page.getByRole('button', { name: 'Approve the plan' }).click();
     server.put(awaitingApproval(102));
@@ -264,7 +266,7 @@ describe('the web UI in a real browser, when things go wrong,', () => {
     expect(isSuspended()).to.equal(true);
   });
 
-  it('stops everything with six tabs open, and updates them all @extended', async () => {
+  it('stops everything with six tabs open, and updates them all', async () => {
     await open(policyWith());
     while (context.pages().length < 6) {
       const tab = await context.newPage();

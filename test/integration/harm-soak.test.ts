@@ -7,7 +7,7 @@ const TIMEOUT_MS = 300_000;
 const CORE: Readonly<Record<Work, readonly HarmName[]>> = {
   Balance: ['VMs that crash'],
   Drain: ['no harm', 'a VM that crashes on its source'],
-  Reboot: ['VMs that freeze'],
+  Reboot: [],
 };
 
 /** The short form of `npm run soak -- --harm`. */

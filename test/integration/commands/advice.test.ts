@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

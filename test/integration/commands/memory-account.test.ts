@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';

@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
@@ -188,7 +190,7 @@ describe('cslb plan for a pull request', function () {
     });
 
     for (const output of ['table', 'json', 'yaml', 'markdown', 'html']) {
-      it(`mentions a drain and a reboot in ${output} output`, async () => {
+      it(`mentions a drain and a reboot in ${output} output @core`, async () => {
         const { plan } = await start();
         const reboot = drain({ action: 'Reboot', nodes: ['*'] }, { name: 'kernel' });
         const { stdout, code } = await plan([policy(), drain(), reboot], '-o', output);

@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
 import { COMMANDS } from '../../../src/commands/commands.ts';

@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

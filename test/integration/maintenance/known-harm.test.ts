@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
@@ -49,7 +51,7 @@ describe('a maintenance', () => {
     expect(isComplete, JSON.stringify(world.maintenance().status?.conditions)).to.equal(true);
   }
 
-  it('pauses its drain during a backup job, even beyond timeouts.drain, so that the job saves every guest', async () => {
+  it('pauses its drain during a backup job, even beyond timeouts.drain, so that the job saves every guest @core', async () => {
     const spec = { ...DRAIN, timeouts: { drain: '15m' } };
     world = await openRebootWorld(threeNodes([vm(100), vm(101), vm(102)]), { spec });
     await world.pass(HOUR_MS, () => posts('/migrate').length === 1);

@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import { rebootCluster } from '../../support/maintenance/reboot-cluster.ts';
 import { openRebootWorld, type RebootWorld } from '../../support/maintenance/reboot-world.ts';

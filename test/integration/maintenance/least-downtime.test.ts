@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import { stringify } from 'yaml';
 import { liveLabs, openLiveLab } from '../../support/commands/live-lab.ts';

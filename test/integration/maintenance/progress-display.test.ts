@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import { expect } from 'chai';
 import { createProgressDisplay } from '../../../src/commands/maintain/progress-display.ts';
 import { viewMaintenance } from '../../../src/presentation/view-maintenance.ts';

@@ -59,7 +59,7 @@ describe('Optimize with loads that vary by a tenth over two days', () => {
 describe('Cslb, planning repeatedly for two days', () => {
   const defaults = settings({ tolerance: 0.2, minimumGain: 0.01 });
 
-  it('does not let one of four equal VMs travel between three nodes, however loads vary', async () => {
+  it('does not let one of four equal VMs travel between three nodes, however loads vary @core', async () => {
     const { cluster: start } = await readInventory(createSnapshotReader(fieldSnapshot('loop-b')));
     for (const noise of [0, 0.02, 0.05, 0.1]) {
       expect(planRounds(start, defaults, { rounds: ROUNDS, noise, seed: 1 }), `${noise}`).to.deep.equal([]);

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { Score } from '../../../bench/planner/score.ts';
 import { readSharedCases, type SharedCase } from '../../../bench/planner/shared-cases.ts';

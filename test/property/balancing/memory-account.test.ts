@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';

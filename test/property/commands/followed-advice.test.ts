@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { appendFileSync } from 'node:fs';
 import { expect } from 'chai';
 import fc from 'fast-check';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import { expectNoHarm, isComplete } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld } from '../../support/policies/policy-world.ts';

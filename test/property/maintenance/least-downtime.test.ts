@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import type { Cluster, Guest } from '../../../src/balancing/model/cluster.ts';
 import { targetsOf } from '../../../src/balancing/model/plan.ts';

@@ -168,10 +168,10 @@ describe('when one read fails, is stale or is incomplete, a maintenance', () => 
       hazard: pick(Object.keys(HAZARDS)),
     })));
 
-  it('completes and cleans up if the fault is temporary', () =>
+  it('completes and cleans up if the fault is temporary @extended', () =>
     tryEachFault((pick, states) => ({ from: pickCall(pick, states), count: pick([1, 2, 4]) })));
 
-  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent', () =>
+  it('either stalls or leaves nothing cordoned, locked or stopped if the fault is permanent @extended', () =>
     tryEachFault((pick, states, read) => ({
       from: pickCall(pick, states),
       count: read === OWN_OBJECT || read === WATCH_LIST ? 6 : Number.POSITIVE_INFINITY,

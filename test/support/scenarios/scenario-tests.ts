@@ -11,10 +11,8 @@ import { openScenarioWorld } from './scenario-world.ts';
  * The scenarios that `npm test` runs, one or two of each subject. `npm run test:extended` runs the others.
  */
 const CORE_SCENARIOS = [
-  ...['balances', 'optimize', 'dry-run', 'approve', 'cooldown', 'outside-window'],
-  ...['drain', 'kept-apart', 'ha-moves', 'local-disk', 'container-restart', 'room-for-failures'],
-  ...['failed-migration', 'lost-answer', 'operator-killed', 'quorum-lost', 'unauthorized'],
-  ...['reboots', 'reboot-ceph-warning', 'reboot-guests-left', 'reboot-ha'],
+  ...['optimize', 'dry-run', 'approve', 'outside-window', 'kept-apart', 'ha-moves'],
+  ...['failed-migration', 'lost-answer', 'quorum-lost'],
 ];
 
 /** Declares a test for each of the chosen files of `test/scenarios`. */

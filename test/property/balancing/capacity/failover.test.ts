@@ -185,7 +185,7 @@ describe('cslb check', () => {
     return report;
   }
 
-  it('says yes only if the promised guests run after the simulator has killed the node', async () => {
+  it('says yes only if the promised guests run after the simulator has killed the node @core', async () => {
     const faults = fc.constantFrom(
       'statistics' as const,
       /^\/nodes\/pve2\//,

@@ -1,3 +1,5 @@
+// @extended: It is slow.
+
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { inFlight, isBalanced } from '../../../support/policies/policy-assertions.ts';

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { EXTENDED_TAG, filesOfTier, type Tier } from '../../../../scripts/test/tiers.ts';
+import { CORE_TAG, EXTENDED_TAG, filesOfTier, type Tier, tierOf } from '../../../../scripts/test/tiers.ts';
 import { runSampleSuite } from '../../../support/source/sample-suite.ts';
 
 const SAMPLE = `
@@ -28,13 +28,38 @@ describe('the test tiers', () => {
     expect(filesOfTier(all, 'extended')).to.have.members(all);
   });
 
+  it('keep a test with CORE_TAG in the core tier, although its file is extended', async () => {
+    const sample = `// ${EXTENDED_TAG}\n${SAMPLE.replace("it('quick", `it('${CORE_TAG} quick`)}`;
+    expect(await runSampleSuite(sample, { tier: 'core' })).to.deep.equal(['quick']);
+    expect(await runSampleSuite(sample, { tier: 'extended' })).to.deep.equal(['slow', 'hook', 'built']);
+  });
+
+  it('keep a test of each guarantee of test/README.md in `npm test`', () => {
+    const [, table = ''] =
+      /^## Main guarantees$(.*?)^## /ms.exec(readFileSync('test/README.md', 'utf8')) ?? [];
+    const rows = table
+      .split('\n')
+      .filter((line) => line.startsWith('|'))
+      .slice(2);
+    expect(rows).to.have.length.above(10);
+    for (const row of rows) {
+      const paths = row.split('|')[2]?.match(/test\/[^`]+/g) ?? ['none'];
+      expect(
+        paths.filter((path) => !core.some((file) => file.startsWith(path))),
+        row,
+      ).to.deep.equal([]);
+    }
+  });
+
   it('leave --grep usable, with or without a tier', async () => {
     expect(await runSample('extended', '--grep', 'mixed')).to.deep.equal(['slow']);
     expect(await runSample(undefined, '--grep', 'mixed')).to.deep.equal(['quick', 'slow']);
   });
 
   it('have the tag of a file on its first line, where it counts', () => {
-    expect(core.filter((file) => /^\/\/ @extended/m.test(readFileSync(file, 'utf8')))).to.deep.equal([]);
+    expect(
+      all.filter((file) => tierOf(file) === 'core' && /^\/\/ @extended/m.test(readFileSync(file, 'utf8'))),
+    ).to.deep.equal([]);
   });
 
   it('keep the compatibility guard in `npm test`', () => {

@@ -66,7 +66,7 @@ describe('the drain of a node in a large cluster', () => {
     expect(migrations.map(({ source }) => source)).to.deep.equal(leaving.map(({ node }) => node));
   });
 
-  it('explains its own guest first if more guests stay than a policy explains', () => {
+  it('explains its own guest first if more guests stay than a policy explains @extended', () => {
     const huge = vm(9_000, 'pve0', 95);
     const guests = [huge, ...others((node) => (node === 0 ? 10 : 80), 60, { leftNodes: NODES })];
     const { skipped } = drain(guests, { goals: ['Drain', 'Balance'] });

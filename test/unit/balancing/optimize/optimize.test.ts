@@ -236,7 +236,7 @@ describe('planOptimize', () => {
     const model = loaded(names, guests);
     const settings = optimize({ placement: { rules }, maxMigrations: 1_000 });
 
-    it('starts with those that it would start with anyway', () => {
+    it('starts with those that it would start with anyway @extended', () => {
       const whole = planOptimize(model, settings);
       let asked = 0;
       const cut = planOptimize(model, settings, (share = 1) => {

@@ -119,7 +119,7 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('names the strategy if it moves guests back and forth, which Optimize does not for balance', async () => {
+  it('names the strategy if it moves guests back and forth, which Optimize does not for balance @extended', async () => {
     const world = await noisy();
     world.apply('lab', { spec: { tolerance: '15%', mode: 'DryRun' } });
     await world.run(5 * MINUTE);

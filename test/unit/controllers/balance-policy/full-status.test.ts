@@ -16,7 +16,7 @@ function fullStatus(): BalancePolicyStatus {
 }
 
 describe('a policy whose status is full', () => {
-  it('has the end of its migration recorded, in place of the oldest entries of its history', async () => {
+  it('has the end of its migration recorded, in place of the oldest entries of its history @extended', async () => {
     const world = createSerialPolicyWorld({ historyLimit: 200 });
     await world.run(HOUR_MS, () => inFlight(world).some(({ upid }) => upid !== undefined));
     const [entry] = inFlight(world);

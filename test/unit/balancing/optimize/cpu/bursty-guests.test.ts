@@ -65,7 +65,7 @@ describe('36 guests that are each busy a tenth of the time', () => {
     });
   }
 
-  it('would migrate constantly if instantaneous loads were compared', () => {
+  it('would migrate constantly if instantaneous loads were compared @extended', () => {
     expect(migrationsWith(0, 3, 1)).to.be.above(12);
   });
 });
