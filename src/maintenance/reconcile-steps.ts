@@ -13,13 +13,13 @@ import { whyPaused } from './drain/node-facts.ts';
 import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
 import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
 import { followGate, reachGate } from './gates/follow-gate.ts';
-import { withoutGate } from './gates/gate-outcome.ts';
+import { hasPassExpired, withoutGate } from './gates/gate-outcome.ts';
 import { needsHold } from './hold/hold.ts';
 import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
-import { FAILED_POLL_MS, recoveryOf } from './reboot/failed-node.ts';
+import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
 import { findNodeDefects } from './reboot/find-defects.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
 import { followTurn, mayHaveBooted } from './reboot/follow-turn.ts';
@@ -115,7 +115,7 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
       if (step.why.stalled) return await report(context, { why: step.why, requeueMs: WAITING_POLL_MS });
       return await report(context, { why: step.why, node: record.status.node, requeueMs: REBOOT_POLL_MS });
     case 'AwaitRecovery':
-      return await report(context, { why: step.why, requeueMs: FAILED_POLL_MS });
+      return await report(context, { why: step.why, requeueMs: failedPollMs(record.status) });
     case 'Recover': {
       const change = await recoveryOf(context, step.node, step.inventory);
       if (!change) return await takeStep(context, step.otherwise);
@@ -330,7 +330,7 @@ async function takeNodeStep(
     case 'Drained':
       return await advance(context, inState(node, 'Drained', now), `No more guests have to leave ${name}.`);
     case 'Reboot':
-      return isGateAhead(record.object, 'BeforeReboot', name)
+      return isGateAhead(record.object, 'BeforeReboot', name) || hasPassExpired(record.object, now)
         ? await reachGate(context, 'BeforeReboot', node, inventory)
         : await reboot(context, node, decision);
     case 'Fail':

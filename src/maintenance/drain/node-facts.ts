@@ -7,6 +7,7 @@ import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { descending } from '../../lib/collections.ts';
 import { isLocalError } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { foreignMigrations } from '../../migrations/record/in-flight.ts';
@@ -124,9 +125,9 @@ export async function readPreRebootFacts(
     // that the node has no guests.
     if (isKeptEmpty && !hasGuests(node.name, inventory)) return facts;
     const advice = isOffline(node.name, inventory)
-      ? `. ${advise(context.host.terms.program, 'BringNodeBack')}`
+      ? ` ${advise(context.host.terms.program, 'BringNodeBack')}`
       : '';
-    const message = `${node.name} could not be read: ${error.message}${advice}`;
+    const message = asSentence(`${node.name} could not be read: ${error.message}`) + advice;
     return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
   }
 }

@@ -1,6 +1,7 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import { ANSWER_ANNOTATIONS, failedGate, GATES, isPassing } from '../../api/gates.ts';
 import type { GateStatus, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { GATED_NODES } from '../../api/resource.ts';
 import { specDuration } from '../../policy/settings.ts';
 import type { Maintenance } from '../state/maintenance.ts';
 import { entryOf, inState, withNode } from '../state/node-entries.ts';
@@ -8,6 +9,18 @@ import { entryOf, inState, withNode } from '../state/node-entries.ts';
 /** Decides what becomes of a node at a gate. This module does no I/O. */
 
 const DEFAULT_TIMEOUT = '2h';
+
+/**
+ * How long the consent to a command's reboot lasts without progress. A repair on the next morning belongs to the same
+ * night, but a daily timer's next run does not.
+ */
+export const MAX_PAUSE_MS = 12 * 3_600_000;
+
+/** Whether `kubectl cslb` has passed the gate in an earlier night. The answer to a manifest's gate does not expire. */
+export function hasPassExpired({ metadata, status: { gate } = {} }: Maintenance, now: number): boolean {
+  if (gate?.state !== 'Passed' || metadata.annotations?.[GATED_NODES] === undefined) return false;
+  return now - Date.parse(gate.since) > MAX_PAUSE_MS;
+}
 
 /** Returns when the wait at a gate times out, by the operator's clock. */
 export function gateDeadline({ spec }: Pick<Maintenance, 'spec'>, { since }: GateStatus): number {

@@ -12,7 +12,7 @@ import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
 import { RETRIED_GATE, withGateRetried } from '../gates/gate-outcome.ts';
 import { withoutCordons } from '../hold/hold-parts.ts';
 import { bootedOldKernel } from '../state/candidates.ts';
-import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
+import { type MaintenanceContext, timeoutOf, WAITING_POLL_MS } from '../state/maintenance-context.ts';
 import { nextStep } from '../state/next-step.ts';
 import { mayBeDegraded, withoutDefect } from '../state/node-defects.ts';
 import { activeNode, awaitsGuests, inState, nodeIn, withNode } from '../state/node-entries.ts';
@@ -27,6 +27,11 @@ import { readStopped } from './restart-guests.ts';
 
 /** How often a failed node is checked. */
 export const FAILED_POLL_MS = 300_000;
+
+/** Returns when to look at a failed node again. After a failed hook, its user may reboot it with guests on it. */
+export function failedPollMs(status: NodeMaintenanceStatus): number {
+  return failedGate(status) && status.turn?.guests?.length ? WAITING_POLL_MS : FAILED_POLL_MS;
+}
 
 /** Returns the status change that resumes a failed node, or undefined if the node has not recovered. */
 export async function recoveryOf(

@@ -1,5 +1,6 @@
 import { isGateAhead } from '../../api/gates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -85,6 +86,9 @@ async function followSettling(
       toStart,
       unfinished: [...facts.unfinished, ...unfinished],
       losses: isAccepted ? [] : losses,
+      ...(reboot.startTime !== undefined && {
+        sinceStartMs: inventory.proxmoxTime - Date.parse(reboot.startTime),
+      }),
     };
   } else if (reboot) await watchStartedGuests(context, reboot, inventory, []);
   const step = whileSettling(node, facts, clock.now());
@@ -138,6 +142,7 @@ async function takeRebootStep(
       await requestStart(context, node, step.vmids);
       return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
     case 'Finish': {
+      if (!rebootsNodes(record.object.spec.action)) return await resumeDrain(context, node);
       const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
       const { kernelAfter } = done;
       const notes = present([
@@ -161,6 +166,17 @@ async function takeRebootStep(
       return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }
+}
+
+/** Goes on with a drain that a boot has interrupted. The node may be powered off later, so no defect is looked for. */
+async function resumeDrain(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
+  const { proxmox, signal, clock } = context;
+  const time = formatTime(await proxmox.readTime(signal));
+  // A waiting node releases the lock, which still records the reboot.
+  const entry: MaintainedNode = { name, state: 'Waiting', since: formatTime(clock.now()) };
+  return await advance(context, entry, `${name} is back, and its drain goes on.`, ({ reboot, ...status }) =>
+    reboot ? withTurn(status, { ...turnBefore(reboot), time }) : status,
+  );
 }
 
 /** Returns the entry of a node that has just been seen to run again. From now on, it is checked for defects. */

@@ -1,5 +1,6 @@
-import { isGateAhead, isPassing, waitingGate } from '../../api/gates.ts';
+import { failedGate, isGateAhead, isPassing, waitingGate } from '../../api/gates.ts';
 import type { MaintainedNode, RebootIntent, TurnRecord } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isBeforeReboot, isInMaintenance } from '../../api/node-states.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -18,7 +19,14 @@ import { activeNode, entryOf, inState, withNode } from '../state/node-entries.ts
 import type { WaitReason } from '../state/obstacles.ts';
 import { baselineOf } from './baseline.ts';
 import { type Boot, readBoot } from './interrupted-guests.ts';
-import { beginTurn, turnAfter, withoutTurn, withPresentGuests, withTurn } from './turn-record.ts';
+import {
+  beginTurn,
+  recordBegunTurn,
+  turnAfter,
+  withoutTurn,
+  withPresentGuests,
+  withTurn,
+} from './turn-record.ts';
 
 /** Notices that the node whose turn it is has booted without the maintenance's request. */
 
@@ -48,7 +56,8 @@ export async function followTurn(context: MaintenanceContext, inventory: Invento
   if (!turn) return UNCHANGED;
   const node = entryOf(record.status, turn.node);
   // A node that was given back may be in the hands of another maintenance, which follows its own reboot.
-  if (!node || (!isInMaintenance(node) && (await readForeignLock(context, inventory)))) {
+  const isTakenOver = node && !isInMaintenance(node) && (await readForeignLock(context, inventory));
+  if (!node || isTakenOver || isKeptEmpty(context, node)) {
     await record.store(withoutTurn);
     return UNCHANGED;
   }
@@ -58,9 +67,24 @@ export async function followTurn(context: MaintenanceContext, inventory: Invento
   if (!power) return { kind: 'Unreadable', node, why: whyDown(turn, 'does not respond', 'NodeUnavailable') };
   if (power.kind === 'ShuttingDown')
     return { ...power, node, why: whyDown(turn, 'is shutting down', 'Maintaining') };
+  // A drain follows a boot only in order to start guests.
+  if (
+    power.kind === 'Booted' &&
+    power.guests.length === 0 &&
+    !rebootsNodes(record.object.spec.action) &&
+    record.status.turn
+  ) {
+    await beginTurn(context, node.name, inventory);
+    return UNCHANGED;
+  }
   if (power.kind === 'Booted') await adoptBoot(context, { node, turn, ...power }, inventory);
   else if (record.status.turn) await updateTurn(context, node, turn, inventory);
   return { kind: power.kind };
+}
+
+/** Whether a drain has emptied the node, which its user may now power off. */
+function isKeptEmpty({ record }: MaintenanceContext, { state }: MaintainedNode): boolean {
+  return state === 'Drained' && !rebootsNodes(record.object.spec.action);
 }
 
 /** Looks again at a selected node that needs no reboot any more, because it may have booted since the last look. */
@@ -78,10 +102,12 @@ export async function mayHaveBooted(
 async function findTurn(context: MaintenanceContext, inventory: Inventory): Promise<TurnRecord | undefined> {
   const { status } = context.record;
   if (status.turn) return status.turn;
-  const node = activeNode(status) ?? entryOf(status, status.reboot?.node);
+  const failed = failedGate(status);
+  const node = activeNode(status) ?? entryOf(status, status.reboot?.node ?? failed?.node);
   if (!node) return undefined;
-  if (isBeforeReboot(node)) {
-    await ifNodeResponds(beginTurn(context, node.name, inventory));
+  if (isBeforeReboot(node) || failed?.name === 'BeforeReboot') {
+    if (!rebootsNodes(context.record.object.spec.action)) return undefined;
+    await ifNodeResponds(recordBegunTurn(context, node, inventory));
     return context.record.status.turn;
   }
   // The node may go down again before it is back in service.

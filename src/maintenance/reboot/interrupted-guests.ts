@@ -72,3 +72,27 @@ export async function recordInterruptedGuests(context: MaintenanceContext): Prom
   if (current.intentTime === intentTime && current.guests.length === known.length) return;
   await record.store((status) => ({ ...status, reboot: { ...reboot, ...current } }));
 }
+
+/**
+ * Returns the guests that went down with a node's last boot, and that nobody has started since. It needs no record,
+ * because it reads the node's tasks. Throws if the node does not respond.
+ */
+export async function readGuestsLeftDown(
+  { proxmox, signal }: Pick<MaintenanceContext, 'proxmox' | 'signal'>,
+  node: string,
+  cluster: Cluster,
+): Promise<readonly number[]> {
+  const stopped = cluster.guests.filter(
+    (guest) => guest.node === node && guest.status === 'stopped' && !guest.template && !guest.ha,
+  );
+  const { uptimeSeconds, proxmoxTime } = await proxmox.readUptime(node, signal);
+  const shutdowns = await proxmox.readShutdowns(node, 0, signal);
+  const bootTime = proxmoxTime - uptimeSeconds * 1_000;
+  const vmids = await proxmox.readInterruptedGuests(
+    { guests: stopped, running: [], since: shutdowns.at(-1)?.startTime ?? 0, shutdowns, bootTime },
+    signal,
+  );
+  const guests = stopped.filter(({ vmid }) => vmids.includes(vmid));
+  const restarts = await proxmox.readRestarts({ node, guests, since: bootTime }, signal);
+  return vmids.filter((vmid) => restarts.get(vmid)?.kind !== 'LeftAlone');
+}

@@ -1,4 +1,5 @@
 import type {
+  MaintainedNode,
   NodeMaintenanceStatus,
   RebootIntent,
   TurnRecord,
@@ -23,8 +24,24 @@ export async function beginTurn(
   inventory: Inventory,
 ): Promise<void> {
   const { record } = context;
-  if (!rebootsNodes(record.object.spec.action)) return;
   const turn = await readTurn(context, node, inventory);
+  await record.store((status) => withTurn(status, turn));
+}
+
+/** Stores the record of a turn that an earlier release has begun. A boot since the drain began is still found. */
+export async function recordBegunTurn(
+  context: MaintenanceContext,
+  { name, since, drainTime = since }: MaintainedNode,
+  inventory: Inventory,
+): Promise<void> {
+  const { record, clock } = context;
+  const { kernel, ...present } = await readTurn(context, name, inventory);
+  const ageMs = clock.now() - Date.parse(drainTime);
+  const uptimeSeconds = inventory.cluster.nodes.find((node) => node.name === name)?.uptimeSeconds ?? 0;
+  const turn =
+    uptimeSeconds * 1_000 < ageMs
+      ? { ...present, time: formatTime(inventory.proxmoxTime - ageMs) }
+      : { ...present, ...(kernel !== undefined && { kernel }) };
   await record.store((status) => withTurn(status, turn));
 }
 
@@ -33,11 +50,14 @@ async function readTurn(
   node: string,
   inventory: Inventory,
 ): Promise<TurnRecord> {
+  const time = formatTime(inventory.proxmoxTime);
+  // A drain is for a repair, which may change the node, so the node is not compared with before.
+  if (!rebootsNodes(context.record.object.spec.action))
+    return withPresentGuests({ node, time, storages: [] }, inventory);
   const [baseline, kernels] = await Promise.all([
     readBaseline(context, node, inventory.cluster),
     ifNodeResponds(context.proxmox.readKernels(node, context.signal)),
   ]);
-  const time = formatTime(inventory.proxmoxTime);
   return withPresentGuests(
     { node, time, ...baseline, ...(kernels && { kernel: kernels.running }) },
     inventory,

@@ -108,6 +108,8 @@ export interface SettlingFacts extends RebootTimes {
   readonly losses: readonly string[];
   /** The guests that the reboot shut down, that are still down, and that can start now. */
   readonly toStart: readonly number[];
+  /** The time since the last request to start guests, by Proxmox's clock. Absent if none was sent. */
+  readonly sinceStartMs?: number;
 }
 
 /**
@@ -250,9 +252,14 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
   const laterTimeoutMs = 2 * rebootTimeoutMs + TARGET_UPTIME_SECONDS * 1_000;
   // Losses do not fail the node while guests are starting, because nothing would start the others.
   const hasOnlyLosses = losses.length > 0 && unfinished.length + toStart.length === 0;
+  // After a pause, the guests' start is requested when the reboot's own time is long over.
+  const isStartRecent =
+    toStart.length === 0 &&
+    facts.sinceStartMs !== undefined &&
+    Math.abs(facts.sinceStartMs) < rebootTimeoutMs;
   const late =
     (missing.length > 0 || hasOnlyLosses ? checkRebootTimeout(node, facts, now) : undefined) ??
-    (unfinished.length > 0
+    (unfinished.length > 0 && !isStartRecent
       ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
       : undefined);
   const notes = [...missing, ...unfinished, ...losses];
