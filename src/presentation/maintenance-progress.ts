@@ -72,9 +72,7 @@ export function summarizeMaintenance(
   history: readonly HistoryEntry[],
 ): readonly string[] {
   const rebooted = (status.nodes ?? []).filter(({ doneTime }) => doneTime !== undefined);
-  const skipped = (status.nodes ?? [])
-    .filter(({ state, doneTime }) => state === 'Done' && doneTime === undefined)
-    .map(({ name }) => name);
+  const skipped = skippedNodes(status);
   return present([
     ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
     spec.gates !== undefined &&
@@ -83,10 +81,25 @@ export function summarizeMaintenance(
     ...(status.nodes ?? [])
       .filter(({ missedGate }) => missedGate)
       .map(({ name }) => `${name} booted before your first step had succeeded there: check its updates.`),
-    describeGuestsAtStake(status),
+    rebootsNodes(spec.action) && describeGuestsAtStake(status),
     describeLongestDowntime(rebooted, history),
     ...describePlaces(history, status.places),
   ]);
+}
+
+/** Returns the nodes that needed no reboot when their turn came, for example because a user had rebooted them. */
+export function skippedNodes({ nodes = [] }: NodeMaintenanceStatus): readonly string[] {
+  return nodes
+    .filter(({ state, doneTime }) => state === 'Done' && doneTime === undefined)
+    .map(({ name }) => name);
+}
+
+/** Names the guests that a paused maintenance may have to start. It claims nothing about their present state. */
+export function describeGuestsToStart({ status = {} }: Pick<Maintenance, 'status'>): string | undefined {
+  const { node, guests = [] } = status.turn ?? status.reboot ?? {};
+  if (guests.length === 0) return undefined;
+  const named = guests.map((vmid) => nameGuest(vmid, status.preview));
+  return `If these guests have gone down with ${node}, they are started once it is back: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
 }
 
 /** Names the guests of a node that is left in its turn, because its user may reboot it by hand next. */
@@ -94,7 +107,11 @@ function describeGuestsAtStake({ turn, nodes = [], preview }: NodeMaintenanceSta
   const node = nodes.find(({ name }) => name === turn?.node);
   if (!node || !isInMaintenance(node) || !turn?.guests?.length) return undefined;
   const named = turn.guests.map((vmid) => nameGuest(vmid, preview));
-  return `If ${node.name} reboots now, these guests go down with it: ${abbreviateList(named, MAX_NAMED_GUESTS)}. They are started again when the maintenance continues.`;
+  const lead =
+    node.reason === 'NodeUnavailable'
+      ? `These guests may be down with ${node.name}, or go down if it reboots`
+      : `If ${node.name} reboots now, these guests go down with it`;
+  return `${lead}: ${abbreviateList(named, MAX_NAMED_GUESTS)}. They are started again when the maintenance continues.`;
 }
 
 function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {

@@ -1,7 +1,11 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import { waitingGate } from '../../api/gates.ts';
 import type { GateStatus } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { MAX_PAUSE_MS } from '../../maintenance/gates/gate-outcome.ts';
 import { entryOf } from '../../maintenance/state/node-entries.ts';
+import { skippedNodes } from '../../presentation/maintenance-progress.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createGateKeeper, type KeeperSession } from './gates/gate-keeper.ts';
 import type { GateHooks } from './gates/gate-options.ts';
@@ -11,8 +15,13 @@ import { createProgressDisplay } from './progress-display.ts';
 /** Why the command has stopped following. Only `Deleted` means that the maintenance has ended early. */
 export type FollowEnd =
   | { readonly kind: 'Deleted' | 'Interrupted' }
-  /** `harm` names the guests that stay away from the node that they are tied to. */
-  | { readonly kind: 'Complete'; readonly harm: string | undefined }
+  | {
+      readonly kind: 'Complete';
+      /** Names the guests that stay away from the node that they are tied to. */
+      readonly harm: string | undefined;
+      /** The nodes that booted before their turn, so that the user's first hook has not run for them. */
+      readonly unpatched: readonly string[];
+    }
   | { readonly kind: 'HookFailed'; readonly failure: HookFailure }
   | { readonly kind: 'Stalled'; readonly message: string };
 
@@ -29,14 +38,25 @@ export async function followMaintenance(
   const display = createProgressDisplay(io);
   let isUnreachable = false;
   let attended: GateStatus | undefined;
+  let lastLook = io.clock.now();
+  let isReboot = false;
   try {
     for (;;) {
+      // A laptop may sleep for days, and a shell may keep the process stopped.
+      if (isReboot && io.clock.now() - lastLook > MAX_PAUSE_MS) {
+        display.line(
+          `This command has stood still since ${formatTime(lastLook)}, which is too long to go on.`,
+        );
+        return { kind: 'Interrupted' };
+      }
+      lastLook = io.clock.now();
       const object = await session.home.read(name);
       if (object === 'Unreachable' && !isUnreachable)
         display.line('Kubernetes does not answer. Trying again.');
       isUnreachable = object === 'Unreachable';
       if (object === undefined) return { kind: 'Deleted' };
       if (object !== 'Unreachable' && !(await keeper.retries(object))) {
+        isReboot = rebootsNodes(object.spec.action);
         display.update(object);
         const end = endOf(object);
         const failure = keeper.failure();
@@ -71,11 +91,13 @@ function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Sta
 }
 
 function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
-  const { conditions, displaced } = maintenance.status ?? {};
+  const { spec, status = {} } = maintenance;
+  const { conditions, displaced } = status;
+  const unpatched = spec.gates?.includes('BeforeReboot') ? skippedNodes(status) : [];
   const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
   // The condition for the last node's guests follows one reconcile after `Complete`.
   if (isTrue(maintenance, 'Complete') && (!displaced || harm !== undefined))
-    return { kind: 'Complete', harm };
+    return { kind: 'Complete', harm, unpatched };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
   return { kind: 'Stalled', message: findCondition(conditions, 'Stalled')?.message ?? '' };
 }

@@ -154,6 +154,8 @@ interface Wish {
   readonly accepted: readonly SettingRemedy[];
   /** Whether a policy may pass `containers: Restart` on to the maintenance. */
   readonly mayInheritRestarts: boolean;
+  /** Whether an earlier round has moved guests. Their return may need permissions that no drain needs. */
+  readonly hasMovedGuests?: boolean;
 }
 
 type Previewer = (spec: NewSpec) => Promise<PreviewStatus>;
@@ -172,7 +174,14 @@ interface Trial extends Selection {
 /** Chooses the settings of a maintenance by previewing it. */
 export async function propose(wish: Wish, previewOf: Previewer): Promise<MaintenanceProposal> {
   const fewest = await findFewestSettings(wish, previewOf);
-  return proposalOf(await withoutLongCopies(fewest, wish, previewOf), wish);
+  const trial = await withoutLongCopies(fewest, wish, previewOf);
+  const forReturn = wish.hasMovedGuests ? wish.accepted.filter(isPermission) : [];
+  const chosen = unique([...trial.chosen, ...forReturn]);
+  const isEnough = chosen.length === trial.chosen.length;
+  return proposalOf(
+    isEnough ? trial : await addMissing({ chosen, named: trial.named }, wish, previewOf),
+    wish,
+  );
 }
 
 /**

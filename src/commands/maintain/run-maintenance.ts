@@ -1,10 +1,12 @@
 import { stringify } from 'yaml';
+import { findCondition } from '../../api/condition-updates.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { needsPerson } from '../../api/remedies.ts';
 import { orAborted } from '../../lib/abort.ts';
 import { usageError } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { describePlaces } from '../../presentation/guest-places.ts';
 import { viewPreview } from '../../presentation/view-preview.ts';
 import { MAX_NODE_CLOCK_SKEW_MS } from '../../proxmox/proxmox-cluster.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -61,9 +63,11 @@ export async function runMaintenance(
   const { name } = begun.metadata;
   const now = io.clock.now();
   const consentTime = home.consentTimeOf(begun);
-  const pause = rebootsNodes(begun.spec.action) ? findLongPause(begun, consentTime, now) : undefined;
-  const age = pause ? [describePause(name, pause, now), ...describeRound(begun)] : [];
-  if (pause && consentTime !== undefined) {
+  const reboots = rebootsNodes(begun.spec.action);
+  const isKeptEmpty = !reboots && findCondition(begun.status?.conditions, 'Complete')?.status === 'True';
+  const pause = isKeptEmpty ? undefined : findLongPause(begun, consentTime, now);
+  const age = pause ? [describePause(name, pause, now), ...(reboots ? describeRound(begun) : [])] : [];
+  if (reboots && pause && consentTime !== undefined) {
     write(io.stdout, [noteLines([...age, NEW_ROUND]), noteLines([howToLeaveOut(session, name)])]);
     return await replaceRound(session, order, begun);
   }
@@ -77,7 +81,7 @@ export async function runMaintenance(
     return 0;
   }
   write(io.stdout, [noteLines([home.wordingFor(name).resumed, ...age, ...notes])]);
-  return await followAgain(session, begun, order, pause);
+  return await followAgain(session, begun, order, reboots ? pause : undefined);
 }
 
 function howToLeaveOut({ home }: MaintenanceSession, name: string): string {
@@ -90,11 +94,13 @@ async function replaceRound(
   order: MaintenanceOrder,
   earlier: StoredMaintenance,
 ): Promise<ExitCode> {
-  if (order.goal === 'Preview') return await startRound(session, order);
+  if (order.goal === 'Preview') return await startRound(session, order, earlier);
   const end = await settleMaintenance(session, earlier, order.hooks);
-  return end.kind === 'Settled'
-    ? await startRound(session, order, end.maintenance)
-    : finish(session, earlier.metadata.name, order, end);
+  if (end.kind !== 'Settled') return finish(session, earlier.metadata.name, order, end);
+  const { history = [], places } = end.maintenance.status ?? {};
+  const moved = describePlaces(history.toReversed(), places);
+  if (moved.length > 0) write(session.io.stdout, [noteLines(moved)]);
+  return await startRound(session, order, end.maintenance);
 }
 
 /**
@@ -112,7 +118,8 @@ async function startRound(
   const reboots = rebootsNodes(spec.action);
   // A draft selects every named node, whatever the clocks say.
   const everyNode = reboots ? ({ onlyIf: 'Always' } as const) : {};
-  const wish = { spec, accepted: order.accepted, ...(await home.beginPreviews()) };
+  const hasMovedGuests = Boolean(earlier?.status?.history?.length || earlier?.status?.away?.length);
+  const wish = { spec, accepted: order.accepted, hasMovedGuests, ...(await home.beginPreviews()) };
   const proposal = await propose(wish, (each) => home.previewOf({ ...each, ...everyNode }));
   const { preview } = proposal;
   requireGates(order.hooks, preview);
@@ -287,15 +294,11 @@ function finish(
       : 'To end the drain:';
   switch (end.kind) {
     case 'Complete':
-      say(
-        reboots
-          ? 'Complete: every selected node has rebooted.'
-          : `Complete: ${spec.nodes.join(', ')} is drained, and is kept empty.`,
-      );
+      say(describeCompletion(spec, end.unpatched));
       if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);
       if (!reboots) howToEnd(ending);
       else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
-      return 0;
+      return end.unpatched.length > 0 ? 3 : 0;
     case 'Started':
       howToEnd(ending);
       return 0;
@@ -328,6 +331,12 @@ function finish(
       howToEnd(ending);
       return 3;
   }
+}
+
+function describeCompletion({ action, nodes }: NewSpec, unpatched: readonly string[]): string {
+  if (!rebootsNodes(action)) return `Complete: ${nodes.join(', ')} is drained, and is kept empty.`;
+  if (unpatched.length === 0) return 'Complete: every selected node has rebooted.';
+  return `Ended without your steps for ${abbreviateList(unpatched)}, because of a boot outside this maintenance. Check that the guests there run. Then run this command again, and name only ${unpatched.join(' ')}.`;
 }
 
 /** Prints paragraphs, after a blank line. */

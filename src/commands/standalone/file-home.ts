@@ -18,6 +18,7 @@ import { isSameWork, type MaintenanceHome, type NewSpec } from '../maintain/main
 import { type MaintenanceWish, runWish } from '../maintain/maintenance-options.ts';
 import { noteLines, paragraphs } from '../terminal/table.ts';
 import { createDriver, isTrue, type MaintenanceDriver } from './drive-maintenance.ts';
+import { closeCompleteReboot } from './ending/end-maintenance.ts';
 import {
   createFiledRecord,
   inPlaceOf,
@@ -25,6 +26,7 @@ import {
   parseMaintenance,
   plainManifest,
   withoutStop,
+  withRestartedTimeout,
   withTurnOrder,
 } from './filed-maintenance.ts';
 import { createLocalEngine, type LocalRun, wordsOf } from './local-engine.ts';
@@ -59,8 +61,9 @@ export async function maintainLocally(run: LocalRun, wish: LocalWish, io: Comman
     throw error;
   });
   // A finished reboot is forgotten last. If the command is killed earlier, it does not begin a second round.
-  if (code === 0 && wish.goal === 'Follow' && isOver(parseMaintenance(state.maintenance, stateName)))
-    await state.storeMaintenance(undefined);
+  const isReported = wish.goal === 'Follow' && (code === 0 || code === 3);
+  const finished = isReported ? parseMaintenance(state.maintenance, stateName) : undefined;
+  if (finished && isOver(finished)) await closeCompleteReboot(run, finished, io);
   return code;
 }
 
@@ -83,7 +86,7 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
     driver = drive(maintenance);
   }
   async function resume(maintenance: StoredMaintenance): Promise<'Fresh'> {
-    driver = drive(withoutStop(maintenance));
+    driver = drive(withRestartedTimeout(withoutStop(maintenance), clock.now()));
     if (wish.retries) await driver.record.annotate({ [RETRY_NODES]: new Date(clock.now()).toISOString() });
     return 'Fresh';
   }

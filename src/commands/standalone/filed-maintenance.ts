@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { traitsOfState } from '../../api/node-states.ts';
 import { API_VERSION, STOPPED } from '../../api/resource.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { turnOrderAnnotation } from '../../api/turn-order.ts';
@@ -9,6 +10,7 @@ import { invalidInput, usageError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MaintenanceRecord } from '../../maintenance/state/maintenance-context.ts';
+import { activeNode, withDrainTime, withNode } from '../../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { recordOf } from '../../resources/status-record.ts';
 import type { NewSpec } from '../maintain/maintenance-home.ts';
@@ -50,9 +52,19 @@ export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance):
   const { displaced, away, awayFrom } = earlier.status ?? {};
   return {
     ...round,
-    metadata: { ...round.metadata, uid: earlier.metadata.uid },
+    metadata: { ...withGuestHomes(round, earlier).metadata, uid: earlier.metadata.uid },
     status: { ...(displaced && { displaced }), ...(away && awayFrom && { away, awayFrom }) },
   };
+}
+
+/** Restarts the timeout of a drain or a return, because no guest could move while no command ran. */
+export function withRestartedTimeout(maintenance: StoredMaintenance, now: number): StoredMaintenance {
+  const { status = {} } = maintenance;
+  const node = activeNode(status);
+  if (!node || traitsOfState(node).work !== 'MovingGuests') return maintenance;
+  const restarted =
+    node.state === 'Draining' ? withDrainTime(node, false, now) : { ...node, since: formatTime(now) };
+  return { ...maintenance, status: withNode(status, restarted) };
 }
 
 /** Returns the maintenance without the stop that a command has set because its consent had expired. */

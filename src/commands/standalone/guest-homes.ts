@@ -32,10 +32,10 @@ function homesOf({ metadata, status = {} }: StoredMaintenance): ReadonlyMap<numb
   ]);
 }
 
-/** Returns the maintenance with the homes of all guests that its status knows. */
-export function withGuestHomes(maintenance: StoredMaintenance): StoredMaintenance {
+/** Returns the maintenance with the homes of all guests that `source` knows. */
+export function withGuestHomes(maintenance: StoredMaintenance, source = maintenance): StoredMaintenance {
   const { metadata } = maintenance;
-  const homes = homesOf(maintenance);
+  const homes = homesOf(source);
   if (homes.size === 0) return maintenance;
   const annotations = { ...metadata.annotations, [GUEST_HOMES]: JSON.stringify(Object.fromEntries(homes)) };
   return { ...maintenance, metadata: { ...metadata, annotations } };

@@ -52,16 +52,18 @@ export function patchNightLabs() {
     await clock.advance(60_000);
     const { cluster, control } = simulator;
     let isHurried = () => false;
+    let hurriedWaitMs = HURRIED_WAIT_MS;
     return {
       ...{ cluster, control, clock },
       folder: labs.folder,
       steps: loggedSteps(labs.folder),
       cslb: standaloneCommand(simulator, labs.folder, (milliseconds) =>
-        clock.advance(isHurried() ? HURRIED_WAIT_MS : milliseconds),
+        clock.advance(isHurried() ? hurriedWaitMs : milliseconds),
       ),
       /** Makes each wait of a command long while the condition holds, because the retry of a request takes real time. */
-      hurryWhile(condition: () => boolean) {
+      hurryWhile(condition: () => boolean, waitMs = HURRIED_WAIT_MS) {
         isHurried = condition;
+        hurriedWaitMs = waitMs;
       },
       nodeOf: (vmid: number) => cluster.guests().find((guest) => guest.vmid === vmid)?.node,
       reboots: () => cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : [])),

@@ -3,13 +3,13 @@ import { isBeforeReboot } from '../../../api/node-states.ts';
 import { DAY_MS } from '../../../lib/duration.ts';
 import { abbreviateList, countOf, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { MAX_PAUSE_MS } from '../../../maintenance/gates/gate-outcome.ts';
 import type { Maintenance } from '../../../maintenance/state/maintenance.ts';
+import { describeGuestsToStart } from '../../../presentation/maintenance-progress.ts';
 
 /** Judges the age of an earlier command's reboot (docs/development/decisions/one-night.md). It does no I/O. */
 
 const HOUR_MS = 3_600_000;
-/** A repair on the next morning belongs to the same night, but a daily timer's next run does not. */
-const MAX_PAUSE_MS = 12 * HOUR_MS;
 
 export interface LongPause {
   /** The last progress before the pause, in epoch milliseconds. */
@@ -73,5 +73,6 @@ export function describeRound(maintenance: Pick<Maintenance, 'status'>): readonl
     rebooted.length > 0 && `It has rebooted ${abbreviateList(rebooted)}.`,
     open !== undefined && !left.includes(open) && `The reboot of ${open} is not finished.`,
     left.length > 0 && `It has not rebooted ${abbreviateList(left)}.`,
+    describeGuestsToStart(maintenance),
   ]);
 }

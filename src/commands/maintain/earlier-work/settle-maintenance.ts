@@ -1,5 +1,5 @@
 import { findCondition } from '../../../api/condition-updates.ts';
-import { failedGate, waitingGate } from '../../../api/gates.ts';
+import { failedGate, GATES, isPassing, waitingGate } from '../../../api/gates.ts';
 import { isBeforeReboot } from '../../../api/node-states.ts';
 import { FAIL_GATE, RETRY_NODES } from '../../../api/resource.ts';
 import { isOperatorError } from '../../../lib/errors.ts';
@@ -10,6 +10,7 @@ import { noteLines, paragraphs } from '../../terminal/table.ts';
 import type { FollowEnd } from '../follow-maintenance.ts';
 import { createGateKeeper } from '../gates/gate-keeper.ts';
 import type { GateHooks } from '../gates/gate-options.ts';
+import { flagOf } from '../gates/gate-options.ts';
 import type { MaintenanceSession } from '../maintenance-home.ts';
 
 const POLL_MS = 2_000;
@@ -55,6 +56,12 @@ export async function settleMaintenance(
       });
       return undefined;
     }
+    const gate = waitingGate(maintenance) ?? failedGate(maintenance.status);
+    if (gate && !hooks.has(gate.name) && !isPassing(maintenance, gate))
+      return {
+        kind: 'Stalled',
+        message: `${gate.node} has yet to pass ${GATES[gate.name].phrase}: add your ${flagOf(gate.name)} command.`,
+      };
     if (await keeper.retries(maintenance)) return undefined;
     const stalled = findCondition(maintenance.status?.conditions, 'Stalled');
     const failure = keeper.failure();

@@ -2,14 +2,18 @@ import { isGateAhead } from '../../../api/gates.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../../api/node-states.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { unique } from '../../../lib/collections.ts';
 import { usageError } from '../../../lib/errors.ts';
+import { ifNodeResponds } from '../../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { readGuestsLeftDown } from '../../../maintenance/reboot/interrupted-guests.ts';
 import { whyHarmed } from '../../../maintenance/state/harm.ts';
 import { inState } from '../../../maintenance/state/node-entries.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../migrations/record/displaced.ts';
+import { parseLock } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../../command.ts';
 import { flagOf } from '../../maintain/gates/gate-options.ts';
@@ -18,7 +22,7 @@ import { windDown } from '../drive-maintenance.ts';
 import { createFiledRecord, parseMaintenance, withoutStop } from '../filed-maintenance.ts';
 import { absentGuests, withGuestHomes } from '../guest-homes.ts';
 import { createLocalEngine, type LocalEngine, type LocalRun } from '../local-engine.ts';
-import { describeGuestsDown, describeLeftovers } from './leftovers.ts';
+import { describeGuestsDown, describeLeftovers, type Leftovers } from './leftovers.ts';
 import { returnHome } from './return-home.ts';
 
 export interface EndWish {
@@ -37,7 +41,7 @@ type Say = (...sentences: readonly string[]) => void;
  * @throws OperatorError `Usage` if the maintenance is not for the named nodes
  */
 export async function endLocally(run: LocalRun, wish: EndWish, io: CommandIo): Promise<ExitCode> {
-  const { state, stateName, proxmox, holds, signal } = run;
+  const { state, stateName, proxmox, signal } = run;
   const said = new Set<string>();
   const say: Say = (...sentences) => {
     const news = sentences.filter((sentence) => !said.has(sentence));
@@ -50,15 +54,58 @@ export async function endLocally(run: LocalRun, wish: EndWish, io: CommandIo): P
   const ending = stored ? await release(run, stored, say) : 'Released';
   if (ending === 'StillHeld') return 1;
 
-  const found = {
-    heldNodes: [...(await holds.read(signal)).keys()],
-    lock: await proxmox.readRebootLock(signal),
-  };
-  const leftovers = describeLeftovers(found, (await proxmox.readInventory(signal)).cluster);
+  const { cluster } = await proxmox.readInventory(signal);
+  const leftovers = describeLeftovers(await readLeftovers(run, cluster), cluster);
   say(...leftovers);
   if (wish.returns && leftovers.length > 0) say('No guest returns before that is cleaned up.');
-  const isAway = await settleGuests(run, { ...wish, returns: wish.returns && leftovers.length === 0 }, say);
-  return ending === 'GuestsDown' || leftovers.length > 0 || (wish.returns && isAway) ? 3 : 0;
+  const needsCare = await settleGuests(
+    run,
+    { ...wish, returns: wish.returns && leftovers.length === 0 },
+    say,
+  );
+  return ending === 'GuestsDown' || leftovers.length > 0 || needsCare ? 3 : 0;
+}
+
+/** Forgets a complete reboot. If guests that had to return are still away, it names them and keeps their homes. */
+export async function closeCompleteReboot(
+  run: LocalRun,
+  complete: StoredMaintenance,
+  io: CommandIo,
+): Promise<void> {
+  const { state, clock, proxmox, signal } = run;
+  if (complete.spec.afterwards !== 'Return' && !complete.status?.displaced)
+    return await state.storeMaintenance(undefined);
+  const record = createFiledRecord(atRest(complete, clock.now()), state.storeEndedMaintenance, clock);
+  const away = describeAway(createLocalEngine(run, record), (await proxmox.readInventory(signal)).cluster);
+  if (away.length === 0) return await state.storeMaintenance(undefined);
+  io.stdout.write(`\n${paragraphs([noteLines(withWayHome(run, complete, away))])}`);
+  await state.storeEndedMaintenance(record.object);
+}
+
+function withWayHome(
+  { commandFor }: LocalRun,
+  { spec }: StoredMaintenance,
+  away: readonly string[],
+): readonly string[] {
+  const command = commandFor([spec.action.toLowerCase(), '--end', '--return']);
+  return ['These guests are away from their node:', ...away, `To move them back: \`${command}\`.`];
+}
+
+/** Reads what other maintenances have left. Their lock names guests only for a reboot that they have requested. */
+async function readLeftovers(run: LocalRun, cluster: Cluster): Promise<Leftovers> {
+  const { holds, proxmox, signal } = run;
+  const heldNodes = [...(await holds.read(signal)).keys()];
+  const lock = await proxmox.readRebootLock(signal);
+  const holder = parseLock(lock ?? '');
+  const guests = new Map<string, readonly number[]>();
+  for (const node of unique(present([holder?.node, ...heldNodes]))) {
+    const there = cluster.guests.filter((guest) => guest.node === node && !guest.template);
+    const down = there.length === 0 ? [] : await ifNodeResponds(readGuestsLeftDown(run, node, cluster));
+    const recorded = holder?.node === node && !holder.isLease ? holder.guests : undefined;
+    const unknown = there.filter(({ status }) => status === 'unknown').map(({ vmid }) => vmid);
+    guests.set(node, unique([...(recorded ?? []), ...(down ?? recorded ?? unknown)]));
+  }
+  return { heldNodes, lock, guests };
 }
 
 function requireNodes(maintenance: StoredMaintenance, nodes: readonly string[]): void {
@@ -103,7 +150,7 @@ function atRest(maintenance: StoredMaintenance, now: number): StoredMaintenance 
 
 /** Returns the guests of the ended maintenance if the user wants that, and names the others. True if any needs care. */
 async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say): Promise<boolean> {
-  const { state, stateName, clock, proxmox, signal, commandFor } = run;
+  const { state, stateName, clock, proxmox, signal } = run;
   const ended = parseMaintenance(state.endedMaintenance, stateName);
   if (!ended || nodes.some((node) => !matchesAnyGlob(ended.spec.nodes, node))) {
     if (returns) say('It is not known of any guest that it is away from its node, so none returns.');
@@ -111,19 +158,36 @@ async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say
   }
   const record = createFiledRecord(atRest(ended, clock.now()), state.storeEndedMaintenance, clock);
   const engine = createLocalEngine(run, record);
-  if (returns) await returnHome(engine, say);
+  await (returns ? returnHome(engine, say) : engine.watchGuests());
   const { cluster } = await proxmox.readInventory(signal);
   const away = describeAway(engine, cluster);
-  const harm = returns ? whyHarmed(engine.context)?.message : undefined;
-  say(...present([harm]));
+  const harm = describeUnwell(engine, cluster);
+  say(...harm);
   if (away.length > 0) {
-    const command = commandFor([ended.spec.action.toLowerCase(), '--end', '--return']);
-    say('These guests are away from their node:', ...away, `To move them back: \`${command}\`.`);
-    return true;
+    say(...withWayHome(run, ended, away));
+    return returns || harm.length > 0;
   }
   if (returns) say('Every guest is back on its node.');
-  if (!record.status.migrations?.length) await state.storeEndedMaintenance(undefined);
-  return harm !== undefined;
+  if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
+  return harm.length > 0;
+}
+
+/** Names the harmed guests, and the stopped guests that the watch has yet to judge. */
+function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly string[] {
+  const { watchedGuests = [] } = context.migrations.watch.lists();
+  const stopped = cluster.guests.filter(
+    ({ vmid, status }) => status === 'stopped' && watchedGuests.some((each) => each.vmid === vmid),
+  );
+  return present([
+    whyHarmed(context)?.message,
+    ...[...Map.groupBy(stopped, ({ node }) => node)].map(([node, guests]) =>
+      describeGuestsDown(
+        node,
+        guests.map(({ vmid }) => vmid),
+        cluster,
+      ),
+    ),
+  ]);
 }
 
 /** Returns a sentence for each guest that is away from its node, with the ties that this breaks. */

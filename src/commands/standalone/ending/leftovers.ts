@@ -13,10 +13,15 @@ export interface Leftovers {
   readonly heldNodes: readonly string[];
   /** The comment of the reboot lock, if the lock exists. */
   readonly lock: string | undefined;
+  /** The VMIDs of the guests that may have gone down with each held or locked node. */
+  readonly guests: ReadonlyMap<string, readonly number[]>;
 }
 
 /** Returns no sentence if nothing is left. The guests come before the lock, which is their only record. */
-export function describeLeftovers({ heldNodes, lock }: Leftovers, cluster: Cluster): readonly string[] {
+export function describeLeftovers(
+  { heldNodes, lock, guests }: Leftovers,
+  cluster: Cluster,
+): readonly string[] {
   if (heldNodes.length === 0 && lock === undefined) return [];
   const holder = parseLock(lock ?? '');
   const work = holder
@@ -24,7 +29,7 @@ export function describeLeftovers({ heldNodes, lock }: Leftovers, cluster: Clust
     : 'an unknown holder';
   return present([
     'Another maintenance has left something in the cluster. If that maintenance still runs or has a state file, end it there. Otherwise run these commands on a node.',
-    holder && describeGuestsDown(holder.node, holder.guests, cluster),
+    ...[...guests].map(([node, vmids]) => describeGuestsDown(node, vmids, cluster)),
     lock !== undefined &&
       `The pool ${REBOOT_POOL} locks the cluster for ${work}: ${unlockCommands(cluster)}.`,
     ...heldNodes.map((node) => `${node} is held: \`pvesh delete /pools/${holdPoolOf(node)}\`.`),
