@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { gateOutcome, withGateRetried } from '../../../src/maintenance/gates/gate-outcome.ts';
+import { GATED_NODES } from '../../../src/api/resource.ts';
+import { gateOutcome, hasPassExpired, withGateRetried } from '../../../src/maintenance/gates/gate-outcome.ts';
 import { gatedMaintenance } from '../../support/maintenance/gated-maintenance.ts';
 import { msAt, timeAt } from '../../support/policies/watch-entries.ts';
 
@@ -34,5 +35,21 @@ describe('withGateRetried', () => {
       expect(withGateRetried(status, msAt(60))).to.deep.equal(
         state && { nodes: [{ name: 'pve1', state, since: timeAt(60) }] },
       );
+    });
+});
+
+describe('hasPassExpired', () => {
+  const OF_COMMAND = { [GATED_NODES]: 'pve1' };
+  for (const [title, state, annotations, seconds, expected] of [
+    ["for a command's pass within twelve hours", 'Passed', OF_COMMAND, 43_200, false],
+    ["for a command's older pass", 'Passed', OF_COMMAND, 43_201, true],
+    ["for a manifest's pass", 'Passed', {}, 43_201, false],
+    ['for a gate that still waits', 'Waiting', OF_COMMAND, 43_201, false],
+  ] as const)
+    it(`is ${expected} ${title}`, () => {
+      const { maintenance } = gatedMaintenance({ gate: { state } });
+      expect(
+        hasPassExpired({ ...maintenance, metadata: { uid: 'u1', annotations } }, msAt(seconds)),
+      ).to.equal(expected);
     });
 });
