@@ -9,7 +9,7 @@ const PAGE = 'docs/guides/other-tools.md';
 
 /** A guest as each tool creates it, in the order of the page's policies. */
 const GUESTS = Object.entries({
-  Terraform: { type: 'lxc', pool: 'terraform-containers' },
+  Terraform: { type: 'lxc', tags: ['terraform-fixed'] },
   'Cluster API': { pool: 'autoscaled' },
   Karpenter: { tags: ['karpenter-worker'] },
   Omni: { tags: ['machine-request.talos-default-workers'] },
