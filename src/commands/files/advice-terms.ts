@@ -70,7 +70,11 @@ function tieTerms(sources: SettingSources): Pick<SettingTerms, 'ignoreTie' | 'ki
 export function balanceTerms(sources: SettingSources): SettingTerms {
   const { containersNever, restartContainers } = termsFor(sources, 'containers');
   const { ignoreTie, kindSeparator } = tieTerms(sources);
-  const policyOption = sources.file === undefined ? '--policy FILE' : `\`policy: FILE\` ${IN_FILE}`;
+  // A relative path in the configuration file starts at the working directory, so it works only from there.
+  const howToNamePolicy =
+    sources.file === undefined
+      ? 'name its file with --policy FILE'
+      : `write its absolute path as \`policy: FILE\` ${IN_FILE}`;
   return {
     ...{ containersNever, restartContainers, ignoreTie, kindSeparator },
     overridesContainers: overridingPlace(sources, 'containers') !== undefined,
@@ -80,7 +84,7 @@ export function balanceTerms(sources: SettingSources): SettingTerms {
     exclusions: 'the exclusions',
     history: '`history` in the file of --state',
     cooldowns: '`cooldowns` in the file of --state',
-    ...(!sources.hasPolicy && { addPolicy: `To use a policy, name its file with ${policyOption}.` }),
+    ...(!sources.hasPolicy && { addPolicy: `To use a policy, ${howToNamePolicy}.` }),
   };
 }
 

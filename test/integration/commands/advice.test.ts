@@ -106,6 +106,11 @@ describe('the advice of cslb', () => {
     });
   }
 
+  it("asks for a first policy's absolute path, which works from every directory", async () => {
+    const cslb = await setUp(LOCAL_CONTAINERS, INIT_SETTINGS);
+    expect(await cslb('plan')).to.include('its absolute path as `policy: FILE` in the configuration file');
+  });
+
   it("names only the policy's spelling to a user of the Debian package", async () => {
     const cslb = await setUp(LOCAL_CONTAINERS, `policy: ${policyFile()}\n`);
     const advice = `${await cslb('plan')} ${await cslb('balance')}`;
