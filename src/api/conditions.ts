@@ -1,6 +1,7 @@
 /**
  * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
- * Reconciling, Stalled, GuestsDisplaced and AtGate are present only while True. Drained is present only if a policy
+ * Reconciling, Stalled, GuestsDisplaced, GuestsInterrupted and AtGate are present only while True.
+ * Drained is present only if a policy
  * sets `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
 export const CONDITION_TYPES = [
@@ -21,6 +22,7 @@ export const CONDITION_TYPES = [
   'Complete',
   'GuestsDisplaced',
   'AtGate',
+  'GuestsInterrupted',
 ] as const;
 
 export type ConditionType = (typeof CONDITION_TYPES)[number];
@@ -121,5 +123,8 @@ export const CONDITION_MEANINGS: Readonly<
     },
     GuestsDisplaced: { True: 'Guests stay away from the node that they are tied to.' },
     AtGate: { True: 'A node waits at the gate that the reason names, and `status.gate` describes.' },
+    GuestsInterrupted: {
+      True: 'A boot during a drain has shut guests down, and the drain could not start them.',
+    },
   },
 };

@@ -11,12 +11,14 @@ import { activeNode, inState, withNode } from '../maintenance/state/node-entries
 import { peerKeyOf } from '../physical-cluster/peers.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
 import { cleanUp, clusterOfReboot, requeueOf } from './clean-up.ts';
+import { lookForBoot, nameLeftGuests } from './left-guests.ts';
 import type { MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 
 /** Cleans up after a maintenance that its finalizer keeps, and then removes the finalizer. */
 export async function finishDeletion(context: ObjectContext): Promise<ReconcileResult> {
   const { record, clock } = context;
   const { namespace, name, finalizers = [] } = record.object.metadata;
+  const isInDoubt = await lookForBoot(context);
   const cleanup = await cleanUp(context, 'Deleting');
   if (cleanup.kind === 'Following') return requeueOf(cleanup);
   if (cleanup.kind === 'Blocked' && !givesUpLock(context, cleanup.release)) {
@@ -38,11 +40,13 @@ export async function finishDeletion(context: ObjectContext): Promise<ReconcileR
       { detail: cleanup.why.message },
       'Could not release the lock of a deleted maintenance',
     );
+  await nameLeftGuests(context, isInDoubt);
   // Another tool's finalizer may keep the object alive. Clear the status fields that block BalancePolicies.
   const isKept = finalizers.some((finalizer) => finalizer !== REBOOT);
   if (isKept) await record.store(withoutWork);
   await record.setFinalizer(REBOOT, false);
-  if (!needsCleanup(record.status)) return forget(objectKey(record.object), context);
+  if (!needsCleanup(record.status) && (isKept || !isInDoubt))
+    return forget(objectKey(record.object), context);
   // Once the object is gone, a reconcile finds an orphan, and cleans up or reports whatever is left.
   return { kind: 'RequeueAfter', milliseconds: isKept ? WAITING_POLL_MS : IMMEDIATE_REQUEUE_MS };
 }

@@ -4,7 +4,7 @@ import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { present } from '../lib/text/listing.ts';
 import { needsCleanup, recoverHold } from '../maintenance/hold/hold.ts';
-import { IMMEDIATE_REQUEUE_MS } from '../maintenance/state/maintenance-context.ts';
+import { IMMEDIATE_REQUEUE_MS, REBOOT_POLL_MS } from '../maintenance/state/maintenance-context.ts';
 import { isRebootUnfinished, MAX_FAILED_NODE_WAIT_MS } from '../maintenance/state/node-entries.ts';
 import type { ReachableCluster } from '../physical-cluster/cluster-directory.ts';
 import { NO_CLUSTER, parseLock } from '../proxmox/nodes/reboot-lock.ts';
@@ -12,6 +12,7 @@ import type { StoredMaintenance } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
 import { checkpointOf, parseCheckpoint } from './checkpoint.ts';
 import { cleanUp, clusterOfReboot, describeLeftovers, requeueOf } from './clean-up.ts';
+import { lookForBoot, mayAwaitBoot, nameLeftGuests } from './left-guests.ts';
 import type { MaintenanceServices, ObjectContext } from './maintenance-services.ts';
 import { orphanContext } from './object-context.ts';
 
@@ -42,9 +43,17 @@ export async function followOrphan(
     await checkpoints.save(key, maintenance && { maintenance, problem }, stopSignal);
   };
   await save(memory.last);
-  if (!memory.last || !needsCleanup(memory.last.status)) return undefined;
+  if (!memory.last) return undefined;
 
   const context = orphanContext(memory.last, options, { signal, logger }, save);
+  const isDeleted = memory.forbiddenSince === undefined;
+  const isInDoubt = isDeleted && (await lookForBoot(context));
+  if (!needsCleanup(context.record.status)) {
+    if (isDeleted) await nameLeftGuests(context, isInDoubt);
+    return isInDoubt && mayAwaitBoot(context)
+      ? { kind: 'RequeueAfter', milliseconds: REBOOT_POLL_MS }
+      : undefined;
+  }
   const cleanup = await cleanUp(context, 'Orphaned');
   stopSignal.throwIfAborted();
   const { object } = context.record;

@@ -16,6 +16,10 @@ export interface MaintenanceObjectMemory extends MaintenanceMemory {
   stalledSince?: number | undefined;
   /** Whether that cleanup no longer uses the connection to the cluster. */
   hasGivenUp?: boolean;
+  /** When the deleted maintenance began to wait for a node that may be rebooting. */
+  awaitingBootSince?: number | undefined;
+  /** The UID of the deleted maintenance whose guests have been named. */
+  namedGuestsOf?: string;
 }
 
 export type MaintenanceMemories = ReturnType<typeof createMaintenanceMemories>;

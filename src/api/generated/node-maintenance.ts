@@ -234,7 +234,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly progress?: string;
   /**
-   * The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced and AtGate.
+   * The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced, AtGate and GuestsInterrupted.
    */
   readonly conditions?: readonly Condition[];
   /**

@@ -19,6 +19,8 @@ export type FollowEnd =
       readonly kind: 'Complete';
       /** Names the guests that stay away from the node that they are tied to. */
       readonly harm: string | undefined;
+      /** Names the guests that went down with the node, and that a drain could not start. */
+      readonly interrupted: string | undefined;
       /** The nodes that booted before their turn, so that the user's first hook has not run for them. */
       readonly unpatched: readonly string[];
     }
@@ -95,9 +97,10 @@ function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
   const { conditions, displaced } = status;
   const unpatched = spec.gates?.includes('BeforeReboot') ? skippedNodes(status) : [];
   const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
+  const interrupted = findCondition(conditions, 'GuestsInterrupted')?.message;
   // The condition for the last node's guests follows one reconcile after `Complete`.
   if (isTrue(maintenance, 'Complete') && (!displaced || harm !== undefined))
-    return { kind: 'Complete', harm, unpatched };
+    return { kind: 'Complete', harm, interrupted, unpatched };
   if (!isTrue(maintenance, 'Stalled')) return undefined;
   return { kind: 'Stalled', message: findCondition(conditions, 'Stalled')?.message ?? '' };
 }

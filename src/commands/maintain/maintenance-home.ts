@@ -74,6 +74,8 @@ export interface HomeWording {
   readonly beforeShutdown?: string;
   /** The command that ends the maintenance and releases everything. */
   readonly endCommand: string;
+  /** Lists the guests that the end has left behind. Absent if `endCommand` names them itself. */
+  readonly leftoversCommand?: string;
   /** The command that also moves guests back to their nodes, if there is one. */
   readonly returnCommand?: string;
   /** Whether a complete reboot stays until `endCommand` removes it. */

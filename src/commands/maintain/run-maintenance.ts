@@ -287,6 +287,12 @@ function finish(
   const { endCommand, returnCommand } = wording;
   const howToReturn = returnCommand === undefined ? [] : ['To also move guests back:', `  ${returnCommand}`];
   const howToEnd = (lead: string) => write(io.stdout, [[lead, `  ${endCommand}`, ...howToReturn]]);
+  const howToList = () => {
+    if (wording.leftoversCommand !== undefined)
+      write(io.stdout, [
+        ['To list the guests that the deletion leaves down or away:', `  ${wording.leftoversCommand}`],
+      ]);
+  };
   const ending = reboots
     ? 'To end it, which waits if a node is rebooting:'
     : returnCommand === undefined
@@ -296,6 +302,7 @@ function finish(
     case 'Complete':
       say(describeCompletion(spec, end.unpatched));
       if (end.harm !== undefined) say(`Warning: ties are broken. ${end.harm}`);
+      if (end.interrupted !== undefined) say(`Warning: ${end.interrupted}`);
       if (!reboots) howToEnd(ending);
       else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
       return end.unpatched.length > 0 ? 3 : 0;
@@ -309,6 +316,7 @@ function finish(
       return 1;
     case 'Deleted':
       say('The maintenance was deleted before it was complete.');
+      howToList();
       return 1;
     case 'Interrupted':
       say(wording.interrupted);
@@ -321,6 +329,7 @@ function finish(
         'To continue, run this command again, which repeats that step.',
       );
       howToEnd('To give up:');
+      howToList();
       return end.failure.kind === 'Declined' ? 2 : 3;
     case 'Stalled':
       say(`Stalled: ${end.message}`, wording.afterStall);

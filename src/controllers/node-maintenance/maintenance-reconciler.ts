@@ -56,6 +56,7 @@ export async function reconcileMaintenance(
   }
   memory.hasGivenUp = false;
   memory.stalledSince = undefined;
+  memory.awaitingBootSince = undefined;
   const shared = objectContext(object, options, context);
   const { record } = shared;
   const reboots = rebootingNode(record.status) !== undefined;

@@ -6,7 +6,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
-import { recoverFromLock } from '../hold/reboot-lock.ts';
+import { holdLock, recoverFromLock } from '../hold/reboot-lock.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
 import {
@@ -17,13 +17,14 @@ import {
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
-import { advance, failNode, report } from '../status/report.ts';
+import { advance, failNode, report, storeRefusal } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
+import { reportUnstarted } from './drain-boot.ts';
 import { findNodeDefects } from './find-defects.ts';
 import { followTurn } from './follow-turn.ts';
 import { recordInterruptedGuests } from './interrupted-guests.ts';
 import { readRebooting, readSettling } from './reboot-progress.ts';
-import { readStopped, requestStart } from './restart-guests.ts';
+import { readStopped, requestStart, withoutStartTime } from './restart-guests.ts';
 import { withRunningGuests } from './running-guests.ts';
 import { turnAfter, turnBefore, withTurn } from './turn-record.ts';
 import { watchStartedGuests } from './watch-started-guests.ts';
@@ -75,7 +76,9 @@ async function followSettling(
     const known = handedOver?.intentTime === reboot.intentTime ? handedOver.vmids : [];
     // The watch releases a guest that a user has stopped, which would otherwise be handed over in every reconcile.
     const newlyDown = started.filter((vmid) => !known.includes(vmid));
-    await watchStartedGuests(context, reboot, inventory, isSettled ? started : newlyDown);
+    const down = isSettled ? started : newlyDown;
+    // A node that cannot start its guests is a reason for a drain, and must not stop it.
+    await watchStartedGuests(context, reboot, inventory, rebootsNodes(spec.action) ? down : []);
     context.memory.handedOver = { intentTime: reboot.intentTime, vmids: started };
     const losses = isSettled ? await readLosses(context, reboot, inventory.cluster) : [];
     const isAccepted = losses.length > 0 && mayBeDegraded(spec, node.name);
@@ -119,6 +122,7 @@ async function takeRebootStep(
   const { clock, record } = context;
   const { name } = node;
   const now = clock.now();
+  const isDrain = !rebootsNodes(record.object.spec.action);
   switch (step.kind) {
     case 'NotReceived': {
       // Clear the kernel fields. Otherwise `isDue` would assume that the node was already rebooted for the
@@ -138,11 +142,14 @@ async function takeRebootStep(
       const booted = inState(await asBooted(context, node), 'Settling', now);
       return await advance(context, booted, `${name} has booted.`);
     }
-    case 'StartGuests':
-      await requestStart(context, node, step.vmids);
+    case 'StartGuests': {
+      const refusal = await requestStart(context, node, step.vmids);
+      if (refusal !== undefined && isDrain) return await resumeDrain(context, node, refusal);
+      if (refusal !== undefined) await storeRefusal(context, node, refusal, withoutStartTime);
       return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
+    }
     case 'Finish': {
-      if (!rebootsNodes(record.object.spec.action)) return await resumeDrain(context, node);
+      if (isDrain) return await resumeDrain(context, node, 'They have stopped again.');
       const done = { ...(await withKernelAfter(context, node)), doneTime: formatTime(now) };
       const { kernelAfter } = done;
       const notes = present([
@@ -159,6 +166,7 @@ async function takeRebootStep(
       );
     }
     case 'Fail':
+      if (isDrain) return await resumeDrain(context, node, step.why.message);
       return await failNode(context, node, step.why);
     case 'Follow': {
       // While the node is down, its entry keeps the notes of the request.
@@ -168,13 +176,24 @@ async function takeRebootStep(
   }
 }
 
-/** Goes on with a drain that a boot has interrupted. The node may be powered off later, so no defect is looked for. */
-async function resumeDrain(context: MaintenanceContext, { name }: MaintainedNode): Promise<number> {
-  const { proxmox, signal, clock } = context;
-  const time = formatTime(await proxmox.readTime(signal));
-  // A waiting node releases the lock, which still records the reboot.
-  const entry: MaintainedNode = { name, state: 'Waiting', since: formatTime(clock.now()) };
-  return await advance(context, entry, `${name} is back, and its drain goes on.`, ({ reboot, ...status }) =>
+/**
+ * Goes on with a drain that a boot has interrupted. The node may be powered off later, so no defect is looked for.
+ *
+ * @param cause Why guests are still down, if any are.
+ */
+async function resumeDrain(
+  context: MaintenanceContext,
+  { name }: MaintainedNode,
+  cause: string,
+): Promise<number> {
+  const { proxmox, signal, clock, record, ended } = context;
+  const inventory = await proxmox.readInventory(signal, ended);
+  if (record.status.reboot) await reportUnstarted(context, record.status.reboot, cause, inventory);
+  const time = formatTime(inventory.proxmoxTime);
+  // A lock that still recorded the reboot would have it followed again.
+  await holdLock(context, name, inventory);
+  const entry: MaintainedNode = { name, state: 'Draining', since: formatTime(clock.now()) };
+  return await advance(context, entry, `The drain of ${name} goes on.`, ({ reboot, ...status }) =>
     reboot ? withTurn(status, { ...turnBefore(reboot), time }) : status,
   );
 }

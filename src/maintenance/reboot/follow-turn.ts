@@ -18,6 +18,7 @@ import { withoutLastReboot } from '../state/node-defects.ts';
 import { activeNode, entryOf, inState, withNode } from '../state/node-entries.ts';
 import type { WaitReason } from '../state/obstacles.ts';
 import { baselineOf } from './baseline.ts';
+import { mayStartAny, reportUnstarted } from './drain-boot.ts';
 import { type Boot, readBoot } from './interrupted-guests.ts';
 import {
   beginTurn,
@@ -67,13 +68,10 @@ export async function followTurn(context: MaintenanceContext, inventory: Invento
   if (!power) return { kind: 'Unreadable', node, why: whyDown(turn, 'does not respond', 'NodeUnavailable') };
   if (power.kind === 'ShuttingDown')
     return { ...power, node, why: whyDown(turn, 'is shutting down', 'Maintaining') };
-  // A drain follows a boot only in order to start guests.
-  if (
-    power.kind === 'Booted' &&
-    power.guests.length === 0 &&
-    !rebootsNodes(record.object.spec.action) &&
-    record.status.turn
-  ) {
+  const isDrainTurn = !rebootsNodes(record.object.spec.action) && record.status.turn !== undefined;
+  if (power.kind === 'Booted' && isDrainTurn && !(await mayStartAny(context, power.guests, inventory))) {
+    const interrupted = { node: node.name, guests: power.guests };
+    await reportUnstarted(context, interrupted, 'The credentials lack VM.PowerMgmt.', inventory);
     await beginTurn(context, node.name, inventory);
     return UNCHANGED;
   }

@@ -1,4 +1,8 @@
-import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import type {
+  MaintainedNode,
+  NodeMaintenanceStatus,
+  RebootIntent,
+} from '../../api/generated/node-maintenance.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
@@ -9,7 +13,6 @@ import type { Restart } from '../../proxmox/nodes/restart.ts';
 import { MAX_NODE_CLOCK_SKEW_MS, type ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import type { SettlingFacts } from '../state/next-step.ts';
-import { storeRefusal } from '../status/report.ts';
 import { hasJustBooted } from './reboot-progress.ts';
 import { REQUEST_TIMEOUT_MS } from './request-reboot.ts';
 
@@ -118,12 +121,15 @@ function describeGuests(what: string, guests: readonly (string | number)[]): rea
   return guests.length === 0 ? [] : [`Guests ${what}: ${abbreviateList(guests)}.`];
 }
 
-/** Records the attempt in `status.reboot.startTime`, and then sends one request to start the guests. */
+/**
+ * Records the attempt in `status.reboot.startTime`, and then sends one request to start the guests. Returns a message
+ * if Proxmox rejects the request.
+ */
 export async function requestStart(
   context: MaintenanceContext,
   node: MaintainedNode,
   vmids: readonly number[],
-): Promise<void> {
+): Promise<string | undefined> {
   const { record, proxmox } = context;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
@@ -135,17 +141,19 @@ export async function requestStart(
     },
     send: (signal, maySend) => proxmox.startGuests({ node: node.name, vmids }, signal, maySend),
   });
-  if (response.kind === 'Refused') {
-    const message = `Proxmox rejected the request to start guests on ${node.name} again (${abbreviateList(vmids)}): ${response.message}`;
-    await storeRefusal(context, node, message, (status) => {
-      if (!status.reboot) return status;
-      // Clear `startTime`. No guest was started, so a retry must count as the first attempt.
-      const { startTime: _, ...reboot } = status.reboot;
-      return { ...status, reboot };
-    });
-  } else if (response.kind === 'Unknown')
+  if (response.kind === 'Refused')
+    return `Proxmox rejected the request to start guests on ${node.name} again (${abbreviateList(vmids)}): ${response.message}`;
+  if (response.kind === 'Unknown')
     context.logger.warn(
       { node: node.name, detail: response.message },
       'Got no response to a request to start guests; looking for its task before repeating it',
     );
+  return undefined;
+}
+
+/** Forgets a rejected request. No guest was started, so a retry must count as the first attempt. */
+export function withoutStartTime(status: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  if (!status.reboot) return status;
+  const { startTime: _, ...reboot } = status.reboot;
+  return { ...status, reboot };
 }

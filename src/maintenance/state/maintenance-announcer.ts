@@ -35,6 +35,10 @@ export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void
       record('Warning', 'TieBroken', message);
       logger.warn({ detail: message }, 'Guests stay away from the node that they are tied to');
     },
+    leftDown(message: string) {
+      record('Warning', 'GuestsLeftBehind', message);
+      logger.warn({ detail: message }, 'A drain could not start guests again');
+    },
     failed({ event, reason, message }: ErrorOutcome) {
       if (event) record('Warning', reason, message);
     },

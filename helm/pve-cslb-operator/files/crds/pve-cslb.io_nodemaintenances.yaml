@@ -507,7 +507,7 @@ spec:
                   type: string
                   maxLength: 16
                 conditions:
-                  description: The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced and AtGate.
+                  description: The conditions Ready, Reconciling, Stalled, Complete, GuestsDisplaced, AtGate and GuestsInterrupted.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map

@@ -70,6 +70,10 @@ export function kubernetesHome(session: PluginSession): MaintenanceHome {
       interrupted: 'Stopped watching. The maintenance continues: run this command again to watch it.',
       afterStall: 'It continues once that is fixed: run this command again to watch it.',
       endCommand: inContext(session, `kubectl delete nmaint ${name} -n ${namespace}`),
+      leftoversCommand: inContext(
+        session,
+        `kubectl get events -n ${namespace} --field-selector reason=GuestsLeftBehind`,
+      ),
       keepsCompleteReboot: true,
     }),
   };

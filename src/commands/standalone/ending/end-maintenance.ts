@@ -12,6 +12,7 @@ import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.
 import { readGuestsLeftDown } from '../../../maintenance/reboot/interrupted-guests.ts';
 import { whyHarmed } from '../../../maintenance/state/harm.ts';
 import { inState } from '../../../maintenance/state/node-entries.ts';
+import { describeGuestsDown } from '../../../maintenance/status/guests-left-behind.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../migrations/record/displaced.ts';
 import { parseLock } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
@@ -22,7 +23,7 @@ import { windDown } from '../drive-maintenance.ts';
 import { createFiledRecord, parseMaintenance, withoutStop } from '../filed-maintenance.ts';
 import { absentGuests, withGuestHomes } from '../guest-homes.ts';
 import { createLocalEngine, type LocalEngine, type LocalRun } from '../local-engine.ts';
-import { describeGuestsDown, describeLeftovers, type Leftovers } from './leftovers.ts';
+import { describeLeftovers, type Leftovers } from './leftovers.ts';
 import { returnHome } from './return-home.ts';
 
 export interface EndWish {

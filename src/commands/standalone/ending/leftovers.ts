@@ -1,12 +1,11 @@
 import type { Cluster } from '../../../balancing/model/cluster.ts';
-import { abbreviateList, present } from '../../../lib/text/listing.ts';
-import { startCommand, unlockCommands } from '../../../maintenance/hold/foreign-lock.ts';
+import { present } from '../../../lib/text/listing.ts';
+import { unlockCommands } from '../../../maintenance/hold/foreign-lock.ts';
+import { describeGuestsDown } from '../../../maintenance/status/guests-left-behind.ts';
 import { holdPoolOf } from '../../../proxmox/inventory/hold-pools.ts';
 import { parseLock, REBOOT_POOL } from '../../../proxmox/nodes/reboot-lock.ts';
 
 /** Names what maintenances have left in the cluster, with the commands that clean up. This module does no I/O. */
-
-const MAX_NAMED_GUESTS = 16;
 
 export interface Leftovers {
   /** The nodes that a pool marks as held. */
@@ -34,18 +33,4 @@ export function describeLeftovers(
       `The pool ${REBOOT_POOL} locks the cluster for ${work}: ${unlockCommands(cluster)}.`,
     ...heldNodes.map((node) => `${node} is held: \`pvesh delete /pools/${holdPoolOf(node)}\`.`),
   ]);
-}
-
-/** Names those guests of a rebooted node that are not known to run. Undefined if there are none. */
-export function describeGuestsDown(
-  node: string,
-  vmids: readonly number[],
-  { guests }: Cluster,
-): string | undefined {
-  const known = (vmid: number) => guests.find((guest) => guest.vmid === vmid);
-  const down = vmids.filter((vmid) => known(vmid)?.status !== 'running');
-  if (down.length === 0) return undefined;
-  const names = down.map((vmid) => present([String(vmid), known(vmid)?.name]).join(' '));
-  const fact = down.every((vmid) => known(vmid)?.status === 'stopped') ? 'are down' : 'may be down';
-  return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, down)}.`;
 }

@@ -89,7 +89,13 @@ describe('the API reference', () => {
     for (const [kind, meanings] of Object.entries(CONDITION_MEANINGS)) {
       for (const [type, statuses] of Object.entries(meanings)) {
         // These are there only while they are True.
-        const momentary = ['Reconciling', 'Stalled', 'GuestsDisplaced', 'AtGate'].includes(type);
+        const momentary = [
+          'Reconciling',
+          'Stalled',
+          'GuestsDisplaced',
+          'AtGate',
+          'GuestsInterrupted',
+        ].includes(type);
         expect(Object.keys(statuses)).to.deep.equal(momentary ? ['True'] : ['True', 'False', 'Unknown']);
         expect(pageOf(kind)).to.include([code(type), ...Object.values(statuses)].join(' | '));
       }
