@@ -1,4 +1,5 @@
-import { parseAllDocuments, stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
+import { getOrCreate } from '../../../src/lib/collections.ts';
 import type { CommandResult } from '../processes/run-command.ts';
 import { chartFolder, runHelm } from './helm.ts';
 
@@ -54,12 +55,16 @@ function runTemplate(rendering: Rendering): Promise<CommandResult> {
   );
 }
 
+/** The parsed documents by their text. Most renderings share the CRDs, which take longer to parse than to render. */
+const documents = new Map<string, RenderedObject | null>();
+
 /** The objects of a chart. */
 export async function renderChart(rendering: Rendering): Promise<readonly RenderedObject[]> {
   const { code, stdout, stderr } = await helmTemplate(rendering);
   if (code !== 0) throw new Error(`helm template refuses: ${stderr}`);
-  return parseAllDocuments(stdout)
-    .map((document) => document.toJS())
+  return stdout
+    .split(/^---$/m)
+    .map((text) => structuredClone(getOrCreate(documents, text, () => parse(text))))
     .filter((object) => object !== null);
 }
 

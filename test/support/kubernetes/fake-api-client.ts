@@ -354,15 +354,15 @@ const inStore = new WeakSet<object>();
 function asStored<T>(value: T): T;
 function asStored(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || inStore.has(value)) return value;
-  const copy = Array.isArray(value)
-    ? value.map((item) => asStored(item))
-    : Object.fromEntries(
-        Object.entries(value).flatMap(([name, field]) =>
-          field === undefined ? [] : [[name, asStored(field)]],
-        ),
-      );
+  const copy = Array.isArray(value) ? value.map((item) => asStored(item)) : storedFields(value);
   inStore.add(copy);
   return Object.freeze(copy);
+}
+
+function storedFields(object: object): object {
+  const fields: Record<string, unknown> = {};
+  for (const [name, field] of Object.entries(object)) if (field !== undefined) fields[name] = asStored(field);
+  return fields;
 }
 
 function isOf(kind: ResourceKind, event: WatchEvent<KubernetesObject>): boolean {
