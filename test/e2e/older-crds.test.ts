@@ -61,7 +61,7 @@ describe('an operator that is newer than its CustomResourceDefinitions', () => {
     if (code !== 0) throw new Error(stderr);
   }
 
-  it('records the end of a migration, and says that they are older', async () => {
+  it('records the end of a migration, and says that they are older @core', async () => {
     world.startOperator();
     const isRunning = () =>
       world.simulator.cluster.tasks().some(({ exitStatus }) => exitStatus === undefined);
