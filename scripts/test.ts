@@ -6,7 +6,8 @@
 // suite that is named after `core`, as in `npm test -- property`.
 //
 // Each suite is split into parts that run concurrently, each in its own process. A part's output is printed
-// when the part ends. With a mocha option such as --grep, the suites run one after the other and print
+// when the part ends, and the number of tests so far every few seconds.
+// With a mocha option such as --grep, the suites run one after the other and print
 // immediately.
 //
 // The summary lists the slowest files, repeats every failure and ends with "N passed, N failed, N skipped".
@@ -42,20 +43,20 @@ const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
   { name: 'repo', parts: { core: 1, extended: 1 }, timeoutSeconds: 600, require: SEED_HOOKS },
-  { name: 'unit', parts: { core: 2, extended: 2 }, timeoutSeconds: 600, require: SEED_HOOKS },
-  { name: 'e2e', parts: { core: 1, extended: 5 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
   {
     name: 'image',
     parts: { core: 1, extended: 1 },
     timeoutSeconds: 1_200,
     require: ['test/support/image/image-hooks.ts'],
   },
+  { name: 'e2e', parts: { core: 1, extended: 5 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
   { name: 'chart', parts: { core: 1, extended: 2 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'unit', parts: { core: 2, extended: 2 }, timeoutSeconds: 600, require: SEED_HOOKS },
   { name: 'integration', parts: { core: 2, extended: 4 }, timeoutSeconds: 1_200, require: [] },
   { name: 'property', parts: { core: 1, extended: 4 }, timeoutSeconds: 1_200, require: SEED_HOOKS },
 ];
 
-const SUITES: readonly string[] = ['lint', ...MOCHA_SUITES.map(({ name }) => name)];
+const SUITES: readonly string[] = [...MOCHA_SUITES.map(({ name }) => name), 'lint'];
 /** These suites run completely in the core tier. */
 const CORE_ONLY_SUITES: readonly string[] = ['lint', 'repo'];
 
@@ -111,7 +112,7 @@ if (unknown === undefined) {
   const parts = names.flatMap((name) => partsOf(name, mochaOptions));
   const results = await (mochaOptions.length > 0 || parts.length === 1
     ? runSequentially(parts)
-    : runConcurrently(parts));
+    : runConcurrently(parts, tier ?? 'extended'));
   let total = NOTHING;
   console.log('');
   for (const name of names) {

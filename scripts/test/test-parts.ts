@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { Counts } from './counts.ts';
 import { showProgress, type TestListener } from './progress.ts';
+import type { Tier } from './tiers.ts';
 
 /** Where a part's processes write: to our own output, or to an open file. */
 export type Output = 'inherit' | number;
@@ -20,8 +21,11 @@ export interface PartResult {
   readonly counts: Counts;
 }
 
-/** Many tests mostly wait for servers, so it takes three parts to keep a core busy. */
-const PARTS_PER_CORE = 3;
+/**
+ * Some parts mostly wait for servers, and more of them in the extended tier. Further parts would only slow each
+ * other down: with five busy parts on two cores, each needs a quarter more CPU time.
+ */
+const PARTS_PER_CORE: Readonly<Record<Tier, number>> = { core: 1.5, extended: 2.5 };
 /** The memory reserved per part. A control plane with an operator and its tests uses about half of this. */
 const MEMORY_OF_PART_BYTES = 2 * 2 ** 30;
 
@@ -41,10 +45,10 @@ export async function runSequentially(parts: readonly Part[]): Promise<readonly 
   return results;
 }
 
-export async function runConcurrently(parts: readonly Part[]): Promise<readonly PartResult[]> {
+export async function runConcurrently(parts: readonly Part[], tier: Tier): Promise<readonly PartResult[]> {
   const folder = mkdtempSync(join(tmpdir(), 'pve-cslb-test-'));
   const atOnce = Math.min(
-    availableParallelism() * PARTS_PER_CORE,
+    Math.ceil(availableParallelism() * PARTS_PER_CORE[tier]),
     Math.floor(totalmem() / MEMORY_OF_PART_BYTES),
   );
   const waiting = [...parts.entries()];
