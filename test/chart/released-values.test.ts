@@ -24,7 +24,7 @@ for (const chart of [OPERATOR, 'pve-cslb-policies']) {
 
     for (const [title, defaults] of recorded) {
       if (!title.endsWith(' defaults')) continue;
-      it(`accepts them with --reuse-values, beside the ${title}`, async () => {
+      it(`accepts them with --reuse-values, beside the ${title}${title.startsWith('7f9d7f4') ? '' : ' @extended'}`, async () => {
         const { code, stderr } = await renderTogether(chart, recorded, defaults);
         expect(code, stderr).to.equal(0);
       });

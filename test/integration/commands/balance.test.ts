@@ -168,7 +168,7 @@ describe('cslb balance', () => {
     expect((await call('--version')).stdout).to.match(/^cslb \d/);
   });
 
-  it('writes long output to a pipe without truncating it', async () => {
+  it('writes long output to a pipe without truncating it @extended', async () => {
     const idle = { type: 'lxc', cpus: 1, memory: '16Mi', demand: { cpu: 0, memory: '1Mi' } } as const;
     const containers = {
       count: 900,
@@ -191,7 +191,7 @@ describe('cslb balance', () => {
     expect(JSON.parse(answer).plan.skipped).to.have.lengthOf.above(800);
   });
 
-  it('migrates although the disk of its log is full, and reports it', async () => {
+  it('migrates although the disk of its log is full, and reports it @extended', async () => {
     const lab = await labs.start();
     const { binary, args, environment } = checkoutProgram([]);
     const toFullDisk = ['-c', 'exec "$0" "$@" >/dev/full', binary];

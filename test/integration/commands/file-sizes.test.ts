@@ -1,3 +1,5 @@
+// @extended: It starts processes with large files.
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -101,7 +103,7 @@ describe('the size limits of files', () => {
     expect(await runCslb(['validate', file])).to.include({ code: 0, stderr: '' });
   });
 
-  describe('in a heap of 256 MiB @extended', () => {
+  describe('in a heap of 256 MiB', () => {
     const crd = readFileSync('crds/pve-cslb.io_balancepolicies.yaml', 'utf8');
     const inPolicy = (exclusions: object) =>
       JSON.stringify({ ...POLICY, spec: { ...POLICY.spec, exclusions } });

@@ -1,3 +1,5 @@
+// @extended: It runs many variants on the simulator.
+
 import {
   appendFileSync,
   existsSync,
@@ -64,7 +66,7 @@ describe('cslb init', () => {
     expect(existsSync(configFile())).to.equal(false);
   }
 
-  it('goes from a password and a TOTP code to a plan, and reveals no secret', async () => {
+  it('goes from a password and a TOTP code to a plan, and reveals no secret @core', async () => {
     const cluster = await start({ totp: true });
     const run = await interactive(cluster, 'y', ADMIN_PASSWORD, TOTP_CODE, 'y');
     expectPlan(run);
@@ -90,7 +92,7 @@ describe('cslb init', () => {
     }
   });
 
-  it('changes nothing on a second run, and adds --maintenance to the same token', async () => {
+  it('changes nothing on a second run, and adds --maintenance to the same token @core', async () => {
     const cluster = await start();
     await unattended(cluster);
     const before = config();
@@ -197,7 +199,7 @@ describe('cslb init', () => {
     expect(existsSync(configFile())).to.equal(false);
   });
 
-  it('sends nothing until the certificate is confirmed, even with --yes', async () => {
+  it('sends nothing until the certificate is confirmed, even with --yes @core', async () => {
     const cluster = await start();
     const env = { HOME: files.folder, CSLB_PROXMOX_PASS: ADMIN_PASSWORD, CSLB_INSECURE: '1' };
     expectRejection(cluster, await interactive(cluster, ''), /^Cancelled/);
@@ -211,7 +213,7 @@ describe('cslb init', () => {
     expect(cluster.simulator.requests()).to.deep.equal([]);
   });
 
-  it('changes nothing without confirmation', async () => {
+  it('changes nothing without confirmation @core', async () => {
     const cluster = await start();
     expectRejection(cluster, await interactive(cluster, 'y', ADMIN_PASSWORD, 'n'), /^Cancelled/);
     expectRejection(cluster, await interactive(cluster, 'y', ADMIN_PASSWORD), /add --yes/);
@@ -376,7 +378,7 @@ describe('cslb init', () => {
   });
 
   for (const backend of ['local', 'ssh']) {
-    it(`needs no password with the ${backend} backend @extended`, async function () {
+    it(`needs no password with the ${backend} backend`, async function () {
       if (backend === 'ssh') skipWithoutSsh(this);
       const cluster = await start();
       const node = await nodeEnvironment(cluster.simulator, files.folder, 'pve1');

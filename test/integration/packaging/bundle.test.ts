@@ -1,3 +1,5 @@
+// @extended: It builds or installs something first.
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,5 @@
+// @extended: The core tier plans the same states with `cslb balance`.
+
 import { expect } from 'chai';
 import { cslbVectors, expectedMoves, policyOf } from '../../support/balancing/cslb-vectors.ts';
 import { createPlanFolder, type PlanFolder, runPlan } from '../../support/commands/plan-folder.ts';

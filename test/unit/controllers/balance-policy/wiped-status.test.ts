@@ -111,7 +111,7 @@ describe('a policy whose status is wiped', () => {
     ['the mode Approve', () => createSerialPolicyWorld({ mode: 'Approve' })],
     ['a policy that is suspended by now', () => createSerialPolicyWorld()],
   ] as const) {
-    it(`keeps and records every running migration with ${what}`, async () => {
+    it(`keeps and records every running migration with ${what} @extended`, async () => {
       for (let at = 5_000; at < 40_000; at += 5_100) {
         const world = open();
         await world.run(1_000);

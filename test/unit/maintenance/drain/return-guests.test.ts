@@ -51,7 +51,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expectNoHarm(world);
   });
 
-  it('return even if the drain ran out of time and was finished in the next window', async () => {
+  it('return even if the drain ran out of time and was finished in the next window @extended', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     const windows = [{ schedule: '0 */12 * * *', duration: '3h' }];
@@ -66,7 +66,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(world.maintenance().status).to.not.have.any.keys('away', 'awayFrom');
   });
 
-  it('all return, even if a backup locks one guest for a while', async () => {
+  it('all return, even if a backup locks one guest for a while @extended', async () => {
     const world = createPolicyWorld();
     const home = guestsOn(world, 'pve1');
     world.maintain({ nodes: ['pve1'], onlyIf: 'Always', afterwards: 'Return' });
@@ -81,7 +81,7 @@ describe("guests that were migrated away for a node's reboot", () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });
 
-  it('all return, even if one guest is unreadable for an hour', async () => {
+  it('all return, even if one guest is unreadable for an hour @extended', async () => {
     const { world, home } = await rebootWithUnreadableGuest(HOUR);
     expect(guestsOn(world, 'pve1')).to.deep.equal(home);
   });

@@ -177,7 +177,7 @@ describe('a reboot in progress', () => {
       (world) => world.maintain({ onlyIf: 'Always', nodes: ['pve5'] }),
     ],
   ] as readonly (readonly [string, (world: PolicyWorld) => void])[]) {
-    it(`is not repeated, and no second node goes down, if ${title}`, async () => {
+    it(`is not repeated, and no second node goes down, if ${title} @extended`, async () => {
       const world = createPolicyWorld();
       world.apply('lab', { spec: { interval: '1m' } });
       world.maintain({ onlyIf: 'Always' });

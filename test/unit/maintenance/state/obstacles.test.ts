@@ -232,7 +232,7 @@ describe('a maintenance', () => {
     expectNoHarm(world);
   });
 
-  it('takes turns with another maintenance of the same nodes, so that each node reboots twice', async () => {
+  it('takes turns with another maintenance of the same nodes, so that each node reboots twice @extended', async () => {
     const world = createPolicyWorld();
     world.maintain({ onlyIf: 'Always' }, 'one');
     world.maintain({ onlyIf: 'Always' }, 'two');

@@ -53,7 +53,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 
-  it('requests no approval below the tolerance', async () => {
+  it('requests no approval below the tolerance @extended', async () => {
     const world = begin({ mode: 'Approve' });
     const waits = () => conditionOf(world, 'Ready') === 'True AwaitingApproval';
     while (await world.run(HOUR, waits)) {
@@ -66,7 +66,7 @@ describe('a policy that evens out the load with Optimize', () => {
     expect(world.policy().status).to.not.have.property('balancingSince');
   });
 
-  it('brings no guest back to a node that it left within a day, unless a rule needs it', async () => {
+  it('brings no guest back to a node that it left within a day, unless a rule needs it @extended', async () => {
     const spec = { ...OPTIMIZE, tolerance: '10%', stabilization: { guestCooldown: '0s' } };
     const world = createPolicyWorld();
     spreadOut(world);
