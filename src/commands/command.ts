@@ -2,7 +2,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { Environment } from '../lib/environment.ts';
 import type { FileLimit } from '../lib/limited-file.ts';
 import type { ShellResult } from '../lib/run-shell.ts';
-import type { createHttpsTransport } from '../proxmox/client/transport.ts';
+import type { ProxmoxClient, ProxmoxClientOptions } from '../proxmox/client/client.ts';
 import type { Option, OptionTable } from './option-table.ts';
 
 /**
@@ -14,8 +14,8 @@ export type ExitCode = 0 | 1 | 2 | 3 | 4;
 /** The process that `cslb` runs in. */
 export interface ProcessIo {
   readonly clock: Clock;
-  /** Creates the transport to the Proxmox API. Defaults to HTTPS. */
-  readonly createProxmoxTransport?: typeof createHttpsTransport;
+  /** Opens the client of the `https` backend. Defaults to `createProxmoxClient`. */
+  readonly openProxmox?: (options: ProxmoxClientOptions) => ProxmoxClient;
   readonly stdout: TextSink;
   readonly stderr: TextSink;
   readonly env: Environment;

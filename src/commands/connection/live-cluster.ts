@@ -99,10 +99,8 @@ export function openHttpsClient(
   io: CommandIo,
 ): ProxmoxClient {
   const logger = loggerFor(io);
-  return createProxmoxClient(
-    { ...connection, requestTimeoutMs: REQUEST_TIMEOUT_MS, clock: systemClock, logger },
-    io.createProxmoxTransport,
-  );
+  const { openProxmox = createProxmoxClient } = io;
+  return openProxmox({ ...connection, requestTimeoutMs: REQUEST_TIMEOUT_MS, clock: systemClock, logger });
 }
 
 /** Adds command-line advice to a connection error. */

@@ -1,7 +1,10 @@
 import type { CommandIo } from '../../../src/commands/command.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { shellResult, startShell } from '../../../src/lib/run-shell.ts';
+import { createProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createDirectTransport } from '../simulator/direct-reads.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
+import { createLeapingClock } from '../virtual-time/leaping-clock.ts';
 import type { TestTerminal } from './terminal.ts';
 
 export interface RecordedIo extends CommandIo {
@@ -44,7 +47,14 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
       },
     },
     clock: options.clock ?? systemClock,
-    createProxmoxTransport: createDirectTransport,
+    openProxmox(connection) {
+      // The pauses between a read's retries take neither real time nor the cluster's.
+      const time = createLeapingClock(1);
+      return createProxmoxClient(
+        { ...connection, clock: commandClock(time, async (pauseMs) => time.leap(pauseMs)) },
+        createDirectTransport,
+      );
+    },
     env: options.env ?? {},
     isTerminal: options.isTerminal ?? options.terminal !== undefined,
     isStderrTerminal: options.isStderrTerminal ?? false,

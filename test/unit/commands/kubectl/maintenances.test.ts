@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { systemClock } from '../../../../src/lib/clock.ts';
 import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
 import { type PolicyServer, startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
 import {
@@ -11,6 +10,8 @@ import {
   reportWith,
 } from '../../../support/policies/cluster-states.ts';
 import { demoMaintenance, endedEntry } from '../../../support/policies/demo-policy.ts';
+import { commandClock } from '../../../support/virtual-time/command-clock.ts';
+import { createVirtualClock } from '../../../support/virtual-time/virtual-clock.ts';
 
 describe('kubectl cslb during a maintenance', () => {
   let server: PolicyServer;
@@ -20,8 +21,10 @@ describe('kubectl cslb during a maintenance', () => {
   });
   afterEach(() => server.close());
 
-  const run = (...args: readonly string[]) =>
-    runKubectlCslb(server, args, { clock: { ...systemClock, now: () => NOW } });
+  function run(...args: readonly string[]) {
+    const time = createVirtualClock(NOW);
+    return runKubectlCslb(server, args, { clock: commandClock(time, time.advance) });
+  }
   const output = async (...args: readonly string[]) => (await run(...args)).stdout.replaceAll('\n', ' ');
   const suspended = () => [
     server.read('proxmox/lab')?.spec.suspend,
