@@ -1,8 +1,8 @@
 /**
  * The condition types of our kinds. Ready, Reconciling and Stalled follow kstatus, which GitOps tools use.
  * Reconciling, Stalled, GuestsDisplaced, GuestsInterrupted and AtGate are present only while True.
- * Drained is present only if a policy
- * sets `placement.drainNodes`. SurvivesNodeLoss is present only if a policy sets `placement.failures`.
+ * Drained is present only if a policy sets `placement.drainNodes`.
+ * SurvivesNodeLoss is present only if a policy sets `placement.failures`.
  */
 export const CONDITION_TYPES = [
   'Ready',

@@ -305,7 +305,7 @@ function finish(
       if (end.interrupted !== undefined) say(`Warning: ${end.interrupted}`);
       if (!reboots) howToEnd(ending);
       else if (wording.keepsCompleteReboot) howToEnd('The object starts nothing more. To remove it:');
-      return end.unpatched.length > 0 ? 3 : 0;
+      return end.unpatched.length > 0 || end.interrupted !== undefined ? 3 : 0;
     case 'Started':
       howToEnd(ending);
       return 0;

@@ -4,7 +4,12 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
-import { container, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import {
+  container,
+  MAINTENANCE_PRIVILEGES,
+  ordinaryCluster,
+  vm,
+} from '../../support/maintenance/ordinary-clusters.ts';
 import { ACCEPTED_DOWNTIME, patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const MINUTE = 60_000;
@@ -19,8 +24,8 @@ describe('After an interruption,', function () {
   this.timeout(300_000);
   const openLab = patchNightLabs();
 
-  async function open(guests = [BOUND, ...MOVABLE]) {
-    const lab = await openLab(ordinaryCluster(guests));
+  async function open(guests = [BOUND, ...MOVABLE], privileges = MAINTENANCE_PRIVILEGES) {
+    const lab = await openLab(ordinaryCluster(guests, {}, privileges));
     const file = join(lab.folder, 'night.json');
     const status = (): NodeMaintenanceStatus =>
       (existsSync(file) && JSON.parse(readFileSync(file, 'utf8')).maintenance?.status) || {};
@@ -117,6 +122,17 @@ describe('After an interruption,', function () {
     expect(down()).to.deep.equal([204]);
     const { code, text } = await run(DRAIN);
     expect([code, down(), nodeOf(204) === 'pve2'], text).to.deep.equal([0, [], false]);
+  });
+
+  it('cslb drain without VM.PowerMgmt names the guest that a reboot by hand has shut down, and exits with 3', async () => {
+    const privileges = MAINTENANCE_PRIVILEGES.filter((name) => !name.endsWith('.PowerMgmt'));
+    const { run, isIn, clock, rebootByHand, down, nodeOf } = await open(MOVABLE, privileges);
+    await run(DRAIN, isIn('Draining'));
+    await clock.advance(3 * MINUTE);
+    await rebootByHand();
+    const { code, text } = await run(DRAIN);
+    expect([code, down(), nodeOf(204) === 'pve2'], text).to.deep.equal([3, [204], false]);
+    expect(text).to.include('`pct start 204`');
   });
 
   it('cslb drain says how old its work is, and does not count the pause towards its timeout', async () => {
