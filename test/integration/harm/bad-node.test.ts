@@ -132,6 +132,22 @@ describe('a maintenance that fills a node which harms its arrivals @extended', (
     expect(world.victims()).to.have.lengthOf(2);
   });
 
+  it('lists every VM that it has sent meanwhile if the harm comes after three minutes', async () => {
+    const world = await open(outdatedCluster(guestsOn(vm, [4, 13])), DRAIN);
+    world.control.addHarm({ ...KILLS_ARRIVALS, after: '3m' });
+    await world.minutes(12);
+    expect(world.victims()).to.have.lengthOf(4);
+    expect(world.harmed().map(({ vmid }) => vmid)).to.have.members(world.victims());
+    expect(world.stalled()?.reason).to.equal('GuestHarmed');
+  });
+
+  it('lists no VM and stays Complete if the harm comes after the ten minutes of the watch', async () => {
+    const world = await open(outdatedCluster(guestsOn(vm, [4, 13])), DRAIN);
+    world.control.addHarm({ ...KILLS_ARRIVALS, after: '15m' });
+    await world.minutes(25);
+    expect([world.victims().length, world.harmed(), world.isComplete()]).to.deep.equal([4, [], true]);
+  });
+
   it('loses one VM on a node that took guests well an hour ago', async () => {
     const world = await open(outdatedCluster(guestsOn(vm, [8, 12])), { ...DRAIN, suspend: true });
     world.balance({ maxMigrationsPerDay: 1 });
