@@ -13,7 +13,7 @@ import type { Predictor } from './tolerance-oracle.ts';
  * accepts. The search is weaker than the planner, so whatever it finds is achievable.
  */
 export function optimizePredictor(document: ScenarioDocument): Predictor {
-  return ({ policy, moment, tasks, now: time }, rests) => {
+  return ({ policy, moment, tasks, now: time, loadsChangedAt = Number.NEGATIVE_INFINITY }, rests) => {
     const { spec } = policy;
     const task = { document, spec, rules: oracleRules(spec, document), rests, left: new Set<string>() };
     const now = worthOf(moment, task);
@@ -27,6 +27,8 @@ export function optimizePredictor(document: ScenarioDocument): Predictor {
     if (!isWide || now.spread - tolerance < share(spec.stabilization.minimumGain) + SLACK) {
       return { balanced, due: undefined };
     }
+    if (now.memorySpread <= tolerance && time - loadsChangedAt < CPU_BURST_MS)
+      return { balanced, due: undefined };
     // Optimize breaks no preferred rule for CPU load (docs/guides/placement.md).
     const mayBreakPreferences = now.cpuSpread <= tolerance;
     const even = walk(
@@ -44,6 +46,8 @@ export function optimizePredictor(document: ScenarioDocument): Predictor {
 
 /** Half a percentage point, which covers the measurement differences between the oracle and the operator. */
 const SLACK = 0.005;
+/** A CPU spread that is younger than this may be a burst (docs/guides/policy.md#cpu-bursts). */
+const CPU_BURST_MS = 40 * 60_000;
 
 interface Task {
   readonly document: ScenarioDocument;
@@ -72,6 +76,7 @@ interface Worth {
   /** The largest spread among the resources being balanced. */
   readonly spread: number;
   readonly cpuSpread: number;
+  readonly memorySpread: number;
   /** The overall imbalance. */
   readonly variance: number;
 }
@@ -90,17 +95,19 @@ function worthOf({ guests, nodes }: Moment, { document, spec, rules }: Task): Wo
     ({ name, online }) => online && !matchesAny(drainNodes, name) && !matchesAny(spec.exclusions.nodes, name),
   );
   const { cpu, memory } = spec.weights ?? { cpu: 40, memory: 60 };
+  const memoryShares = counted.map(
+    ({ memoryUsedBytes, memoryTotalBytes }) => memoryUsedBytes / memoryTotalBytes,
+  );
   const resources = [
     ...(cpu > 0 ? [counted.map(({ cpu }) => cpu)] : []),
-    ...(memory > 0
-      ? [counted.map(({ memoryUsedBytes, memoryTotalBytes }) => memoryUsedBytes / memoryTotalBytes)]
-      : []),
+    ...(memory > 0 ? [memoryShares] : []),
   ];
   return {
     unmet: undrained.length + breaches('Required'),
     unfulfilled: breaches('Preferred'),
     spread: Math.max(...resources.map(spreadOf)),
     cpuSpread: cpu > 0 ? spreadOf(counted.map((node) => node.cpu)) : 0,
+    memorySpread: memory > 0 ? spreadOf(memoryShares) : 0,
     variance: resources.reduce((sum, shares) => sum + varianceOf(shares), 0),
   };
 }

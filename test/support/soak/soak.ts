@@ -128,6 +128,7 @@ export async function soak({
     const inFlight = statuses.flatMap(({ migrations = [] }) => migrations).length;
     return {
       now: clock.now(),
+      loadsChangedAt: lastChange,
       policy,
       cooldowns,
       inFlight,

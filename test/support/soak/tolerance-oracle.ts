@@ -6,6 +6,8 @@ import type { Moment } from './moment.ts';
 /** The state of the cluster, the policy and its migrations. */
 export interface Situation {
   readonly now: number;
+  /** When the guests got their present loads. Absent if that was long ago. */
+  readonly loadsChangedAt?: number;
   readonly policy: StoredPolicy;
   /** The cooldowns of all the cluster's policies. */
   readonly cooldowns: readonly CooldownEntry[];

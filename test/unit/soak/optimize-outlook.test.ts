@@ -16,9 +16,17 @@ interface Invented {
   readonly guests?: Readonly<Record<number, Partial<GuestView>>>;
   /** VMIDs that HA keeps together. */
   readonly together?: readonly number[];
+  readonly steadyMinutes?: number;
 }
 
-function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Invented): ExpectedEvaluation {
+function outlook({
+  on,
+  spec = {},
+  rests = [],
+  guests = {},
+  together = [],
+  steadyMinutes = 0,
+}: Invented): ExpectedEvaluation {
   const names = Object.keys(on);
   const made = names.flatMap((node) =>
     (on[node] ?? []).map(
@@ -97,6 +105,7 @@ function outlook({ on, spec = {}, rests = [], guests = {}, together = [] }: Inve
   };
   const situation = {
     now: 0,
+    loadsChangedAt: -steadyMinutes * 60_000,
     policy,
     cooldowns: [],
     inFlight: 0,
@@ -119,6 +128,12 @@ describe('what the soak expects of Optimize', () => {
     const { balanced, due } = outlook({ on: UNEVEN });
     expect(balanced).to.equal(false);
     expect(due).to.match(/^\d+ → pve2, .* would bring the cluster within tolerance$/);
+  });
+
+  it('is to even out a CPU spread only once it has lasted for 40 minutes', () => {
+    const spec = { weights: { cpu: 1, memory: 0 } };
+    expect(outlook({ on: UNEVEN, spec, steadyMinutes: 39 }).due).to.equal(undefined);
+    expect(outlook({ on: UNEVEN, spec, steadyMinutes: 40 }).due).to.include('within tolerance');
   });
 
   it('is nothing if too few guests may move, more would have to than may in a run, or too little is gained', () => {
