@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
 import { expect } from 'chai';
 
 const runTests = (...args: readonly string[]) =>
@@ -12,7 +13,7 @@ describe('npm run test:deflake', () => {
 
   it('repeats the tests in another order for each of --rounds', () => {
     const { status, stdout } = deflake('--rounds', '2', '--seed', '7');
-    const [, first, second] = stdout
+    const [, first, second] = stripVTControlCharacters(stdout)
       .split(/^Round \d, with the seed [78]$/m)
       .map((round) => round.match(/✔ [^(\n]*\w/g));
     expect(first)
