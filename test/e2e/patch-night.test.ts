@@ -177,6 +177,17 @@ describe('the recipes of the patch night guide', function () {
     expect(rebooted()).to.deep.equal([]);
   });
 
+  it('list the guest that had yet to return when its maintenance was deleted', async () => {
+    const { stdout } = await runWithOperator('cslb reboot pve1 --yes --return --before-reboot false');
+    expect(stdout).to.include(COMMANDS.listLeftGuests.replace('pve-cslb-system', world.namespace));
+    await runInShell('kubectl delete -n pve-cslb-system nmaint --all --wait=false');
+    const listEvents = async () => {
+      await world.pass(10_000);
+      return await runInShell(COMMANDS.listLeftGuests);
+    };
+    expect(await waitFor('an Event', listEvents, Boolean)).to.include('/qemu/100/migrate --target pve1');
+  });
+
   describe('with Ansible', () => {
     before(function () {
       skipWithoutAnsible(this);
