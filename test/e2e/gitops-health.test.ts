@@ -51,6 +51,8 @@ describe('a GitOps health check', () => {
   let lab: Lab;
   let calm: LabCluster;
   let moving: LabCluster;
+  let unseenPolicy: StoredPolicy;
+  let unseenCluster: StoredCluster;
 
   before(async () => {
     lab = await openLab('health');
@@ -60,6 +62,9 @@ describe('a GitOps health check', () => {
     const degraded = await lab.addCluster('degraded', rebootCluster({ guests: [] }));
     degraded.simulator.control.setNodeOffline('pve5');
     await lab.addPolicy('dry', { cluster: 'calm', mode: 'DryRun' });
+    unseenPolicy = await lab.policy('dry');
+    unseenCluster = await lab.cluster('calm');
+    lab.startOperator();
   });
 
   after(() => lab.close());
@@ -72,9 +77,8 @@ describe('a GitOps health check', () => {
     lab.clusterWhen(name, `is ${ready}`, (cluster) => stateOf(cluster, 'Ready') === ready);
 
   it('sees that no operator has reconciled them yet @core', async () => {
-    expect(await judge(await lab.policy('dry'))).to.deep.equal(UNSEEN);
-    expect(await judge(await lab.clusterWhen('calm', 'is there', () => true))).to.deep.equal(UNSEEN);
-    lab.startOperator();
+    expect(await judge(unseenPolicy)).to.deep.equal(UNSEEN);
+    expect(await judge(unseenCluster)).to.deep.equal(UNSEEN);
   });
 
   it('sees that a cluster is healthy @core', async () => {
