@@ -1,5 +1,3 @@
-// @extended: It repeats with a real API server what quicker tests check.
-
 import { expect } from 'chai';
 import { BALANCE_POLICIES, type StoredPolicy } from '../../src/resources/kinds.ts';
 import type { ControlPlane } from '../support/control-plane/control-plane.ts';
@@ -61,7 +59,7 @@ describe('an operator that is newer than its CustomResourceDefinitions', () => {
     if (code !== 0) throw new Error(stderr);
   }
 
-  it('records the end of a migration, and says that they are older @core', async () => {
+  it('records the end of a migration, and says that they are older', async () => {
     world.startOperator();
     const isRunning = () =>
       world.simulator.cluster.tasks().some(({ exitStatus }) => exitStatus === undefined);
