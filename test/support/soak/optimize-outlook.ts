@@ -46,7 +46,7 @@ export function optimizePredictor(document: ScenarioDocument): Predictor {
 
 /** Half a percentage point, which covers the measurement differences between the oracle and the operator. */
 const SLACK = 0.005;
-/** A CPU spread that is younger than this may be a burst (docs/guides/policy.md#cpu-bursts). */
+/** A CPU spread that is younger than this may be a burst (docs/reference/balancing.md#cpu-bursts). */
 const CPU_BURST_MS = 40 * 60_000;
 
 interface Task {
