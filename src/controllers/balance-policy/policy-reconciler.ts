@@ -5,15 +5,15 @@ import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
 import { followMigrations } from '../../migrations/follow-migrations.ts';
-import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.ts';
 import { withReopenedNodes } from '../../migrations/record/node-trust.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
 import { findCluster, REQUEUE_UNTIL_PROBED } from '../../physical-cluster/find-cluster.ts';
 import { peerKey, peerKeyOf } from '../../physical-cluster/peers.ts';
+import { acquireClusterAndAdopt } from '../../policy/evaluation/adopt-migrations.ts';
 import { backfillSpecDigest } from '../../policy/evaluation/approval.ts';
-import { evaluatePolicy, mayAdopt } from '../../policy/evaluation/evaluate-policy.ts';
+import { evaluatePolicy } from '../../policy/evaluation/evaluate-policy.ts';
 import { withoutPlan } from '../../policy/evaluation/refresh-loads.ts';
 import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
 import { isRetryRequested, type Policy } from '../../policy/policy.ts';
@@ -117,7 +117,7 @@ async function stallForHarm(
 
 /** Like the steps below, returns the milliseconds until the next reconcile. */
 async function evaluateWhenDue(context: PolicyContext): Promise<number> {
-  const { record, memory, clock, signal } = context;
+  const { record, memory, clock } = context;
   if (record.status.activity === 'Migrating') {
     const conditions = settlingConditions(currentEvaluation(record)?.ruleConflict);
     await storeActivity(record, 'Settling', withDrained(conditions, record.policy));
@@ -130,8 +130,7 @@ async function evaluateWhenDue(context: PolicyContext): Promise<number> {
   if (statsDelayMs === 0) return await evaluateAndStart(context);
   // Adopt running migrations that the status does not list before waiting for fresh statistics. If such a
   // migration ended during the wait, it would never be recorded.
-  if (mayAdopt(context) && (await adoptUntrackedMigrations(context, await context.readInventory(signal))))
-    return await reportMigrating(context);
+  if (await acquireClusterAndAdopt(context)) return await reportMigrating(context);
   await acceptSpec(record, clock.now());
   return Math.min(statsDelayMs, SETTLE_POLL_MS);
 }

@@ -1,5 +1,6 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { present } from '../../lib/text/listing.ts';
+import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
 import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { describeAwaited, guestsBeforeReboot } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -36,10 +37,10 @@ export async function whyNotProven(
 export async function whyNotFinished(context: HarmContext): Promise<WaitReason | undefined> {
   const { migrations, record } = context;
   const { history = [], nodes = [] } = record.status;
-  const isOwn = ({ migration, target }: WatchedGuest) =>
-    migration === undefined
-      ? nodes.some(({ name }) => name === target)
-      : history.some(({ id }) => id === migration);
+  const isOwn = (guest: WatchedGuest) =>
+    isStartedByReboot(guest)
+      ? nodes.some(({ name }) => name === guest.target)
+      : history.some(({ id }) => id === guest.migration);
   return await awaiting(context, unprovenGuests(migrations.watch.lists()).filter(isOwn));
 }
 

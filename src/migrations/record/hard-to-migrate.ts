@@ -8,6 +8,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { movedGuests } from './companions.ts';
 import { isLongDowntime } from './downtime.ts';
 import type { MigrationEnd, MigrationRecord, MigrationRestrictions } from './migration-record.ts';
+import { isStartedByReboot } from './watch-cause.ts';
 
 /**
  * Maintains `status.hardToMigrate`, which lists the guests that load balancing must not move. A guest is listed if
@@ -42,9 +43,7 @@ export function withHarmedAsHardToMigrate<S extends MigrationRecord>(
   now: number,
 ): S {
   const added = harmed
-    .filter(
-      ({ migration, state, nodeWentDown }) => migration !== undefined && state !== 'Locked' && !nodeWentDown,
-    )
+    .filter((guest) => !isStartedByReboot(guest) && guest.state !== 'Locked' && !guest.nodeWentDown)
     .map(({ vmid, harmTime }) => ({
       vmid,
       until: formatTime(Date.parse(harmTime) + HARD_TO_MIGRATE_DAYS * DAY_MS),

@@ -1,6 +1,7 @@
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../api/resource.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { isStartedByReboot } from './watch-cause.ts';
 
 /** Describes harmed guests, and the commands that help them. Conditions, Events and views share these texts. */
 
@@ -99,9 +100,9 @@ export function describeOutcome(guest: HarmOnNode): string {
 
 /** Returns the sentence that says what has happened to a guest. */
 function describeFate(guest: HarmedGuest): string {
-  const { vmid, name, source, target, migration } = guest;
+  const { vmid, name, source, target } = guest;
   const from = source === undefined ? '' : ` from ${source}`;
-  const cause = migration === undefined ? `the reboot of ${target}` : `its migration${from} to ${target}`;
+  const cause = isStartedByReboot(guest) ? `the reboot of ${target}` : `its migration${from} to ${target}`;
   return `Guest ${vmid} (${name}) ${describeState(guest)} after ${cause}.`;
 }
 

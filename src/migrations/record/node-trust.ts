@@ -4,7 +4,9 @@ import type { ClusterNode } from '../../balancing/model/cluster.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import { FAILURE_RETENTION_MS, isFailingRepeatedly } from './failing-targets.ts';
+import { isStartedByReboot } from './watch-cause.ts';
 import { openHarm, suspectedNode, WATCH_MS, type WatchRecord } from './watch-record.ts';
 
 /**
@@ -40,8 +42,8 @@ export function trustIn(record: WatchRecord, node: BootedNode, type: GuestType, 
 }
 
 /** Whether the guest has come to its node by our migration, and nobody has started, reset or moved it since. */
-export function isUndisturbedArrival({ migration, node, target, disturbed }: WatchedGuest): boolean {
-  return migration !== undefined && node === target && !disturbed;
+export function isUndisturbedArrival(guest: WatchedGuest): boolean {
+  return !isStartedByReboot(guest) && guest.node === guest.target && !guest.disturbed;
 }
 
 /** Notes that a guest had run for `PROOF_MS` at this time, which proves its node if it is an undisturbed arrival. */
@@ -159,9 +161,9 @@ function incidentsSinceRepair(record: WatchRecord, node: BootedNode, now: number
   );
 }
 
-/** The uptime of a node that is offline or has no statistics is 0, which is no boot. */
 function hasBootedSince({ uptimeSeconds }: BootedNode, time: number, now: number): boolean {
-  return uptimeSeconds > 0 && now - uptimeSeconds * 1_000 > time;
+  const bootTime = listedBootTime(uptimeSeconds, now);
+  return bootTime !== undefined && bootTime > time;
 }
 
 /** A time far in the future does not count either, because the cluster's clock may have been set back. */

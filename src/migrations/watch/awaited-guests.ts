@@ -12,6 +12,7 @@ import { evidentState } from '../outcome/guest-state.ts';
 import { movedBytes, movedGuests } from '../record/companions.ts';
 import { wasRunning } from '../record/migration-record.ts';
 import { isUndisturbedArrival, trustIn } from '../record/node-trust.ts';
+import { isStartedByReboot } from '../record/watch-cause.ts';
 import { PROOF_MS, unprovenGuests, WATCH_MS, type WatchRecord } from '../record/watch-record.ts';
 import { isMigratingAgain } from '../record/watched-migrations.ts';
 
@@ -92,7 +93,7 @@ export function firstGuestBefore(
   // A guest that has left the node at once may have failed there, so it is awaited too.
   const arrived = (lists.watchedGuests ?? []).filter(
     (guest) =>
-      guest.migration !== undefined &&
+      !isStartedByReboot(guest) &&
       guest.target === node.name &&
       (guest.node === node.name || guest.disturbed),
   );
@@ -148,7 +149,7 @@ export async function describeAwaited(
   guests: readonly WatchedGuest[],
 ): Promise<string | undefined> {
   const named = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
-  const isBooting = guests.some(({ migration, heartbeat }) => migration === undefined && heartbeat);
+  const isBooting = guests.some((guest) => isStartedByReboot(guest) && guest.heartbeat);
   const booted = isBooting ? ', and their balloon drivers report' : '';
   if (guests.length > 0) return `Waiting until guests have run for ${PROOF}${booted}: ${named}.`;
   const doubt = await readDoubt(context);

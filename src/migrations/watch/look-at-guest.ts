@@ -7,6 +7,7 @@ import { awaitsHa, STARTUP_TIMEOUT_MS } from '../outcome/arrival.ts';
 import { harmOf, type PresentGuest, readGuestState } from '../outcome/guest-state.ts';
 import type { GuestHarm } from '../record/harm-messages.ts';
 import { isUndisturbedArrival } from '../record/node-trust.ts';
+import { isStartedByReboot } from '../record/watch-cause.ts';
 import { isHarmed, type ListedGuest } from '../record/watch-record.ts';
 import { CONFIRM_MS, type GuestFinding, type Look, type LookContext } from './guest-finding.ts';
 import { hasFailedOnTarget, locateGuest, readNodeFate } from './locate-guest.ts';
@@ -182,7 +183,7 @@ function isSilenceExplained(guest: ListedGuest, reading: PresentGuest, last: Sig
   // QEMU answers nothing while it works on a large snapshot.
   if (reading.lock !== undefined && reading.lock !== 'migrate') return true;
   const ageMs = reading.proxmoxTime - Date.parse(guest.since);
-  if (guest.migration === undefined && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
+  if (isStartedByReboot(guest) && reading.heartbeatTime === undefined) return ageMs < MAX_BOOT_MS;
   // The first heartbeat on a target takes a few seconds.
   return !last && ageMs < MAX_HEARTBEAT_AGE_MS;
 }

@@ -6,6 +6,7 @@ import { FAILURE_THRESHOLD as CLUSTER_THRESHOLD } from '../record/failure-backof
 import type { GuestHarm } from '../record/harm-messages.ts';
 import { countsAgainst, liveIncidents, withIncident, withoutProof } from '../record/node-trust.ts';
 import { mayBeOwnDoing } from '../record/own-doing.ts';
+import { isStartedByReboot } from '../record/watch-cause.ts';
 import { openHarm, WATCH_MS, type WatchRecord, withoutGuests, withState } from '../record/watch-record.ts';
 
 /**
@@ -54,8 +55,8 @@ function isBlamedOnTarget({ node, target, disturbed }: WatchedGuest, { harm }: F
 }
 
 function incidentOf(guest: WatchedGuest, found: FoundHarm): Incident | undefined {
-  const { target: node, vmid, type, migration } = guest;
-  if (migration === undefined || !isBlamedOnTarget(guest, found)) return undefined;
+  const { target: node, vmid, type } = guest;
+  if (isStartedByReboot(guest) || !isBlamedOnTarget(guest, found)) return undefined;
   return {
     node,
     vmid,

@@ -1,7 +1,6 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { continuesAfter } from '../../balancing/continuation.ts';
 import { formatTime, formatTimeAfter } from '../../lib/timestamp.ts';
-import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
 import { normalizeCooldowns } from '../../migrations/record/cooldowns.ts';
 import { liveCounts } from '../../migrations/record/daily-migrations.ts';
@@ -11,6 +10,7 @@ import { startRun } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { handledRequests, isBalancing } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
+import { acquireClusterAndAdopt } from './adopt-migrations.ts';
 import { assessPolicy } from './assess-policy.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
@@ -30,7 +30,7 @@ export async function evaluatePolicy(context: EvaluationContext): Promise<Invent
   const { record, memory, host } = context;
   const inventory = await readQuorateInventory(context);
   const now = context.clock.now();
-  if (mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory))) return inventory;
+  if (await acquireClusterAndAdopt(context, inventory)) return inventory;
   const { policy } = record;
   const assessment = await assessPolicy(context, inventory);
   const { live, before } = assessment;
@@ -74,16 +74,6 @@ function startProposedRun(
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
     exchangeDeadlines: exchangeDeadlines(spec, live, migrations, context.clock.now()),
   });
-}
-
-/**
- * Whether the policy may adopt untracked migrations. As a side effect, a result of true means that the policy
- * has acquired the exclusive right to migrate guests in the cluster.
- */
-export function mayAdopt({ record, host }: EvaluationContext): boolean {
-  const { spec, status } = record.policy;
-  const isNew = status.lastEvaluationTime === undefined;
-  return isNew && spec.mode !== 'DryRun' && host?.acquireCluster() === undefined;
 }
 
 async function storeEvaluation(context: EvaluationContext, findings: Findings): Promise<void> {

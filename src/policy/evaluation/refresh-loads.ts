@@ -1,9 +1,8 @@
 import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
-import { mayAdopt } from './evaluate-policy.ts';
+import { acquireClusterAndAdopt } from './adopt-migrations.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { nextLoadSeries } from './findings.ts';
 import { measurePolicy } from './plan-policy.ts';
@@ -17,7 +16,7 @@ export async function refreshLoads(context: EvaluationContext): Promise<void> {
   const { record, clock, host } = context;
   const inventory = await readQuorateInventory(context);
   // Only a policy without `lastEvaluationTime` adopts migrations, so this is its last chance.
-  const hasAdopted = mayAdopt(context) && (await adoptUntrackedMigrations(context, inventory));
+  const hasAdopted = await acquireClusterAndAdopt(context, inventory);
   if (hasAdopted) return;
   host?.releaseCluster();
   const { policy } = record;

@@ -4,6 +4,7 @@ import type { GuestOnNode } from '../responses/guest-responses.ts';
 import type { BoundReader } from '../responses/reader.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from '../tasks/failure-cause.ts';
+import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readLogTail } from '../tasks/task-log.ts';
 import { readTaskList, succeeded } from '../tasks/tasks.ts';
 
@@ -20,14 +21,13 @@ export type DownCause =
   /** There is no matching task: the guest crashed, was never resumed, or shut itself down. */
   | { readonly kind: 'Unexplained' };
 
-const START_TASK_TYPES = ['qmstart', 'vzstart', 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
-const STOP_TASK_TYPES = [
-  'qmstop',
-  'qmshutdown',
+/** The tasks after which a guest runs. */
+const UP_TASK_TYPES = [...POWER_ON_TASK_TYPES, 'qmresume', 'vzresume', 'qmreboot', 'vzreboot'];
+/** The tasks that explain why a guest is stopped or paused. */
+const DOWN_TASK_TYPES = [
+  ...POWER_OFF_TASK_TYPES,
   'qmpause',
   'qmsuspend',
-  'vzstop',
-  'vzshutdown',
   'vzsuspend',
   'hastop',
   'qmrollback',
@@ -37,8 +37,6 @@ const STOP_TASK_TYPES = [
   'qmdestroy',
   'vzdestroy',
 ];
-/** The tasks that start a guest's process. */
-const BOOT_TASK_TYPES = ['qmstart', 'vzstart'];
 /** The exit statuses of a shutdown task that gave up waiting, for a VM and for a container. */
 const SHUTDOWN_TIMEOUT = /^(?:VM quit\/powerdown failed|container did not stop)/;
 
@@ -57,13 +55,13 @@ export async function readDownCause(
     // Skip the failed stop tasks that never reached the guest.
     .filter(
       ({ type, status }) =>
-        START_TASK_TYPES.includes(type) ||
-        (STOP_TASK_TYPES.includes(type) && (!hasFailed(status) || SHUTDOWN_TIMEOUT.test(status ?? ''))),
+        UP_TASK_TYPES.includes(type) ||
+        (DOWN_TASK_TYPES.includes(type) && (!hasFailed(status) || SHUTDOWN_TIMEOUT.test(status ?? ''))),
     );
   const newest = maxBy(tasks, ({ starttime }) => starttime);
   if (!newest) return { kind: 'Unexplained' };
   if (isRunning(newest)) return { kind: 'Pending' };
-  if (STOP_TASK_TYPES.includes(newest.type)) {
+  if (DOWN_TASK_TYPES.includes(newest.type)) {
     if (hasFailed(newest.status)) return { kind: 'ShutdownTimedOut' };
     return { kind: 'Intended', user: parseUpid(newest.upid)?.user ?? '' };
   }
@@ -109,12 +107,12 @@ export async function readRestartCause(
  */
 function effectOf({ type, status }: TaskEntry): 'Boot' | 'Stop' | 'Reboot' | 'Resume' | 'Leave' | undefined {
   // A VM's reboot is a stop, which a start task follows. A stop that has timed out may still have worked.
-  if (STOP_TASK_TYPES.includes(type) || type === 'qmreboot') return 'Stop';
+  if (DOWN_TASK_TYPES.includes(type) || type === 'qmreboot') return 'Stop';
   if (hasFailed(status)) return type === 'vzreboot' ? 'Stop' : undefined;
   if (type === 'vzreboot' || type === 'qmreset') return 'Reboot';
   if (type === 'qmresume' || type === 'vzresume') return 'Resume';
   if (isMigrateTask(type)) return type === 'hamigrate' ? undefined : 'Leave';
-  return BOOT_TASK_TYPES.includes(type) ? 'Boot' : undefined;
+  return POWER_ON_TASK_TYPES.includes(type) ? 'Boot' : undefined;
 }
 
 /**

@@ -4,8 +4,9 @@ import { sum, unique } from '../../lib/collections.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest } from '../responses/cluster-resources.ts';
+import { listedBootTime } from '../responses/node-status.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
-import { parseUpid } from '../responses/upid.ts';
+import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
 import { readGuests } from './guest-entry.ts';
@@ -142,16 +143,15 @@ function isShuttingDown(
   running: readonly TaskEntry[],
   { tasks, resourcesTime }: Pick<ClusterReads, 'tasks' | 'resourcesTime'>,
 ): boolean {
+  // While anybody's bulk stop runs, the node's guests are about to stop, as in a shutdown.
   if (running.some(({ type, node }) => type === 'stopall' && node === name)) return true;
   if (availability === 'Offline') return false;
-  const bootTime = resourcesTime - uptimeSeconds * 1_000;
-  // A recently finished `stopall` task also counts, because the node still has to leave HA and stop its
-  // services. Consider only tasks of root@pam: a shutdown runs as that user, and a manual bulk stop usually
-  // does not.
-  return tasks.some(({ type, node, upid, endtime = 0 }) => {
+  const bootTime = listedBootTime(uptimeSeconds, resourcesTime) ?? resourcesTime;
+  // A shutdown whose task has ended recently also counts, because the node still has to leave HA and stop its services.
+  return tasks.filter(isShutdownTask).some(({ node, endtime = 0 }) => {
     const endTime = endtime * 1_000;
     const isRecent = endTime > bootTime && resourcesTime - endTime < MAX_SHUTDOWN_MS;
-    return type === 'stopall' && node === name && isRecent && parseUpid(upid)?.user === 'root@pam';
+    return node === name && isRecent;
   });
 }
 

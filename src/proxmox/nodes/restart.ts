@@ -11,7 +11,9 @@ import { type GuestOnNode, guestPath, vmConfig } from '../responses/guest-respon
 import { isSet } from '../responses/lenient.ts';
 import { apiPath, type BoundReader } from '../responses/reader.ts';
 import { parseUpid } from '../responses/upid.ts';
+import { POWER_OFF_TASK_TYPES, POWER_ON_TASK_TYPES } from '../tasks/power-tasks.ts';
 import { readNodeTasks, readTaskList, succeeded } from '../tasks/tasks.ts';
+import { readShutdowns } from './shutdowns.ts';
 
 /**
  * The Proxmox requests for starting guests again after their node has rebooted
@@ -44,9 +46,6 @@ export type Restart =
   /** The start failed. `message` is the task's exit status. */
   | { readonly kind: 'Failed'; readonly message: string };
 
-export const START_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
-export const STOP_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
-
 /** Starts guests in their startup order, in one task. */
 export async function startGuests(
   client: ProxmoxClient,
@@ -67,18 +66,15 @@ export async function readRestarts(
   reader: BoundReader,
   { node, guests, since, mayAwaitOnboot = false }: StoppedGuests,
 ): Promise<ReadonlyMap<number, Restart>> {
-  const read = async (type: string) => {
-    const tasks = await readNodeTasks(reader, node, { source: 'all', typefilter: type });
-    return newestFirst(tasks, [type], since / 1_000);
-  };
-  const [stopAll, [start]] = await Promise.all([read('stopall'), read('startall')]);
-  // Find the `stopall` task of the node's shutdown. Users can run `stopall` too, so pick the earliest such
-  // task that root ran.
-  const shutdown = stopAll.findLast(({ upid }) => parseUpid(upid)?.user === 'root@pam');
+  const [[shutdown], bulkStarts] = await Promise.all([
+    readShutdowns(reader, node, since),
+    readNodeTasks(reader, node, { source: 'all', typefilter: 'startall' }),
+  ]);
+  const [start] = newestFirst(bulkStarts, ['startall'], since);
   const restarts = await Promise.all(
     guests.map(async (guest) => {
       const { entries } = await readTaskList(reader, guest);
-      const restart = restartOf(entries, shutdown?.starttime, since / 1_000);
+      const restart = restartOf(entries, shutdown?.startTime, since);
       const isQueued = restart.kind === 'Down' && (start ? isRunning(start) : mayAwaitOnboot);
       return [guest.vmid, isQueued ? ({ kind: 'Starting' } as const) : restart] as const;
     }),
@@ -89,29 +85,27 @@ export async function readRestarts(
 /**
  * Derives a guest's restart state from its tasks.
  *
- * @param shutdownSeconds When the node started to stop its guests; undefined if it lost power before that.
+ * @param shutdownTime When the node started to stop its guests; undefined if it lost power before that.
  */
-function restartOf(
-  tasks: readonly TaskEntry[],
-  shutdownSeconds: number | undefined,
-  sinceSeconds: number,
-): Restart {
-  const [start] = newestFirst(tasks, START_TASK_TYPES, shutdownSeconds ?? sinceSeconds);
+function restartOf(tasks: readonly TaskEntry[], shutdownTime: number | undefined, since: number): Restart {
+  const [start] = newestFirst(tasks, POWER_ON_TASK_TYPES, shutdownTime ?? since);
   if (start) {
     if (isRunning(start)) return { kind: 'Starting' };
     const status = start.status ?? 'unexpected status';
     return succeeded(status) ? { kind: 'LeftAlone' } : { kind: 'Failed', message: status };
   }
-  const [stop] = newestFirst(tasks, STOP_TASK_TYPES, sinceSeconds);
+  const [stop] = newestFirst(tasks, POWER_OFF_TASK_TYPES, since);
   // Without a successful stop task, the guest was still running when the node rebooted, so it needs a start.
   if (!stop || !succeeded(stop.status ?? '')) return { kind: 'Down' };
-  const stoppedBefore = stop.starttime < (shutdownSeconds ?? Number.POSITIVE_INFINITY);
+  const stoppedBefore = stop.starttime * 1_000 < (shutdownTime ?? Number.POSITIVE_INFINITY);
   return { kind: stoppedBefore ? 'LeftAlone' : 'Down' };
 }
 
-function newestFirst(tasks: readonly TaskEntry[], types: readonly string[], sinceSeconds: number) {
+function newestFirst(tasks: readonly TaskEntry[], types: readonly string[], since: number) {
   return tasks
-    .filter(({ upid, starttime }) => types.includes(parseUpid(upid)?.type ?? '') && starttime >= sinceSeconds)
+    .filter(
+      ({ upid, starttime }) => types.includes(parseUpid(upid)?.type ?? '') && starttime * 1_000 >= since,
+    )
     .sort(descending(({ starttime }) => starttime));
 }
 

@@ -46,3 +46,11 @@ const nodeStatus = object(
 export function readNodeStatus(reader: BoundReader, node: string) {
   return reader.read(nodeStatus, apiPath('nodes', node, 'status'));
 }
+
+/**
+ * Returns when a node booted, given the uptime that the cluster's statistics list. Stale statistics show a later boot.
+ * Undefined for a node that is offline or has no statistics, whose uptime is 0.
+ */
+export function listedBootTime(uptimeSeconds: number, now: number): number | undefined {
+  return uptimeSeconds > 0 ? now - uptimeSeconds * 1_000 : undefined;
+}

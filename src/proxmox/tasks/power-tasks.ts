@@ -1,0 +1,13 @@
+import type { TaskEntry } from '../responses/cluster.ts';
+import { parseUpid } from '../responses/upid.ts';
+
+/** The tasks that start a guest's process. */
+export const POWER_ON_TASK_TYPES: readonly string[] = ['qmstart', 'vzstart'];
+
+/** The tasks that do nothing but end a guest's process. A node's shutdown runs them too. */
+export const POWER_OFF_TASK_TYPES: readonly string[] = ['qmshutdown', 'qmstop', 'vzshutdown', 'vzstop'];
+
+/** Whether a task is a node's shutdown, which runs `stopall` as root even without guests. A bulk stop by root looks the same. */
+export function isShutdownTask({ type, upid }: TaskEntry): boolean {
+  return type === 'stopall' && parseUpid(upid)?.user === 'root@pam';
+}
