@@ -1,7 +1,8 @@
 import project from '../../package.json' with { type: 'json' };
 import { isOperatorError, messageOf, usageError } from '../lib/errors.ts';
 import type { CommandEntry, ExitCode, ProcessIo } from './command.ts';
-import { completePlugin } from './completion/plugin-completion.ts';
+import { loadCommandSpec } from './completion/completed-program.ts';
+import { completePlugin, optionAwaitingValue } from './completion/plugin-completion.ts';
 import { definitionLines, helpSections, helpWidth, usageLines } from './help.ts';
 import type { OptionTable } from './option-table.ts';
 import { screenSizeOf } from './terminal/live-screen.ts';
@@ -27,7 +28,7 @@ export const CSLB: Program = {
 /** The hidden subcommand that prints completions. It has Cobra's name, which other tools expect of a plugin. */
 export const COMPLETE_COMMAND = '__complete';
 
-/** Runs the subcommand named by the first argument. Never throws. */
+/** Runs the subcommand that the arguments name. Never throws. */
 export async function runCommandLine(
   args: readonly string[],
   io: ProcessIo,
@@ -55,6 +56,8 @@ export async function runCommandLine(
       io.stdout.write(await completePlugin(rest, commands));
       return 0;
     }
+    if (name.startsWith('-'))
+      return await runCommandLine(await withCommandFirst(args, commands), io, commands, program);
     if (program.pluginCommands?.includes(name))
       throw usageError(`'${name}' shows what the operator knows: run \`kubectl cslb ${name}\`.`);
     const command = await find(name, commands).load();
@@ -78,8 +81,25 @@ export async function runCommandLine(
 function find(name: string, commands: readonly CommandEntry[]): CommandEntry {
   const command = commands.find((candidate) => candidate.name === name);
   if (command) return command;
-  const names = commands.map((candidate) => `'${candidate.name}'`).join(', ');
-  throw usageError(`unknown command '${name}': use one of ${names}, or --help.`);
+  throw usageError(`unknown command '${name}': ${listCommands(commands)}`);
+}
+
+/** Moves the subcommand ahead of the options that precede it, as in `-n lab plan`. An option's value is no subcommand. */
+async function withCommandFirst(
+  args: readonly string[],
+  commands: readonly CommandEntry[],
+): Promise<readonly string[]> {
+  for (const [place, word] of args.entries()) {
+    const command = commands.find(({ name }) => name === word);
+    if (!command) continue;
+    const { options } = await loadCommandSpec(command);
+    if (!optionAwaitingValue(options, args[place - 1] ?? '')) return [word, ...args.toSpliced(place, 1)];
+  }
+  throw usageError(`no command follows the options: ${listCommands(commands)}`);
+}
+
+function listCommands(commands: readonly CommandEntry[]): string {
+  return `use one of ${commands.map(({ name }) => `'${name}'`).join(', ')}, or --help.`;
 }
 
 function hasFlag(args: readonly string[], ...spellings: readonly string[]): boolean {

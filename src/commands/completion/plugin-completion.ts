@@ -66,7 +66,10 @@ function completeArgument(
 }
 
 /** Returns the option whose value follows this argument, such as `--output`, `-o` or `-Ao`. */
-function optionAwaitingValue(options: readonly CompletedOption[], arg: string): CompletedOption | undefined {
+export function optionAwaitingValue(
+  options: readonly CompletedOption[],
+  arg: string,
+): CompletedOption | undefined {
   const valued = options.filter(({ value }) => value !== undefined);
   if (!/^-[^-]/.test(arg)) return valued.find(({ name }) => arg === `--${name}`);
   // In `-ndemo`, the letters after the first option that takes a value are that value.

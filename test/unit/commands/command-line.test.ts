@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import project from '../../../package.json' with { type: 'json' };
 import type { CommandEntry, CommandIo, ExitCode } from '../../../src/commands/command.ts';
 import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
 import { OperatorError } from '../../../src/lib/errors.ts';
 import { recordedIo } from '../../support/commands/command-io.ts';
 
@@ -89,6 +90,40 @@ describe('the command line', () => {
       stderr:
         "cslb: unknown command 'balanse': use one of 'arguments', 'usage', 'untrusted', 'unreachable', 'bug', or --help.\n",
     });
+  });
+
+  for (const [words, expected] of [
+    ['-n lab plan', 'plan -n lab'],
+    [
+      '--namespace=lab --context home plan --output json',
+      'plan --namespace=lab --context home --output json',
+    ],
+    ['-n status plan', 'plan -n status'],
+    ['-A why status', 'why -A status'],
+  ] as const) {
+    it(`runs \`kubectl cslb ${words}\` as \`${expected}\``, async () => {
+      const echoing = KUBECTL_COMMANDS.map(
+        (command): CommandEntry => ({
+          ...command,
+          load: async () => ({
+            ...(await command.load()),
+            async run(args, { stdout }) {
+              stdout.write([command.name, ...args].join(' '));
+              return 0;
+            },
+          }),
+        }),
+      );
+      const io = recordedIo();
+      await runCommandLine(words.split(' '), io, echoing, KUBECTL_CSLB);
+      expect(io.written).to.deep.equal({ stdout: expected, stderr: '' });
+    });
+  }
+
+  it('lists the commands if none follows the options', async () => {
+    const { code, stderr } = await run('-n', 'lab', 'balanse');
+    expect(code).to.equal(2);
+    expect(stderr).to.include("no command follows the options: use one of 'arguments', ");
   });
 
   it('exits with 2 if the user must act, else with 1', async () => {
