@@ -110,6 +110,11 @@ describe('a reader in the playground', function () {
       await expectTakenOver();
     });
 
+    it("was told that the operator's pod stays Pending, as it does", async () => {
+      expect(playground.instructions).to.include("the operator's pod stays Pending");
+      expect(await playground.type(`kubectl get pods ${SCOPE}`)).to.include('Pending');
+    });
+
     it('can let the chart take over the PveCluster too, as the GitOps guide says', async () => {
       const [print = '', takeOver = ''] = blocksBelow(GITOPS, 'Taking over what init has created');
       const [endpoint = ''] = /https:\/\/127\S+/.exec(await playground.type(print)) ?? [];

@@ -16,6 +16,8 @@ export const START_PLAYGROUND = 'npm run demo -- --playground';
 export interface Playground {
   /** The reader's working directory. It has the charts, as a clone does. */
   readonly directory: string;
+  /** What the playground printed when it was ready. */
+  readonly instructions: string;
   /** Runs a script in a terminal, answers its questions, and returns the screen. The script must succeed. */
   type(script: string): Promise<string>;
   /** Presses Ctrl-C in the playground's terminal, and waits until the playground has ended. */
@@ -44,6 +46,7 @@ export async function openPlayground(): Promise<Playground> {
   const environment = { PATH: process.env.PATH, HOME: directory, KUBERC: 'off' };
   return {
     directory,
+    instructions: output,
     async type(script) {
       const whole = `stty cols 80 rows 24; cd ${shellQuote(directory)}\n${exports}${script}`;
       const replies = { '[y/N] ': 'y', 'root@pam: ': password };
