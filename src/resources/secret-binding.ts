@@ -48,6 +48,9 @@ export async function boundTrust(
     ...(isUnbound && { unbound: describeUnbound(secret, cluster.spec.tls) }),
     settingNames: {
       ...PVE_CLUSTER_SETTINGS,
+      ...(data.endpoints !== undefined && {
+        endpoints: `spec.endpoints and in the key \`endpoints\` of ${secret}`,
+      }),
       ...(caRef === undefined && { caCertificates: `the key \`ca.crt\` of ${secret} or in spec.tls.caRef` }),
       ...(caCertificate !== undefined && { caCertificates: `the key \`ca.crt\` of ${secret}` }),
       ...(pinned !== undefined && { fingerprints: `the key \`fingerprints\` of ${secret}` }),

@@ -106,7 +106,7 @@ export function openHttpsClient(
 /** Adds command-line advice to a connection error. */
 async function withAdvice(
   error: unknown,
-  { endpoints, fingerprints = [] }: HttpsConnection,
+  { endpoints, caCertificates, fingerprints = [] }: HttpsConnection,
 ): Promise<unknown> {
   if (isOperatorError(error, 'CertificateUntrusted') && fingerprints.length === 0) {
     const shown = await Promise.all(endpoints.map(fetchFingerprint));
@@ -114,7 +114,9 @@ async function withAdvice(
       fingerprint ? [`--fingerprint ${fingerprint}`] : [],
     );
     if (pins.length === 0) return error;
-    const advice = `Or pin it, if \`pvenode cert info\` on the node shows the same: ${pins.join(' ')}`;
+    // A certificate must pass both checks, so a pin helps only without the CA.
+    const pinIt = caCertificates === undefined ? 'pin it' : 'remove --ca-file and pin it';
+    const advice = `Or ${pinIt}, if \`pvenode cert info\` on the node shows the same: ${pins.join(' ')}`;
     return new OperatorError(error.code, `${error.message} ${advice}`, { cause: error });
   }
   if (

@@ -1,9 +1,9 @@
 import { TimeoutError } from 'got';
-import { OperatorError } from '../../lib/errors.ts';
+import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
 import { nodeOfPath } from '../responses/reader.ts';
 import type { RequestLine } from './http-response.ts';
-import type { SettingNames } from './settings.ts';
 import { FingerprintError } from './tls-agent.ts';
+import { explainDistrust, type TrustSettings } from './untrusted-certificate.ts';
 
 /** Why a request got no usable response. */
 export interface ConnectionFailure {
@@ -23,27 +23,17 @@ export interface ConnectionFailure {
   readonly error: OperatorError;
 }
 
-const UNTRUSTED: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: 'it has expired',
-  CERT_NOT_YET_VALID: 'it is not valid yet',
-  CERT_REVOKED: 'it was revoked',
-  CERT_SIGNATURE_FAILURE: 'its signature is wrong',
-};
+/** The failure of one endpoint. Its fact and its advice are apart, so that several failures can share the advice. */
+export class EndpointError extends OperatorError {
+  readonly fact: string;
+  readonly advice: string;
 
-const NAME_MISMATCHES = ['ERR_TLS_CERT_ALTNAME_INVALID', 'HOSTNAME_MISMATCH'];
-
-const UNSIGNED = [
-  'DEPTH_ZERO_SELF_SIGNED_CERT',
-  'SELF_SIGNED_CERT_IN_CHAIN',
-  'UNABLE_TO_GET_ISSUER_CERT',
-  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-  'CERT_CHAIN_TOO_LONG',
-  'CERT_UNTRUSTED',
-  'CERT_REJECTED',
-  'INVALID_CA',
-  'INVALID_PURPOSE',
-];
+  constructor(code: ErrorCode, fact: string, advice: string) {
+    super(code, `${fact} ${advice}`);
+    this.fact = fact;
+    this.advice = advice;
+  }
+}
 
 const UNREACHABLE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection was refused',
@@ -82,15 +72,13 @@ const TIMEOUTS: Readonly<Record<string, string>> = {
 export function classifyConnectionError(
   error: unknown,
   request: RequestLine,
-  settingNames: SettingNames,
+  settings: TrustSettings,
 ): ConnectionFailure {
   const { endpoint, method, path } = request;
   const code = codeOf(error);
-  const untrusted = untrustedMessage(error, endpoint, settingNames);
-  if (untrusted !== undefined) {
-    // The TLS handshake failed before the request was sent.
-    return endpointFailure(new OperatorError('CertificateUntrusted', untrusted), true);
-  }
+  const untrusted = untrustedError(error, endpoint, settings);
+  // The TLS handshake failed before the request was sent.
+  if (untrusted) return endpointFailure(untrusted, true);
   if (BROKEN_RESPONSE.test(code)) {
     const what = code.startsWith('HPE_') ? 'is not valid HTTP' : 'cannot be decompressed';
     const message = `The response of ${endpoint} to ${method} ${path} ${what} (${code}).`;
@@ -110,8 +98,8 @@ export function classifyConnectionError(
     'the connection failed';
   const port = URL.parse(endpoint)?.port === '' ? ' (Proxmox VE listens on port 8006, not 443)' : '';
   const advice = `Check the endpoint${port}, the network and that pveproxy runs.`;
-  const message = `${endpoint} cannot be reached: ${what} (${code}). ${advice}`;
-  return endpointFailure(new OperatorError('Unreachable', message), isBeforeConnection(error, code));
+  const fact = `${endpoint} cannot be reached: ${what} (${code}).`;
+  return endpointFailure(new EndpointError('Unreachable', fact, advice), isBeforeConnection(error, code));
 }
 
 /** Returns a failure of the endpoint itself. Another endpoint may work. */
@@ -124,27 +112,24 @@ export function responseFailure(error: OperatorError): ConnectionFailure {
   return { kind: 'Failed', neverConnected: false, endpointFails: false, error };
 }
 
-function untrustedMessage(error: unknown, endpoint: string, names: SettingNames): string | undefined {
+function untrustedError(
+  error: unknown,
+  endpoint: string,
+  settings: TrustSettings,
+): EndpointError | undefined {
   const pinned = rootCauses(error).find((root) => root instanceof FingerprintError);
   if (pinned) {
-    return (
-      `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${names.fingerprints} does not list. ` +
-      'If `pvenode cert info` on that node shows the same one, it was renewed: add it there.'
+    return new EndpointError(
+      'CertificateUntrusted',
+      `The certificate of ${endpoint} has the SHA-256 fingerprint ${pinned.fingerprint}, which ${settings.names.fingerprints} does not list.`,
+      'If `pvenode cert info` on that node shows the same one, it was renewed: add it there.',
     );
   }
   const code = codeOf(error);
-  const reason = untrustedReason(code);
-  if (reason === undefined) return undefined;
-  const advice = NAME_MISMATCHES.includes(code)
-    ? `Use a name or address in ${names.endpoints} that the certificate contains.`
-    : `Name the cluster's CA (/etc/pve/pve-root-ca.pem) in ${names.caCertificates}, and check the node's certificate.`;
-  return `The certificate of ${endpoint} is not trusted: ${reason} (${code}). ${advice}`;
-}
-
-function untrustedReason(code: string): string | undefined {
-  if (UNSIGNED.includes(code)) return 'it is not signed by a CA that is trusted here';
-  if (NAME_MISMATCHES.includes(code)) return 'it was issued for other names';
-  return UNTRUSTED[code] ?? (code.startsWith('CERT_') ? 'it was refused' : undefined);
+  const distrust = explainDistrust(code, settings);
+  if (!distrust) return undefined;
+  const fact = `The certificate of ${endpoint} is not trusted: ${distrust.reason} (${code}).`;
+  return new EndpointError('CertificateUntrusted', fact, distrust.advice);
 }
 
 function isBeforeConnection(error: unknown, code: string): boolean {

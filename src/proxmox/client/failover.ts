@@ -5,7 +5,7 @@ import type { Logger } from '../../lib/logger.ts';
 import { nodeOfPath } from '../responses/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
 import { createConcurrencyLimit } from './concurrency-limit.ts';
-import { endpointFailure } from './connection-failure.ts';
+import { EndpointError, endpointFailure } from './connection-failure.ts';
 import { rejectingDetachedMembers } from './detached-member.ts';
 import { createEndpointSelector } from './endpoint-selector.ts';
 import { type HttpResponse, isSuccess } from './http-response.ts';
@@ -173,7 +173,7 @@ function isUnknownPath({ status, path }: HttpResponse): boolean {
 
 /**
  * Combines the errors of all endpoints under the most useful code. An untrusted certificate ranks first,
- * because a user must fix it, and `Unreachable` ranks last.
+ * because a user must fix it, and `Unreachable` ranks last. Advice that fits several endpoints is given once.
  */
 function combineFailures(failures: readonly OperatorError[]): OperatorError {
   const worst =
@@ -182,6 +182,13 @@ function combineFailures(failures: readonly OperatorError[]): OperatorError {
     failures[0];
   if (!worst) return new OperatorError('Unreachable', 'No endpoint could be asked.');
   if (failures.length === 1) return worst;
-  const others = failures.filter((error) => error !== worst).map((error) => error.message);
-  return new OperatorError(worst.code, [worst.message, ...others].join(' '));
+  const ranked = [worst, ...failures.filter((error) => error !== worst)];
+  const byAdvice = Map.groupBy(ranked, (error) =>
+    error instanceof EndpointError ? error.advice : undefined,
+  );
+  const sentences = [...byAdvice].flatMap(([advice, errors]) => [
+    ...errors.map((error) => (error instanceof EndpointError ? error.fact : error.message)),
+    ...(advice === undefined ? [] : [advice]),
+  ]);
+  return new OperatorError(worst.code, sentences.join(' '));
 }

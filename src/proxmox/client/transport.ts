@@ -53,6 +53,7 @@ const MAX_CONNECT_TIMEOUT_MS = 10_000;
 /** Creates a transport that uses HTTP/1.1 over TLS, without retries or redirects. */
 export function createHttpsTransport(options: ConnectionOptions, clean: (text: string) => string): Transport {
   const { requestTimeoutMs, idleSocketMs = 4_000, settingNames = PVE_CLUSTER_SETTINGS } = options;
+  const trust = { names: settingNames, hasCa: options.caCertificates !== undefined };
   // Each write gets a new connection. PVE may close an idle one just as it is reused, which would leave the
   // write's outcome unknown.
   const { kept, single } = createTlsAgents(options, idleSocketMs, options.proxy);
@@ -122,7 +123,7 @@ export function createHttpsTransport(options: ConnectionOptions, clean: (text: s
         return responseFailure(new OperatorError(error.code, what));
       }
       const connectionWasReused = stream?.reusedSocket === true && stream.response === undefined;
-      return { ...classifyConnectionError(error, request, settingNames), connectionWasReused };
+      return { ...classifyConnectionError(error, request, trust), connectionWasReused };
     } finally {
       // Destroy the stream to detach it from the signal. Otherwise, a later abort would cause an uncaught
       // error.

@@ -120,7 +120,7 @@ export const BAD_INPUTS: readonly BadInput[] = [
     name: 'wrong-ca',
     title: 'an untrusted certificate',
     reason: 'CertificateUntrusted',
-    message: /is not trusted: .* Name the cluster's CA/,
+    message: /is not trusted: .*\/etc\/pve\/pve-root-ca\.pem/,
     stalled: true,
     begin: async (place) => {
       await createSecret(place);

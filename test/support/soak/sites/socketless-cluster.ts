@@ -87,7 +87,7 @@ export async function startSocketlessCluster(document: ScenarioDocument, clock: 
       if (!online) await clock.sleep(UNREACHABLE_MS, signal);
       if (!online || stoppedProxies.has(name)) {
         const error = { code: online ? 'ECONNREFUSED' : 'EHOSTUNREACH', syscall: 'connect' };
-        return classifyConnectionError(error, request, PVE_CLUSTER_SETTINGS);
+        return classifyConnectionError(error, request, { names: PVE_CLUSTER_SETTINGS, hasCa: true });
       }
       const { reply, delayMs } = execute(context, request);
       if (delayMs > 0) await clock.sleep(delayMs, signal);

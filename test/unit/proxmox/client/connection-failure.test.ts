@@ -8,7 +8,7 @@ describe('a refused connection', () => {
       classifyConnectionError(
         { code: 'ECONNREFUSED' },
         { endpoint, method: 'GET', path: '/version' },
-        PVE_CLUSTER_SETTINGS,
+        { names: PVE_CLUSTER_SETTINGS, hasCa: true },
       ).error.message;
     expect(messageFor('https://127.0.0.1')).to.include('port 8006');
     expect(messageFor('https://127.0.0.1:8007')).to.not.include('8006');

@@ -141,6 +141,16 @@ describe('Proxmox client: connections', () => {
       expect(error.message).to.contain('expired');
     });
 
+    it('names each endpoint that another CA signed, and gives the advice once', async () => {
+      const [first, second, other] = [await start(), await start(), await start()];
+      const client = testClient([first.url, second.url], { caCertificates: other.caCertificate });
+
+      const { message } = await operatorError(client.get('/version'));
+
+      expect(message).to.contain(first.url).and.to.contain(second.url);
+      expect(message.match(/ACME or custom certificate/g)).to.have.length(1);
+    });
+
     it('goes to the next endpoint past one it does not trust', async () => {
       const untrusted = await start();
       const server = await start();
