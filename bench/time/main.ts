@@ -1,4 +1,5 @@
-// Measures how balancers do while loads change (docs/benchmarks.md).
+// Replays changing loads against the planner, with migrations that take no time (docs/benchmarks.md). It is a quick
+// tool for development. The published results on traces come from operator/main.ts.
 //
 //   npm run bench:time                    prints the table for generated loads, in a few minutes
 //   npm run bench:time -- --write         writes bench/results/time.md and the chart
@@ -6,15 +7,12 @@
 //       --mixes 1-12                      replays clusters that these seeds draw from the traces' guests
 //       --moves OUT.json                  also writes the migrations
 //       --spec '{strategy: Cslb}'         changes fields of the policy
-//   npm run bench:time:operator -- --trace FILE --operator-day N
-//                                         compares one day of the replay with the whole operator
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { formatTable } from '../../src/commands/terminal/table.ts';
 import { invalidInput } from '../../src/lib/errors.ts';
 import { markdown } from '../planner/document.ts';
-import type { Table } from '../planner/tables.ts';
 import { spreadChart } from './chart.ts';
+import { print, runCommand } from './command.ts';
 import { measureOverTime, type PlannerName, type ScenarioResult } from './results.ts';
 import { timeTable } from './table.ts';
 import { measureTraces } from './trace-command.ts';
@@ -30,14 +28,13 @@ const COLORS: Readonly<Record<PlannerName, string>> = {
 
 const TEXT = { type: 'string' } as const;
 
-try {
+await runCommand(async () => {
   const options = {
     write: { type: 'boolean' },
     trace: { ...TEXT, multiple: true },
     mixes: TEXT,
     moves: TEXT,
     spec: TEXT,
-    'operator-day': TEXT,
   } as const;
   const { values, positionals } = parseArgs({ options, allowPositionals: true });
   const { write: writes, trace = [], ...others } = values;
@@ -47,15 +44,7 @@ try {
   else if (stray !== undefined) throw invalidInput(`--${stray} needs --trace FILE.`);
   else if (writes) write(await measureOverTime(console.error));
   else print(timeTable(await measureOverTime(console.error)));
-} catch (error) {
-  if (!(error instanceof Error && 'code' in error)) throw error;
-  console.error(error.message);
-  process.exitCode = 2;
-}
-
-function print({ columns, rows }: Table): void {
-  for (const line of formatTable(columns, rows)) console.log(line);
-}
+});
 
 function write(measured: readonly ScenarioResult[]): void {
   writeFileSync(DOCUMENT, documentOf(measured));

@@ -1,6 +1,19 @@
-import type { Load } from '../../src/balancing/model/cluster.ts';
+import type { Load, OnlineNode } from '../../src/balancing/model/cluster.ts';
 import type { BalancerFactory } from './replay.ts';
-import type { Demand } from './replayed-cluster.ts';
+
+/** What the rule sees of a cluster: the true demand of the online nodes, and of the guests. */
+interface SeenDemand {
+  readonly nodes: readonly SeenNode[];
+  readonly guests: readonly { readonly vmid: number; readonly node: string; readonly load: Load }[];
+}
+
+interface SeenNode {
+  readonly node: {
+    readonly name: string;
+    readonly stats: Pick<OnlineNode['stats'], 'cpuThreads' | 'memoryTotalBytes'>;
+  };
+  readonly load: Load;
+}
 
 const BUSY_LOAD = 0.85;
 const MIN_GAIN = 0.02;
@@ -10,10 +23,9 @@ const MIN_GAIN = 0.02;
  * one migration off that node which minimises the higher usage of source and target, provided that this gains
  * more than 2 points. It has no cooldown and no limit for the target, and it sees the true demand.
  */
-export const simpleRule: BalancerFactory = async (cluster) => async (minute) => {
-  const { nodes, guests } = cluster.demandAt(minute);
+export function movesOfSimpleRule({ nodes, guests }: SeenDemand) {
   const [source, ...targets] = nodes.toSorted((left, right) => usageOf(right) - usageOf(left));
-  if (source === undefined || usageOf(source) <= BUSY_LOAD) return { moves: [] };
+  if (source === undefined || usageOf(source) <= BUSY_LOAD) return [];
   const [best] = guests
     .filter(({ node }) => node === source.node.name)
     .flatMap(({ vmid, load }) =>
@@ -23,11 +35,15 @@ export const simpleRule: BalancerFactory = async (cluster) => async (minute) => 
       })),
     )
     .sort((left, right) => left.usage - right.usage);
-  return { moves: best && usageOf(source) - best.usage > MIN_GAIN ? [best.move] : [] };
-};
+  return best && usageOf(source) - best.usage > MIN_GAIN ? [best.move] : [];
+}
+
+export const simpleRule: BalancerFactory = async (cluster) => async (minute) => ({
+  moves: movesOfSimpleRule(cluster.demandAt(minute)),
+});
 
 /** Returns the higher of the node's CPU and memory usage, with a guest's load added or removed. */
-function usageOf({ node: { stats }, load }: Demand['nodes'][number], guest?: Load, sign = 1): number {
+function usageOf({ node: { stats }, load }: SeenNode, guest?: Load, sign = 1): number {
   return Math.max(
     (load.busyCpus + sign * (guest?.busyCpus ?? 0)) / stats.cpuThreads,
     (load.memoryBytes + sign * (guest?.memoryBytes ?? 0)) / stats.memoryTotalBytes,

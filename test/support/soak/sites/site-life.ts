@@ -13,7 +13,8 @@ export type SiteLife = ReturnType<typeof createSiteLife>;
 export const TEMPLATE_VMID = 8000;
 const FIRST_RUNNER_VMID = 9000;
 const MAX_RUNNERS = 12;
-const BY_HAND = {
+/** The options of a migration that a user starts without any. */
+export const BY_HAND = {
   withLocalDisks: false,
   bandwidthLimit: 0,
   restart: false,

@@ -1,8 +1,11 @@
 import { inspect } from 'node:util';
+import type { BalancePolicySpec } from '../../../../src/api/generated/balance-policy.ts';
+import { API_VERSION } from '../../../../src/api/resource.ts';
 import { createOperator } from '../../../../src/controllers/operator.ts';
 import type { ApiClient } from '../../../../src/kubernetes/client/api-client.ts';
 import type { Clock } from '../../../../src/lib/clock.ts';
 import { type Logger, silentLogger } from '../../../../src/lib/logger.ts';
+import { formatTime } from '../../../../src/lib/timestamp.ts';
 import { blockingPlanner } from '../../../../src/plan-worker/planner.ts';
 import {
   createLoginBackoff,
@@ -11,16 +14,32 @@ import {
 import { createClient } from '../../../../src/proxmox/client/client.ts';
 import { createRedaction } from '../../../../src/proxmox/client/redaction.ts';
 import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts';
+import type { FakeApiClient } from '../../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../../lab/balance-scenario.ts';
 import { mortal, noOtherCluster } from '../../virtual-time/operator-run.ts';
 import { createPausableClock } from '../../virtual-time/pausable-clock.ts';
 import { createApiLink } from '../api-link.ts';
-import { NAMESPACE } from '../soak-objects.ts';
+import { NAMESPACE, putConnection } from '../soak-objects.ts';
 import type { SocketlessCluster } from './socketless-cluster.ts';
 
 export type SiteOperator = ReturnType<typeof startSiteOperator>;
 
 const GRACE_MS = 10_000;
+const DEFAULT_PROBE_INTERVAL = '1m';
+
+/** Stores a PveCluster with default settings for a cluster without sockets, and one policy for it. */
+export function putSiteObjects(
+  api: FakeApiClient,
+  { urls, caCertificate }: SocketlessCluster,
+  policy: BalancePolicySpec,
+  now: number,
+): void {
+  const creationTimestamp = formatTime(now);
+  putConnection(api, { url: urls[0] ?? '', caCertificate }, creationTimestamp, DEFAULT_PROBE_INTERVAL);
+  const metadata = { name: 'soak', namespace: NAMESPACE, generation: 1, creationTimestamp };
+  const spec = { ...policy, clusterRef: { name: 'soak' } };
+  api.put({ apiVersion: API_VERSION, kind: 'BalancePolicy', metadata, ...{ spec } });
+}
 
 /** Runs one replica of the whole operator against a cluster without sockets. */
 export function startSiteOperator(

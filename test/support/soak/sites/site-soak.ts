@@ -1,21 +1,18 @@
 import type { Trace } from '../../../../bench/time/trace.ts';
-import { API_VERSION } from '../../../../src/api/resource.ts';
 import type { KubernetesObject } from '../../../../src/kubernetes/client/kubernetes-object.ts';
 import { DAY_MS } from '../../../../src/lib/duration.ts';
 import { createRandom } from '../../../../src/lib/random.ts';
-import { formatTime } from '../../../../src/lib/timestamp.ts';
 import type { StoredPolicy } from '../../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../../kubernetes/fake-api-client.ts';
 import { policySpec } from '../../policies/policy-spec.ts';
 import { createVirtualClock } from '../../virtual-time/virtual-clock.ts';
 import type { SoakStrategy } from '../soak-cluster.ts';
-import { NAMESPACE, putConnection } from '../soak-objects.ts';
 import { createCalendar, HOUR_MS, SECOND_MS } from './calendar.ts';
 import { createSiteAlarms } from './site-alarms.ts';
 import { createSiteLife } from './site-life.ts';
 import { generateSiteLoad } from './site-load.ts';
 import { scheduleKubernetesNoise, scheduleProxmoxNoise } from './site-noise.ts';
-import { startSiteOperator } from './site-operator.ts';
+import { putSiteObjects, startSiteOperator } from './site-operator.ts';
 import { siteScenario } from './site-scenario.ts';
 import { SITES, type SiteName } from './sites.ts';
 import { startSocketlessCluster } from './socketless-cluster.ts';
@@ -40,7 +37,6 @@ interface StoredEvent extends KubernetesObject {
 const START = Date.UTC(2026, 0, 5);
 /** How often the alarms are checked, as Prometheus would scrape. */
 const SCRAPE_MS = 30 * SECOND_MS;
-const DEFAULT_PROBE_INTERVAL = '1m';
 
 /** Leaves the whole operator alone with a healthy site and a default policy, and counts what would need a person. */
 export async function soakSite({ site: name, strategy, days, seed, trace }: SiteRun) {
@@ -68,12 +64,7 @@ export async function soakSite({ site: name, strategy, days, seed, trace }: Site
   await clock.advance(DAY_MS);
 
   const api = createFakeApiClient();
-  const creationTimestamp = formatTime(START);
-  const endpoint = { url: proxmox.urls[0] ?? '', caCertificate: proxmox.caCertificate };
-  putConnection(api, endpoint, creationTimestamp, DEFAULT_PROBE_INTERVAL);
-  const metadata = { name: 'soak', namespace: NAMESPACE, generation: 1, creationTimestamp };
-  const spec = policySpec({ clusterRef: { name: 'soak' }, strategy });
-  api.put({ apiVersion: API_VERSION, kind: 'BalancePolicy', metadata, ...{ spec } });
+  putSiteObjects(api, proxmox, policySpec({ strategy }), START);
   const operator = startSiteOperator(api, proxmox, clock, createRandom(seed));
   scheduleKubernetesNoise(operator, api, inKubernetes, clock);
 

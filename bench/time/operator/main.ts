@@ -1,0 +1,31 @@
+// Runs balancers on a simulated cluster under recorded load, and scores what the cluster does (docs/benchmarks.md).
+//
+//   npm run bench:time:operator -- --trace FILE...
+//       --mixes 101-112,119               runs the clusters that these seeds draw from the traces' guests
+//       --balancers rule,Optimize         runs only some of none, rule, early-rule, Cslb and Optimize
+//       --spec '{tolerance: 15%}'         changes fields of the policy
+//       --moves OUT.json                  also writes every run's migrations and saturated periods
+import { parseArgs } from 'node:util';
+import { invalidInput } from '../../../src/lib/errors.ts';
+import { print, runCommand } from '../command.ts';
+import { compareBalancers } from './compare-balancers.ts';
+import { scoreTable, targetLines } from './report.ts';
+
+const TEXT = { type: 'string' } as const;
+
+await runCommand(async () => {
+  const options = {
+    trace: { ...TEXT, multiple: true },
+    mixes: TEXT,
+    balancers: TEXT,
+    spec: TEXT,
+    moves: TEXT,
+  } as const;
+  const { values, positionals } = parseArgs({ options, allowPositionals: true });
+  const { trace = [], ...others } = values;
+  const paths = [...trace, ...positionals];
+  if (paths.length === 0) throw invalidInput('Name at least one trace with --trace FILE.');
+  const runs = await compareBalancers(paths, others, console.error);
+  print(scoreTable(runs));
+  for (const line of targetLines(runs)) console.log(line);
+});

@@ -1,0 +1,79 @@
+import type { Cluster } from '../../../simulator/world/cluster.ts';
+import { nodeLoad } from '../../../simulator/world/load.ts';
+
+/** What has happened on a simulated cluster. Points in time are hours since the balancer's start. */
+export interface Score {
+  /** The hours in which the CPU or the memory of any node was above 90 %. */
+  readonly hotHours: number;
+  /** The hours in which the memory of any node was above 95 %. */
+  readonly fullMemoryHours: number;
+  /** The CPU time that guests wanted beyond what their nodes have. */
+  readonly unservedCpuHours: number;
+  /** The periods in which a node's guests wanted all of its CPUs, or more. */
+  readonly saturations: readonly { readonly node: string; readonly hour: number; readonly hours: number }[];
+  /** Every migration that was started, whatever its outcome. */
+  readonly moves: readonly Move[];
+  /** The simulator's violated invariants, such as a node out of memory, and the balancer's errors. */
+  readonly faults: readonly string[];
+}
+
+interface Move {
+  readonly hour: number;
+  readonly vmid: number;
+  readonly source: string;
+  readonly target: string;
+}
+
+const HOUR_MS = 3_600_000;
+const SAMPLE_MS = 10_000;
+const SAMPLE_HOURS = SAMPLE_MS / HOUR_MS;
+const HOT_LOAD = 0.9;
+const FULL_MEMORY = 0.95;
+
+/** Samples the simulator's true state from now on. Returns a function that gives the score so far. */
+export function startScoring(cluster: Cluster): () => Score {
+  const start = cluster.now();
+  const moves: Move[] = [];
+  const saturations: { readonly node: string; readonly first: number; end: number }[] = [];
+  const totals = { samples: 0, hot: 0, fullMemory: 0, missingCpus: 0 };
+
+  function noteSaturation(node: string): void {
+    const last = saturations.findLast((each) => each.node === node);
+    if (last?.end === totals.samples) last.end += 1;
+    else saturations.push({ node, first: totals.samples, end: totals.samples + 1 });
+  }
+
+  function sample(): void {
+    const loads = [...cluster.nodes.values()].map((node) => {
+      const { demandedCores, cpu, memoryUsedBytes } = nodeLoad(cluster, node);
+      const memory = memoryUsedBytes / node.memoryBytes;
+      return { name: node.name, cpu, memory, missingCpus: Math.max(0, demandedCores - node.cpus) };
+    });
+    if (loads.some(({ cpu, memory }) => Math.max(cpu, memory) > HOT_LOAD)) totals.hot += 1;
+    if (loads.some(({ memory }) => memory > FULL_MEMORY)) totals.fullMemory += 1;
+    for (const { name, cpu, missingCpus } of loads) {
+      totals.missingCpus += missingCpus;
+      if (cpu >= 1) noteSaturation(name);
+    }
+    totals.samples += 1;
+    cluster.timeline.after(SAMPLE_MS, sample);
+  }
+
+  // Each sample is taken in the middle of the time that it stands for, and so never at the edge of a step.
+  cluster.timeline.after(SAMPLE_MS / 2, sample);
+  cluster.tasks.onStart(({ migration }) => {
+    if (migration) moves.push({ hour: (cluster.now() - start) / HOUR_MS, ...migration });
+  });
+  return () => ({
+    hotHours: totals.hot * SAMPLE_HOURS,
+    fullMemoryHours: totals.fullMemory * SAMPLE_HOURS,
+    unservedCpuHours: totals.missingCpus * SAMPLE_HOURS,
+    saturations: saturations.map(({ node, first, end }) => ({
+      node,
+      hour: (first * SAMPLE_MS) / HOUR_MS,
+      hours: ((end - first) * SAMPLE_MS) / HOUR_MS,
+    })),
+    moves: [...moves],
+    faults: cluster.violations,
+  });
+}

@@ -1,0 +1,54 @@
+import { basename } from 'node:path';
+import { parse } from 'yaml';
+import { invalidInput } from '../../src/lib/errors.ts';
+import { isRecord } from '../../src/lib/fields.ts';
+import { mixedTrace } from './mixed-trace.ts';
+import { readTrace, type Trace } from './trace.ts';
+
+/** The command-line options that the replay and the run of the whole operator share. */
+export interface TraceOptions {
+  /** Seeds and ranges of seeds, such as `101-112,119`. */
+  readonly mixes?: string;
+  /** The file to which the migrations are written. */
+  readonly moves?: string;
+  /** Fields of the policy, as YAML. */
+  readonly spec?: string;
+}
+
+export interface NamedTrace {
+  readonly name: string;
+  readonly trace: Trace;
+}
+
+const MAX_MIXES = 200;
+
+/** Reads trace files, and returns them or the mixes of their guests. Throws `InvalidInput`. */
+export function chosenTraces(paths: readonly string[], { mixes }: TraceOptions): readonly NamedTrace[] {
+  const files = paths.map((path) => ({
+    name: basename(path).replace(/\.json(\.gz)?$/, ''),
+    trace: readTrace(path),
+  }));
+  if (mixes === undefined) return files;
+  const sources = files.map(({ trace }) => trace);
+  return mixes
+    .split(',')
+    .flatMap(seedsOf)
+    .map((seed) => ({ name: `mix ${seed}`, trace: mixedTrace(sources, seed) }));
+}
+
+function seedsOf(range: string): readonly number[] {
+  const [, first = '', last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(range) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  if (first === '' || length < 1 || length > MAX_MIXES) {
+    throw invalidInput(`--mixes must list seeds or ranges of at most ${MAX_MIXES} seeds, such as 1-12,19.`);
+  }
+  return Array.from({ length }, (_, position) => Number(first) + position);
+}
+
+/** Returns the policy's fields that `--spec` sets. Throws `InvalidInput`. */
+export function chosenFields({ spec = '{}' }: TraceOptions): object {
+  const fields: unknown = parse(spec);
+  if (!isRecord(fields))
+    throw invalidInput("--spec must have fields of a policy, such as '{tolerance: 15%}'.");
+  return fields;
+}
