@@ -81,8 +81,12 @@ export async function openChartLab(): Promise<ChartLab> {
       await Promise.all(operators.map(({ process }) => process.kill()));
       await Promise.all(clusters.map((cluster) => cluster.stop()));
       await kubeConfig.close();
+      const lines = operators.flatMap(({ process }) => process.output().split('\n'));
       await reaper.reap();
       await controlPlane.stop();
+      // The operator logs a stack, in the field `err`, only for a bug.
+      const bugs = lines.filter((line) => line.includes('"err":'));
+      if (bugs.length > 0) throw new Error(`The operator met a bug:\n${bugs.join('\n')}`);
     },
   };
 }

@@ -5,6 +5,7 @@ import { createProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createDirectTransport } from '../simulator/direct-reads.ts';
 import { commandClock } from '../virtual-time/command-clock.ts';
 import { createLeapingClock } from '../virtual-time/leaping-clock.ts';
+import { createBugAlarm } from './bugs.ts';
 import type { TestTerminal } from './terminal.ts';
 
 export interface RecordedIo extends CommandIo {
@@ -26,11 +27,14 @@ export interface RecordedIoOptions {
   readonly signal?: AbortSignal;
   /** Defaults to the system clock. */
   readonly clock?: Clock;
+  /** Called if the command says that it has met a bug. By default, the test fails. */
+  readonly onBug?: (bug: unknown) => void;
 }
 
 /** The process as a command under test sees it. */
 export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
   const written = { stdout: '', stderr: '' };
+  const { onBug = createBugAlarm() } = options;
   const typed = [...(options.typed ?? [])];
   return {
     written,
@@ -44,6 +48,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
       write: (text) => {
         written.stderr += text;
         options.terminal?.write(text);
+        if (text.startsWith('This is a bug in cslb.')) onBug(new Error(written.stderr));
       },
     },
     clock: options.clock ?? systemClock,

@@ -1,4 +1,5 @@
 import type { Logger } from '../../../src/lib/logger.ts';
+import { createBugAlarm, isBug } from './bugs.ts';
 
 export interface LogLine {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
@@ -11,18 +12,23 @@ export interface RecordingLogger extends Logger {
   readonly lines: LogLine[];
 }
 
-export function createRecordingLogger(bindings: object = {}, lines: LogLine[] = []): RecordingLogger {
-  function log(level: LogLine['level']) {
-    return (fields: object, message: string) => {
+/** @param onBug Gets each error that is logged with its stack, as only bugs are. By default, the test fails. */
+export function createRecordingLogger(onBug = createBugAlarm()): RecordingLogger {
+  const lines: LogLine[] = [];
+
+  function bound(bindings: object): RecordingLogger {
+    const log = (level: LogLine['level']) => (fields: object, message: string) => {
       lines.push({ level, fields: { ...bindings, ...fields }, message });
+      if (level === 'error' && 'err' in fields && isBug(fields.err)) onBug(fields.err);
+    };
+    return {
+      lines,
+      debug: log('debug'),
+      info: log('info'),
+      warn: log('warn'),
+      error: log('error'),
+      child: (more) => bound({ ...bindings, ...more }),
     };
   }
-  return {
-    lines,
-    debug: log('debug'),
-    info: log('info'),
-    warn: log('warn'),
-    error: log('error'),
-    child: (more) => createRecordingLogger({ ...bindings, ...more }, lines),
-  };
+  return bound({});
 }

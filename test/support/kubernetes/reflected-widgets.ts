@@ -4,13 +4,18 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { createFakeApiClient } from './fake-api-client.ts';
 import { WIDGET, type Widget } from './widget.ts';
 
+interface Options {
+  readonly random?: () => number;
+  readonly onBug?: (bug: unknown) => void;
+}
+
 /**
  * Creates a Widget reflector with an in-memory API server and a virtual clock, and records what it delivers.
  */
-export function reflectedWidgets({ random = () => 0.5 }: { readonly random?: () => number } = {}) {
+export function reflectedWidgets({ random = () => 0.5, onBug }: Options = {}) {
   const clock = createVirtualClock();
   const client = createFakeApiClient();
-  const logger = createRecordingLogger();
+  const logger = createRecordingLogger(onBug);
   const reflector = createReflector<Widget>({ client, kind: WIDGET, clock, logger, random });
   const controller = new AbortController();
   const changes: string[] = [];

@@ -1,3 +1,5 @@
+import { ProcessEnded } from '../commands/bugs.ts';
+
 /**
  * The n-th call to the API server or Proxmox, at which the operator is killed before or after the call takes
  * effect. With `Late`, the operator survives but the reconcile times out.
@@ -29,15 +31,13 @@ export interface KillableCalls {
   mortal<T extends object>(target: T, calls: readonly (keyof T)[], process: () => KillableProcess): T;
 }
 
-class Crash extends Error {}
-
 export function createKillableCalls(): KillableCalls {
   let count = 0;
   let crashPoint: CrashPoint | undefined;
 
   function die(process: KillableProcess): never {
     process.dead = true;
-    throw new Crash(`died at call ${count}`);
+    throw new ProcessEnded(`died at call ${count}`);
   }
 
   function mortal<T extends object>(
@@ -51,7 +51,7 @@ export function createKillableCalls(): KillableCalls {
         if (typeof member !== 'function' || !calls.includes(name as keyof T)) return member;
         return async (...parameters: unknown[]) => {
           const self = process();
-          if (self.dead) throw new Crash('a dead process called');
+          if (self.dead) throw new ProcessEnded('a dead process called');
           count += 1;
           const last = crashPoint?.at === count ? crashPoint.when : undefined;
           if (last === 'Before') die(self);
@@ -60,7 +60,7 @@ export function createKillableCalls(): KillableCalls {
             if (parameter instanceof AbortSignal) parameter.throwIfAborted();
           }
           const answer: unknown = await member.apply(object, parameters);
-          if (self.dead) throw new Crash('died meanwhile');
+          if (self.dead) throw new ProcessEnded('died meanwhile');
           if (last === 'After') die(self);
           return answer;
         };

@@ -40,5 +40,4 @@ export function expectConsistentRecord(world: PolicyWorld, names: readonly strin
   const upids = recorded.flatMap(({ upid }) => upid ?? []).toSorted();
   const ours = world.proxmox.tasks.filter(({ user }) => user === world.proxmox.user).map(({ upid }) => upid);
   expect(upids, 'tasks of the record').to.deep.equal(ours.toSorted());
-  expect(world.logger.lines.filter(({ message }) => message === 'Unexpected error')).to.deep.equal([]);
 }

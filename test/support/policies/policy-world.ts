@@ -20,6 +20,7 @@ import type { ClusterState } from '../../../src/physical-cluster/cluster-directo
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
+import { isBug } from '../commands/bugs.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { statusProblems } from '../crds/crd-status.ts';
 import { createFakeApiClient, type FakeApiClient, type FakeObject } from '../kubernetes/fake-api-client.ts';
@@ -104,7 +105,7 @@ export interface PolicyWorld extends MaintenanceObjects, KubernetesSettings {
   /** What the operator does after its first probe of the cluster. */
   adoptOrphan(): Promise<void>;
   crashAt(point: CrashPoint): void;
-  /** Advances time until `done`, for at most `milliseconds`. Returns whether `done` was reached. */
+  /** Advances time until `done`, for at most `milliseconds`. Returns whether it was reached, and throws bugs. */
   run(milliseconds: number, done?: () => boolean): Promise<boolean>;
 }
 
@@ -131,7 +132,8 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const api = createFakeApiClient(other && 'other');
   const ownApi = createOwnNamespace();
   const proxmox = other?.proxmox ?? createFakeProxmoxCluster(clock, SKEWED_NODES.slice(0, equalNodes));
-  const logger = createRecordingLogger();
+  const bugs: unknown[] = [];
+  const logger = createRecordingLogger((bug) => bugs.push(bug));
   const events: RecordedEvent[] = [];
   const violations: string[] = [];
   const doubts: string[] = [];
@@ -261,7 +263,12 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       const swept = await controllers.nodes.reconcile(SWEEP_KEY, context);
       return polled.kind === 'Done' ? swept : polled;
     }
-    return await drive(clock, dispatch()).catch((error: unknown) => ({ kind: 'Retry', error }));
+    const result = await drive(clock, dispatch()).catch(
+      (error: unknown) => ({ kind: 'Retry', error }) as const,
+    );
+    if ('error' in result && isBug(result.error)) throw result.error;
+    if (bugs.length > 0) throw bugs.shift();
+    return result;
   }
 
   function restart(): void {

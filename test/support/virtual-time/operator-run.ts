@@ -6,6 +6,7 @@ import { DEFAULT_LEASE_TIMING, type LeaseTiming } from '../../../src/kubernetes/
 import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import { createProxmoxClient, type ProxmoxClient } from '../../../src/proxmox/client/client.ts';
 import { createProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { createBugAlarm, isBug, ProcessEnded } from '../commands/bugs.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { createDirectTransport } from '../simulator/direct-reads.ts';
 import { createPausableClock } from './pausable-clock.ts';
@@ -56,12 +57,11 @@ export function noOtherCluster(): never {
   throw new Error('there is no other Kubernetes cluster');
 }
 
-class Killed extends Error {}
-
 export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
   const { traffic, namespace, random, election, over = (client) => client } = options;
   const clock = createPausableClock(options.clock);
-  const logger = createRecordingLogger();
+  const failTest = createBugAlarm();
+  const logger = createRecordingLogger(failTest);
   const stopping = new AbortController();
   const killed = new AbortController();
   let end: { readonly error: unknown } | undefined;
@@ -101,14 +101,15 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
     },
     (error: unknown) => {
       end = { error };
+      if (isBug(error)) failTest(error);
     },
   );
   return {
     logger,
     ended: () => end,
-    stop: () => stopping.abort(new Error('the operator was told to stop')),
+    stop: () => stopping.abort(new ProcessEnded('the operator was told to stop')),
     kill() {
-      killed.abort(new Killed('the operator was killed'));
+      killed.abort(new ProcessEnded('the operator was killed'));
       resume();
     },
     pause() {

@@ -24,7 +24,7 @@ describe('the command line', () => {
   ];
 
   async function run(...args: readonly string[]) {
-    const io = recordedIo();
+    const io = recordedIo({ onBug: () => undefined });
     const code = await runCommandLine(args, io, commands);
     return { code, ...io.written };
   }

@@ -19,7 +19,7 @@ function start(
   { workers = 1, observer = (_: EndedReconcile): void => undefined } = {},
 ) {
   const clock = createVirtualClock();
-  const logger = createRecordingLogger();
+  const logger = createRecordingLogger(() => undefined);
   const queue = createWorkQueue({ clock, random: () => 0.5 });
   const controller = new AbortController();
   const ended = runController({

@@ -123,7 +123,7 @@ describe('the reflector', () => {
   });
 
   it('continues when a handler throws, and notifies the other handlers', async () => {
-    const { client, clock, logger, reflector, changes, start } = reflectedWidgets();
+    const { client, clock, logger, reflector, changes, start } = reflectedWidgets({ onBug: () => undefined });
     reflector.onChange(() => {
       throw new Error('a bug');
     });

@@ -17,18 +17,23 @@ function fault(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(code), { code, ...(code === 'EHOSTUNREACH' ? { syscall: 'connect' } : {}) });
 }
 
+type Respond = (request: nock.Interceptor) => nock.Scope;
+
 /**
- * Lets both endpoints respond to any number of migration requests, and returns a list that grows by the endpoint of
- * each. A mock for a single request would hide a repetition, because `post` reports the refusal as an outcome.
+ * Lets both endpoints respond to any number of requests, and returns a list that grows by the endpoint of each. A
+ * mock for a single request would hide a repetition, which fails just as the first request did.
  */
-function recordPosts(respond: (post: nock.Interceptor) => nock.Scope): readonly string[] {
+function recordRequests(method: 'GET' | 'POST', path: string, respond: Respond): readonly string[] {
   const receivers: string[] = [];
   for (const endpoint of [FIRST, SECOND]) {
-    const post = nock(endpoint).persist().post(`/api2/json${MIGRATE}`).optionally();
-    respond(post).on('request', () => receivers.push(endpoint));
+    const request = nock(endpoint).persist().intercept(`/api2/json${path}`, method).optionally();
+    respond(request).on('request', () => receivers.push(endpoint));
   }
   return receivers;
 }
+
+const recordGets = (respond: Respond) => recordRequests('GET', '/version', respond);
+const recordPosts = (respond: Respond) => recordRequests('POST', MIGRATE, respond);
 
 nock.restore();
 
@@ -80,6 +85,7 @@ describe('Proxmox client: retries', () => {
 
   for (const [what, status, body] of [
     ['a gateway that has no answer', 502, '<html>Bad Gateway</html>'],
+    ['a gateway that responds with JSON', 502, '{"data":null,"message":"no"}'],
     ['garbage', 200, 'garbage'],
     ['truncated JSON', 200, '{"data":[{"id":'],
   ] as const) {
@@ -128,16 +134,19 @@ describe('Proxmox client: retries', () => {
   });
 
   it('gives up a GET after three attempts', async () => {
-    nock(FIRST).get('/api2/json/version').thrice().replyWithError(fault('ECONNRESET'));
+    const receivers = recordGets((get) => get.replyWithError(fault('ECONNRESET')));
 
     expect((await operatorError(testClient([FIRST]).get('/version'))).code).to.equal('Unreachable');
+    expect(receivers).to.deep.equal([FIRST, FIRST, FIRST]);
   });
 
-  for (const status of [400, 401, 403, 500, 501, 502]) {
+  for (const status of [400, 401, 403, 500, 501]) {
     it(`does not repeat a GET after ${status}`, async () => {
-      nock(FIRST).get('/api2/json/version').reply(status, { data: null, message: 'no' }, HEADERS);
+      const receivers = recordGets((get) => get.reply(status, { data: null, message: 'no' }, HEADERS));
 
       await operatorError(testClient([FIRST]).get('/version'));
+
+      expect(receivers).to.deep.equal([FIRST]);
     });
   }
 
@@ -204,6 +213,7 @@ describe('Proxmox client: retries', () => {
   });
 
   it('gives its reason when it is aborted', async () => {
+    const [gets, posts] = [recordGets, recordPosts].map((record) => record((each) => each.reply(200)));
     const reason = new Error('stopped');
     const error = await testClient([FIRST])
       .get('/version', {}, AbortSignal.abort(reason))
@@ -214,10 +224,11 @@ describe('Proxmox client: retries', () => {
       kind: 'Unknown',
       error: reason,
     });
+    expect([gets, posts]).to.deep.equal([[], []]);
   });
 
   it('does not send a POST that may not be sent any more, however far it has come', async () => {
-    nock(FIRST).post(`/api2/json${MIGRATE}`).replyWithError(fault('EHOSTUNREACH'));
+    const receivers = recordPosts((post) => post.replyWithError(fault('EHOSTUNREACH')));
     const asked: string[] = [];
     const maySend = () => {
       asked.push('asked');
@@ -228,6 +239,7 @@ describe('Proxmox client: retries', () => {
 
     expect(outcome.kind).to.equal('NotSent');
     expect(asked).to.have.lengthOf(2);
+    expect(receivers).to.deep.equal([FIRST]);
   });
 
   it('reports every request, its error and its end to the observer', async () => {
