@@ -1,3 +1,4 @@
+import { indexBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeVerdict } from '../model/failover-verdict.ts';
@@ -13,7 +14,7 @@ import {
 import { buildFailoverModel } from './model/failover-model.ts';
 import { isDomain, isPair, type Loss, policyLosses } from './model/loss.ts';
 import type { Sizing } from './model/sizing.ts';
-import type { LossPlacement } from './model/verdict.ts';
+import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
 
 /** The failover capacity that a cluster has, and that a change should not use up. */
@@ -86,11 +87,15 @@ export function findLostCapacity(
   shouldStop: TimeCheck,
 ): Loss | undefined {
   const model = buildFailoverModel(changed, settings, sizing);
-  const down = new Set(placements.flatMap(({ unplaced }) => unplaced.map(({ guest }) => guest.vmid)));
+  const before = indexBy(
+    placements.flatMap(({ unplaced }) => unplaced),
+    ({ guest }) => guest.vmid,
+  );
+  // A guest whose obstacle is uncertain may well start, so it must keep its memory too.
+  const isWorseOff = ({ guest, obstacle }: UnplacedGuest) =>
+    !before.has(guest.vmid) || (before.get(guest.vmid)?.obstacle?.isUncertain && obstacle === undefined);
   return placements.find(
-    ({ loss }) =>
-      shouldStop() ||
-      placeAfterLoss(model, loss, shouldStop).unplaced.some(({ guest }) => !down.has(guest.vmid)),
+    ({ loss }) => shouldStop() || placeAfterLoss(model, loss, shouldStop).unplaced.some(isWorseOff),
   )?.loss;
 }
 

@@ -86,11 +86,21 @@ export function hasOwnTies(guest: Guest): boolean {
 export function tiesAtRestart(ties: readonly NodeTie[] = []): readonly NodeTie[] {
   return ties
     .filter(({ kind }) => kind !== 'BackupJob')
-    .map((tie) => ({
-      isUncertain: tie.harm === 'Possible' || tie.harm === 'Unread',
-      ...tie,
-      harm: 'Outage',
-    }));
+    .map((tie) => ({ isUncertain: mayBeHarmless(tie), ...tie, harm: 'Outage' }));
+}
+
+/** Whether it is unknown if breaking the tie harms the guest. */
+export function mayBeHarmless({ harm }: NodeTie): boolean {
+  return harm === 'Possible' || harm === 'Unread';
+}
+
+/** Returns the guest without the ties that match. */
+export function withoutTies(guest: Guest, matches: (tie: NodeTie) => boolean): Guest {
+  const examination = examined(guest);
+  if (!examination?.ties?.some(matches)) return guest;
+  const { ties, ...untied } = examination;
+  const kept = ties.filter((tie) => !matches(tie));
+  return { ...guest, examination: kept.length === 0 ? untied : { ...untied, ties: kept } };
 }
 
 /** What decides about a guest's ties, apart from the guest. */

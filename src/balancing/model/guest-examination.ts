@@ -77,9 +77,10 @@ export interface NodeTie {
    * - `Outage`: a running guest would certainly be down or cut off on the target;
    * - `Later`: the guest keeps running, but its next start or backup fails;
    * - `Possible`: the API cannot show whether the target suits the guest;
+   * - `Slowdown`: the guest starts and runs on the target, but may have to share its pinned CPUs;
    * - `Unread`: the request that checks the target has failed, or SDN is in the middle of being applied.
    */
-  readonly harm: 'Outage' | 'Later' | 'Possible' | 'Unread';
+  readonly harm: 'Outage' | 'Later' | 'Possible' | 'Slowdown' | 'Unread';
   /** Set by `tiesAtRestart` if the outage is possible but not certain. */
   readonly isUncertain?: boolean;
   /** What would happen to the guest and why, as part of a sentence. */

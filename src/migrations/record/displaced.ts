@@ -78,7 +78,7 @@ const HARMS: Readonly<Record<NodeTie['kind'], string>> = {
   BackupJob: 'may get no backups',
   Snippet: 'may not start for lack of a snippet',
   LocalNetwork: 'may be cut off from a network',
-  HostResource: 'may not start for lack of a host resource',
+  HostResource: 'may lack a host resource, or share its pinned CPUs',
   OlderRelease: 'may fail on an older release',
   CpuVendor: 'may crash on another CPU vendor',
 };

@@ -1,5 +1,6 @@
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { ExaminedGuest, NodeTie } from '../../balancing/model/guest-examination.ts';
+import { partition } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { GuestConfig } from '../responses/guest-responses.ts';
 import type { OpenAccount } from '../responses/memory-budget.ts';
@@ -123,10 +124,18 @@ interface GuestFacts {
 }
 
 /**
- * Returns a tie (a dependency on the current node) for guest options that name host files or devices. Its
- * harm is only `Possible`, because no API shows whether another node has those files or devices.
+ * Returns the ties for guest options that name files, devices or CPUs of the host. No API shows whether another node
+ * has those files or devices, so the harm is only `Possible`. Whether a node has a VM's pinned CPUs is known, and is
+ * part of the VM's hardware requirements.
  */
 function hostResourceTies(keys: readonly string[], nodes: readonly string[]): readonly NodeTie[] {
-  const detail = `it relies on its node's setup (${abbreviateList(keys)}), which the target may lack`;
-  return keys.length === 0 ? [] : [{ kind: 'HostResource', harm: 'Possible', detail, nodes }];
+  const [pinning, others] = partition(keys, (key) => key === 'affinity');
+  const tiesFor = (found: readonly string[], harm: NodeTie['harm'], risk: string): readonly NodeTie[] => {
+    const detail = `it relies on its node's setup (${abbreviateList(found)}), ${risk}`;
+    return found.length === 0 ? [] : [{ kind: 'HostResource', harm, detail, nodes }];
+  };
+  return [
+    ...tiesFor(others, 'Possible', 'which the target may lack'),
+    ...tiesFor(pinning, 'Slowdown', 'and may share its pinned CPUs with another guest on the target'),
+  ];
 }

@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../lib/collections.ts';
+import { withoutTies } from '../../constraints/node-ties.ts';
 import { availableMemoryBytes, TARGET_UPTIME_SECONDS } from '../../constraints/target-block.ts';
 import { accountMemory } from '../../load/memory-account.ts';
 import { type Cluster, type Guest, isUp, onlineNodes } from '../../model/cluster.ts';
@@ -28,7 +29,7 @@ export function buildFailoverModel(given: Cluster, settings: BalanceSettings, si
       ...node,
       uptimeSeconds: Math.max(node.uptimeSeconds, TARGET_UPTIME_SECONDS),
     })),
-    guests: sized.guests.map(withoutTemporaryBlocks),
+    guests: sized.guests.map(withoutTemporaryBlocks).map(withoutSlowdownTies),
   };
   const { cluster, migrations } = sizing.growth
     ? spillOver(unblocked, settings)
@@ -97,6 +98,11 @@ function withoutCeiling(guest: Guest): Guest {
   if (guest.memoryCeilingBytes === undefined) return guest;
   const { memoryCeilingBytes: _, ...estimated } = guest;
   return estimated;
+}
+
+/** Drops the ties that only cost speed. After a failure, they keep no guest from starting or from making room. */
+function withoutSlowdownTies(guest: Guest): Guest {
+  return withoutTies(guest, ({ harm }) => harm === 'Slowdown');
 }
 
 const TEMPORARY_BLOCKS = [

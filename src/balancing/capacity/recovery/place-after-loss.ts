@@ -25,6 +25,7 @@ import { recoverByHa } from './ha-recovery.ts';
 import { openNodes, placeQuickly, staticObstacle } from './quick-placement.ts';
 import { asRestarted, localDependency } from './restart.ts';
 import { searchPlacement } from './search-placement.ts';
+import { withoutUncertainObstacles } from './start-obstacle.ts';
 
 /**
  * Finds where the guests of failed nodes would restart. HA-managed guests are placed first, then the guests
@@ -39,14 +40,31 @@ export function placeAfterLoss(
   shouldStop: TimeCheck = () => false,
   scheduler: HaSchedulerName = model.cluster.ha.scheduler ?? 'basic',
 ): LossPlacement {
-  return haCountingModes(model, loss)
-    .map((counting) =>
-      placeOthers(model, loss, applyHaRecovery(model, loss, scheduler, counting), shouldStop),
-    )
-    .reduce((one, other) => ({
-      ...(worstAnswer([one, other]) === one.answer ? one : other),
-      isCutShort: one.isCutShort || other.isCutShort,
-    }));
+  const place = (assumed: FailoverModel) =>
+    haCountingModes(assumed, loss)
+      .map((counting) =>
+        placeOthers(assumed, loss, applyHaRecovery(assumed, loss, scheduler, counting), shouldStop),
+      )
+      .reduce(worsePlacement);
+  const cautious = place(model);
+  if (cautious.answer !== 'Unknown' || !cautious.unplaced.some(({ obstacle }) => obstacle)) return cautious;
+  // An uncertain obstacle leaves the answer open only if the guests would fit without that obstacle.
+  return worsePlacement(cautious, place(assumingGuestsStart(model, loss)));
+}
+
+/** Returns the placement with the worse answer, or the first if the answers are equal. */
+function worsePlacement(one: LossPlacement, other: LossPlacement): LossPlacement {
+  return {
+    ...(worstAnswer([one, other]) === one.answer ? one : other),
+    isCutShort: one.isCutShort || other.isCutShort,
+  };
+}
+
+/** Returns the best case, in which no uncertain obstacle keeps a guest of the lost nodes from starting. */
+function assumingGuestsStart(model: FailoverModel, { nodes }: Loss): FailoverModel {
+  const guests = new Map(model.guests);
+  for (const node of nodes) guests.set(node, (guests.get(node) ?? []).map(withoutUncertainObstacles));
+  return { ...model, guests };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { mayBeHarmless, withoutTies } from '../../constraints/node-ties.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { describeTargetBlock } from '../../model/block.ts';
 import { examined, type Guest, type OnlineNode } from '../../model/cluster.ts';
@@ -72,6 +73,21 @@ export function startObstacle(
     default:
       return { why, remedy };
   }
+}
+
+/** Returns the guest as it is if none of the obstacles that `startObstacle` calls uncertain keeps it from starting. */
+export function withoutUncertainObstacles(guest: Guest): Guest {
+  const examination = examined(withoutTies(guest, mayBeHarmless));
+  if (examination === undefined) return guest;
+  const { lacks, needs } = examination;
+  return {
+    ...guest,
+    examination: {
+      ...examination,
+      lacks: lacks.filter(({ kind }) => kind === 'Network'),
+      needs: needs?.hugepages === 'Gigabyte' ? { ...needs, hugepages: 'Any' } : needs,
+    },
+  };
 }
 
 function disabledReplication({ vmid }: Guest, node: string): RestartObstacle {

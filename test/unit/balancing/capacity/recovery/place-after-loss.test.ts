@@ -3,7 +3,7 @@ import { buildFailoverModel } from '../../../../../src/balancing/capacity/model/
 import { singleNodes, wholeDomains } from '../../../../../src/balancing/capacity/model/loss.ts';
 import type { LossPlacement } from '../../../../../src/balancing/capacity/model/verdict.ts';
 import { placeAfterLoss } from '../../../../../src/balancing/capacity/recovery/place-after-loss.ts';
-import type { Cluster, Guest } from '../../../../../src/balancing/model/cluster.ts';
+import { type Cluster, type Guest, withStats } from '../../../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../../../../src/balancing/model/plan.ts';
 import {
   absentNode,
@@ -204,6 +204,34 @@ describe('the loss of a node', () => {
     const known = buildFailoverModel(filled(['a', 'b', 'c', 'd', 'e'], guests), optimize());
     const hurried = placeAfterLoss(known, { name: 'a', nodes: ['a'] }, () => true);
     expect(hurried?.answer).to.equal('Unknown');
+  });
+
+  const tie = { kind: 'Snippet', detail: 'it needs a file', nodes: ['b'] } as const;
+  for (const [doubt, traits] of [
+    ['a tie that may be harmless', { ties: [{ ...tie, harm: 'Possible' }] }],
+    ['a tie that could not be read', { ties: [{ ...tie, harm: 'Unread' }] }],
+    ['an old QEMU', { lacks: [{ kind: 'Machine', node: 'b', machine: '10.1', newest: '9.2' }] }],
+    ['huge pages', { needs: { vcpus: 1, cpus: 0, numaNodes: 0, hugepages: 'Gigabyte' } }],
+  ] as const) {
+    it(`is unknown because of ${doubt} only if the guest would fit, with and without HA`, () => {
+      const answer = (gibs: number, ha: Partial<Guest>) => {
+        const doubtful = sized(100, 'a', gibs, { ...ha, examination: examined(traits) });
+        const given = filled(['a', 'b'], [doubtful, sized(101, 'b', 60)]);
+        const capable = withStats(given, ({ stats }) => ({ cpuFlags: [...stats.cpuFlags, 'pdpe1gb'] }));
+        return lose('a', capable).answer;
+      };
+
+      expect([answer(30, {}), answer(30, HA)]).to.deep.equal(['Unknown', 'Unknown']);
+      expect([answer(50, {}), answer(50, HA)]).to.deep.equal(['No', 'No']);
+    });
+  }
+
+  it('is a no if a guest with an uncertain obstacle and another guest fit only one at a time', () => {
+    const doubtful = sized(100, 'a', 30, { examination: examined({ ties: [{ ...tie, harm: 'Possible' }] }) });
+
+    const given = filled(['a', 'b'], [doubtful, sized(101, 'a', 30), sized(102, 'b', 60)]);
+
+    expect(lose('a', given).answer).to.equal('No');
   });
 
   it('is that of each node which is not off, or of whole domains', () => {
