@@ -13,6 +13,8 @@ export interface HaService {
   readonly autoRebalance: boolean;
   /** How many other nodes HA tries if the guest does not start; 1 if absent. */
   readonly maxRelocate?: number;
+  /** The node from which HA has taken the guest for a maintenance or a shutdown, and to which HA will return it. */
+  readonly maintenanceNode?: string;
   /**
    * A phrase that names the part of the HA configuration that could not be read. If it is set, it is unknown
    * which nodes HA allows for the guest.

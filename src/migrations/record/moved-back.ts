@@ -1,12 +1,14 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { descending, indexBy, maxBy } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { isForeign, type ListedMigration } from '../../proxmox/inventory/ended-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { HA_USER } from '../../proxmox/responses/upid.ts';
 import { movedGuests } from './companions.ts';
 
 /**
@@ -60,17 +62,37 @@ function undoneMigrations({ own, others, inventory, recordedUser }: MovedBackInp
     .flatMap((entry) => movedGuests(entry).map(({ vmid }) => ({ vmid, entry })));
   const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
   const tasks = Map.groupBy(inventory.endedMigrations, ({ vmid }) => vmid);
-  return inventory.cluster.guests.flatMap(({ vmid, node }) => {
+  return inventory.cluster.guests.flatMap((guest) => {
+    const { vmid, node } = guest;
     const ours = maxBy(byVmid.get(vmid) ?? [], ({ entry }) => Date.parse(entry.endTime))?.entry;
     if (ours === undefined || !own.includes(ours) || ours.source !== node) return [];
     const migrationEnd = Date.parse(ours.endTime);
-    const last = maxBy(tasks.get(vmid) ?? [], ({ endTime }) => endTime);
+    const since = (tasks.get(vmid) ?? []).filter(({ endTime }) => endTime > migrationEnd);
+    const last = maxBy(since, ({ endTime }) => endTime);
     // Our own task may be listed under an admin's name, but it left the node on which the guest is now.
-    if (last === undefined || last.user === recordedUser || last.source === node) return [];
-    return last.endTime > migrationEnd
+    if (last === undefined || !isForeign(last, recordedUser) || last.source === node) return [];
+    const isDirect = since.length === 1 && last.source === ours.target;
+    return wasAskedFor(last, guest, isDirect)
       ? [{ vmid, user: last.user, endTime: last.endTime, migrationEnd }]
       : [];
   });
+}
+
+/**
+ * Whether somebody has asked for the migration that took a guest back.
+ *
+ * @param isDirect Whether the guest came straight from the node to which the policy had moved it.
+ */
+function wasAskedFor({ cause }: ListedMigration, { ha }: Guest, isDirect: boolean): boolean {
+  switch (cause) {
+    case 'User':
+      return true;
+    case 'Companion':
+      return false;
+    case 'Ha':
+      // HA names the node that it has emptied until it returns the guest, and that return is a second migration.
+      return isDirect && ha?.maintenanceNode === undefined;
+  }
 }
 
 /**
@@ -102,6 +124,7 @@ export function describeMovedBack(abandoned: MovedBack): readonly string[] {
   return [...Map.groupBy(abandoned, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
     const until = entries.map(endOf).sort()[0];
-    return `${user} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
+    const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : user;
+    return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
   });
 }

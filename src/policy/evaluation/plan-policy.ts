@@ -6,6 +6,7 @@ import { historyOf, type PlanSettings } from '../../migrations/plan/planning-inp
 import { makeUncheckedPlan } from '../../migrations/plan/unchecked-plan.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
+import { isForeign } from '../../proxmox/inventory/ended-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
@@ -74,7 +75,7 @@ export function withEndedMigrations(
   now: number,
 ): BalancePolicyStatus {
   const moves = inventory.endedMigrations
-    .filter(({ user, endTime }) => user !== recordedUser && endTime < inventory.proxmoxTime + MAX_FUTURE_MS)
+    .filter((move) => isForeign(move, recordedUser) && move.endTime < inventory.proxmoxTime + MAX_FUTURE_MS)
     .map(({ vmid, source, endTime }) => ({ vmid, source, millisecondsAgo: inventory.proxmoxTime - endTime }));
   return withDepartures(withForeignMoves(status, moves, migrationLimits(spec).cooldownMs, now), moves, now);
 }

@@ -37,7 +37,7 @@ export function readHa(
 ) {
   const manager = states.status.manager_status ?? {};
   const services = servicesOf(manager.service_status);
-  const reported = new Map(services.map(({ vmid, state }) => [vmid, state]));
+  const reported = new Map(services.map((service) => [service.vmid, service]));
   const disarming = disarmingOf(manager.disarm);
   // Find the nodes with guests that HA would recover. HA skips guests that are in error, frozen or disabled.
   const nodesWithHaGuests = services.flatMap(({ vmid, node, state }) => {
@@ -91,12 +91,14 @@ export function readHa(
       const maxRelocate = Number(entry.max_relocate ?? 1);
       const wanted = REPORTED_STATE_NAMES[requested] ?? requested;
       // If the manager reports no services at all, assume the requested state.
-      const state = manager.service_status ? reported.get(vmid) : wanted;
+      const state = manager.service_status ? reported.get(vmid)?.state : wanted;
+      const maintenanceNode = reported.get(vmid)?.maintenanceNode;
       return {
         state: stateOf(wanted, [hastate || undefined, state]),
         failback: Boolean(entry.failback ?? 1) && !placement.withoutFailback.has(vmid),
         autoRebalance: Boolean(entry['auto-rebalance'] ?? 1),
         ...(maxRelocate !== 1 && { maxRelocate }),
+        ...(maintenanceNode !== undefined && { maintenanceNode }),
         fault: placement.errorsByVmid.get(vmid) ?? placement.globalError,
       };
     },
@@ -129,8 +131,9 @@ function servicesOf(status: Fields = {}) {
   return Object.entries(status).flatMap(([sid, service]) => {
     const vmid = vmidOfSid(sid);
     if (vmid === undefined) return [];
-    const { node, state } = fieldsOf(service);
-    return [{ vmid, node: shortText(node), state: shortText(state) ?? 'unknown' }];
+    const { node, state, maintenance_node: fallback } = fieldsOf(service);
+    const maintenanceNode = shortText(fallback);
+    return [{ vmid, node: shortText(node), state: shortText(state) ?? 'unknown', maintenanceNode }];
   });
 }
 

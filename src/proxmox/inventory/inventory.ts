@@ -9,12 +9,12 @@ import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../r
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
+import { endedMigrations, type ListedMigration } from './ended-migrations.ts';
 import { readGuests } from './guest-entry.ts';
 import { closedIfHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
 import {
-  endedMigrations,
   incomingMemory,
   type RunningMigration,
   runningMigrations,
@@ -31,7 +31,7 @@ export interface Inventory extends ClusterStatus {
   /** The running migrate tasks of all users in the cluster. */
   readonly runningMigrations: readonly RunningMigration[];
   /** The recent successful migrations of all users. */
-  readonly endedMigrations: ReturnType<typeof endedMigrations>;
+  readonly endedMigrations: readonly ListedMigration[];
   readonly apiCalls: number;
 }
 
@@ -129,7 +129,7 @@ export async function readInventory(
     corosync,
     proxmoxTime,
     runningMigrations: migrations,
-    endedMigrations: endedMigrations(reads.tasks, guests),
+    endedMigrations: endedMigrations(reads.tasks, { guests, ha }),
     apiCalls,
   };
 }

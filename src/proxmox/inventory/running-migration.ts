@@ -9,7 +9,7 @@ import { indexBy } from '../../lib/collections.ts';
 import { type ClusterMember, isRunning, type TaskEntry } from '../responses/cluster.ts';
 import { isGuest, type ResourceEntry } from '../responses/cluster-resources.ts';
 import { guestTypeOfTask, isMigrateTask, parseUpid, parseVmid } from '../responses/upid.ts';
-import { type MigrateTask, succeeded } from '../tasks/tasks.ts';
+import type { MigrateTask } from '../tasks/tasks.ts';
 
 /** A running migrate task of any user. */
 export interface RunningMigration extends Omit<MigrateTask, 'running'> {
@@ -58,24 +58,6 @@ export function runningMigrations(running: readonly TaskEntry[], resources: read
     const type = guestTypeOfTask(upid.type) ?? (listed?.type === 'lxc' ? 'lxc' : 'qemu');
     const { node, user, startTime } = upid;
     return [{ upid: task.upid, vmid, node, type, user, startTime, target: undefined }];
-  });
-}
-
-/**
- * Returns the successful migrations in the recent task list. For an HA guest, only the `hamigrate` task
- * counts, because it shows who requested the migration. HA always runs the actual migration task as root.
- */
-export function endedMigrations(tasks: readonly TaskEntry[], guests: readonly Guest[]) {
-  const haVmids = new Set(guests.flatMap(({ vmid, ha }) => (ha === undefined ? [] : [vmid])));
-  return tasks.flatMap(({ upid, type, id, endtime, status }) => {
-    const vmid = parseVmid(id);
-    const task = parseUpid(upid);
-    if (vmid === undefined || task === undefined || endtime === undefined) return [];
-    if (!isMigrateTask(type) || (type === 'hamigrate') !== haVmids.has(vmid)) return [];
-    if (!succeeded(status)) return [];
-    // A `hamigrate` task can run on any node, so it does not show which node the guest left.
-    const source = type === 'hamigrate' ? undefined : task.node;
-    return [{ vmid, user: task.user, endTime: endtime * 1_000, source }];
   });
 }
 

@@ -6,7 +6,8 @@ import {
   countMovesBack,
   type MovedBack,
 } from '../../../../src/migrations/record/moved-back.ts';
-import { cluster, guest } from '../../../support/balancing/cluster-model.ts';
+import type { ListedMigration } from '../../../../src/proxmox/inventory/ended-migrations.ts';
+import { cluster, guest, haService } from '../../../support/balancing/cluster-model.ts';
 
 const NOW = Date.parse('2026-01-10T12:00:00Z');
 const WEEK_MINUTES = 7 * 24 * 60;
@@ -26,13 +27,19 @@ interface Situation {
   readonly own?: readonly HistoryEntry[];
   readonly others?: readonly HistoryEntry[];
   readonly node?: string;
-  readonly task?: { readonly user?: string; readonly source?: string | undefined; readonly endTime?: number };
+  readonly task?: Partial<ListedMigration>;
+  readonly earlierTask?: Partial<ListedMigration>;
+  readonly maintenanceNode?: string;
 }
 
 /** By default, the policy moved guest 100 off pve1 30 minutes ago, and Terraform took it back 20 minutes later. */
-function countIn({ entries = [], own = [migration(30)], others = [], node = 'pve1', task }: Situation) {
-  const endedMigrations = [{ vmid: 100, user: 'terraform@pve', source: 'pve2', endTime: ago(10), ...task }];
-  const inventory = { cluster: cluster({ guests: [guest(100, node)] }), endedMigrations, proxmoxTime: NOW };
+function countIn({ entries = [], own = [migration(30)], others = [], node = 'pve1', ...seen }: Situation) {
+  const { task = {}, earlierTask, maintenanceNode } = seen;
+  const back = { vmid: 100, user: 'terraform@pve', source: 'pve2', endTime: ago(10), cause: 'User' } as const;
+  const endedMigrations = [task, earlierTask ?? []].flat().map((each) => ({ ...back, ...each }));
+  const traits = maintenanceNode ? { ha: haService({ maintenanceNode }) } : {};
+  const guests = [guest(100, node, traits)];
+  const inventory = { cluster: cluster({ guests }), endedMigrations, proxmoxTime: NOW };
   return countMovesBack(entries, { own, others, inventory, recordedUser: 'cslb@pve' });
 }
 
@@ -40,6 +47,7 @@ describe('the count of migrations that another user has undone', () => {
   const counted: Readonly<Record<string, readonly [Situation, number]>> = {
     'after the first move back': [{}, 1],
     'after a move back through HA, whose task names no source': [{ task: { source: undefined } }, 1],
+    'after a move back that was requested from HA directly': [{ task: { cause: 'Ha' } }, 1],
     'if the same move back is seen again': [{ entries: [entry(1, 10)] }, 1],
     'after a second move back': [{ entries: [entry(1, 90)] }, 2],
     'if the earlier moves back are a week old': [{ entries: [entry(2, WEEK_MINUTES)] }, 1],
@@ -60,6 +68,13 @@ describe('the count of migrations that another user has undone', () => {
     "the policy's own task under an admin's name": { task: { user: 'root@pam', source: 'pve1' } },
     'a guest that a maintenance has moved since': {
       others: [migration(9, { source: 'pve2', target: 'pve1' })],
+    },
+    'a guest that HA has taken along with another': { task: { cause: 'Companion' } },
+    'a guest that HA has taken off a node in maintenance': { task: { cause: 'Ha' }, maintenanceNode: 'pve2' },
+    'a guest that HA has brought from a third node': { task: { cause: 'Ha', source: 'pve3' } },
+    'a guest that HA has returned after the maintenances of both nodes': {
+      task: { cause: 'Ha' },
+      earlierTask: { cause: 'Ha', source: 'pve1', endTime: ago(15) },
     },
     'an undone migration of a maintenance': { own: [], others: [migration(30)] },
   };

@@ -139,7 +139,7 @@ describe('inventory', () => {
       expect(await availability(90_000, 20, 'jane@pam')).to.equal('Online');
     });
 
-    it('that were migrations and succeeded report who moved which guest; what HA does by itself reports nothing', async () => {
+    it("that were migrations and succeeded report who moved which guest, and a request to HA stands in for HA's task", async () => {
       const responses = clusterResponses();
       const ended = (type: string, vmid: number, status: string) => ({
         upid: `UPID:pve1:000956CC:0AD0BE16:6921A596:${type}:${vmid}:jane@pam:`,
@@ -167,8 +167,8 @@ describe('inventory', () => {
       const { endedMigrations } = await inventoryOf(responses);
       const endTime = (0x6921a596 + 60) * 1_000;
       expect(endedMigrations).to.deep.equal([
-        { vmid: one, user: 'jane@pam', endTime, source: 'pve1' },
-        { vmid: ofHa, user: 'jane@pam', endTime, source: undefined },
+        { vmid: one, user: 'jane@pam', endTime, source: 'pve1', cause: 'User' },
+        { vmid: ofHa, user: 'jane@pam', endTime, source: undefined, cause: 'User' },
       ]);
       expect(ofHa).to.be.greaterThan(0);
     });
