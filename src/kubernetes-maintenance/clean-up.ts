@@ -1,3 +1,4 @@
+import { describeWait, type Wait } from '../api/wait.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
@@ -16,7 +17,6 @@ import {
   WAITING_POLL_MS,
 } from '../maintenance/state/maintenance-context.ts';
 import { failedWithGuests, isRebootUnfinished, rebootingNode } from '../maintenance/state/node-entries.ts';
-import type { WaitReason } from '../maintenance/state/obstacles.ts';
 import { howToStart } from '../maintenance/status/maintenance-conditions.ts';
 import type { ClusterSource, FoundCluster } from '../physical-cluster/find-cluster.ts';
 import { peerKey } from '../physical-cluster/peers.ts';
@@ -43,12 +43,14 @@ export type Cleanup =
   | {
       readonly kind: 'Blocked';
       /** The cause, and the commands that clean up by hand. */
-      readonly why: WaitReason;
+      readonly why: Wait;
       /** The failed attempt to release the lock and the cordons, if one was made. */
       readonly release: ReleaseFailure | undefined;
       readonly requeueMs: number;
       readonly error?: unknown;
     };
+
+const NOT_HANDED_OVER = 'The lock does not record the unfinished reboot.';
 
 /** Takes the next step of a cleanup. */
 export async function cleanUp(context: ObjectContext, ending: Ending): Promise<Cleanup> {
@@ -105,21 +107,21 @@ async function cleanUpConnected(context: ConnectedObjectContext, ending: Ending)
   // Keep the lock while the failed node may still recover, because the lock names its guests too.
   if (failed && isRebootUnfinished(record.status, clock.now())) return failed;
   const release = await releaseHold(context, proxmox);
-  return failed ?? (release ? blocked(context, release) : { kind: 'Finished' });
+  return failed ?? (release ? blockedBy(release, release) : { kind: 'Finished' });
 }
 
 /** Marks the reboot's lock as ownerless, so that the next operator finishes the reboot. */
 async function handOverReboot(context: ConnectedObjectContext): Promise<Cleanup> {
   const { record, proxmox, signal, leadership } = context;
   const { hold, reboot } = record.status;
-  if (!reboot) return blocked(context, undefined);
+  if (!reboot) return blocked(context, undefined, NOT_HANDED_OVER);
   // A failed node has released its lock, so this request may create a new one.
   const { node, intentTime: time, guests = [] } = reboot;
   const id = hold?.lockId ?? record.object.metadata.uid;
   const holder = { id, name: objectKey(record.object), cluster: NO_CLUSTER, node, time, guests };
   const { kind } = await proxmox.takeRebootLock(holder, signal, leadership.isCertain);
   const isSafe = kind === 'Taken' || (kind === 'Forbidden' && guests.length === 0);
-  return isSafe ? { kind: 'Finished' } : blocked(context, undefined);
+  return isSafe ? { kind: 'Finished' } : blocked(context, undefined, NOT_HANDED_OVER);
 }
 
 /** Waits for the guests of a node that failed during its reboot. Returns undefined if no wait is needed. */
@@ -152,13 +154,21 @@ async function awaitFailedNode(context: ConnectedObjectContext): Promise<Cleanup
 function blocked(
   context: ObjectContext,
   release: ReleaseFailure | undefined,
-  cause?: string,
+  cause: string,
   needsUser = false,
 ): Cleanup & { readonly kind: 'Blocked' } {
   const stalled = needsUser || release?.stalled === true;
-  const message = present([cause, describeLeftovers(context, release)]).join(' ');
-  const why = { reason: release?.reason ?? 'NodeUnavailable', message, stalled };
-  return { kind: 'Blocked', why, release, requeueMs: stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
+  const why: Wait = {
+    reason: release?.reason ?? 'NodeUnavailable',
+    cause,
+    advice: describeLeftovers(context, release),
+    stalled,
+  };
+  return blockedBy(why, release);
+}
+
+function blockedBy(why: Wait, release: ReleaseFailure | undefined): Cleanup & { readonly kind: 'Blocked' } {
+  return { kind: 'Blocked', why, release, requeueMs: why.stalled ? WAITING_POLL_MS : REBOOT_POLL_MS };
 }
 
 /** Returns the commands that clean up everything that the maintenance may have left behind. */
@@ -166,7 +176,7 @@ export function describeLeftovers(context: ObjectContext, release?: ReleaseFailu
   const { status } = context.record;
   const holds = status.hold ? howToRelease(context) : [];
   const guests = hasOpenReboot(status) && howToStart(status.reboot);
-  return present([guests, ...(release ? [release.message] : holds)]).join(' ');
+  return present([guests, ...(release ? [describeWait(release)] : holds)]).join(' ');
 }
 
 /**

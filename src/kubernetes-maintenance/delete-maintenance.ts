@@ -2,6 +2,7 @@ import { failedConditions } from '../api/condition-updates.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { isRebooting } from '../api/node-states.ts';
 import { REBOOT } from '../api/resource.ts';
+import { describeWait } from '../api/wait.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { hasOpenReboot, needsCleanup } from '../maintenance/hold/hold.ts';
@@ -23,7 +24,7 @@ export async function finishDeletion(context: ObjectContext): Promise<ReconcileR
   if (cleanup.kind === 'Following') return requeueOf(cleanup);
   if (cleanup.kind === 'Blocked' && !givesUpLock(context, cleanup.release)) {
     const { reason, stalled = false } = cleanup.why;
-    const message = `${cleanup.why.message} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
+    const message = `${describeWait(cleanup.why)} To delete this object without that: \`kubectl patch -n ${namespace} nmaint ${name} --type merge -p '{"metadata":{"finalizers":null}}'\`.`;
     const conditions = failedConditions({ reason, message, stalled, event: false, level: 'warn' }, [
       'Complete',
     ]);
@@ -37,7 +38,7 @@ export async function finishDeletion(context: ObjectContext): Promise<ReconcileR
   }
   if (cleanup.kind === 'Blocked')
     context.logger.warn(
-      { detail: cleanup.why.message },
+      { detail: describeWait(cleanup.why) },
       'Could not release the lock of a deleted maintenance',
     );
   await nameLeftGuests(context, isInDoubt);

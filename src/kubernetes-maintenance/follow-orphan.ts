@@ -1,5 +1,6 @@
 import { API_VERSION } from '../api/resource.ts';
 import { validateManifest } from '../api/validation/validate-manifest.ts';
+import { describeWait } from '../api/wait.ts';
 import { parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../kubernetes/runtime/controller.ts';
 import { present } from '../lib/text/listing.ts';
@@ -65,7 +66,7 @@ export async function followOrphan(
   if (isStalled || checkpoint?.problem !== undefined) {
     const problem = present([
       `The NodeMaintenance '${key}' is deleted or unreadable, and its cleanup is not finished.`,
-      blocked?.why.message ?? describeLeftovers(context),
+      blocked ? describeWait(blocked.why) : describeLeftovers(context),
       checkpoint && checkpoints.howToDismiss(object),
     ]).join(' ');
     if (memory.stalledSince === undefined)

@@ -1,4 +1,5 @@
 import { REBOOT } from '../api/resource.ts';
+import { describeWait } from '../api/wait.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import type { ResourceKind } from '../kubernetes/client/resource-kind.ts';
 import type { ReconcileContext } from '../kubernetes/runtime/controller.ts';
@@ -48,7 +49,7 @@ async function handOver(
   const context = orphanContext(maintenance, options, { signal, logger });
   const cleanup = await cleanUp(context, 'HandedOver');
   if (cleanup.kind === 'Blocked') {
-    logger.warn({ maintenance: key, detail: cleanup.why.message }, 'Could not hand over a maintenance');
+    logger.warn({ maintenance: key, detail: describeWait(cleanup.why) }, 'Could not hand over a maintenance');
     return;
   }
   const { namespace, name } = maintenance.metadata;

@@ -1,5 +1,6 @@
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../api/generated/status-limits.ts';
+import { type Explanation, untilEvent } from '../api/wait.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { orFailure, RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
 import {
@@ -43,7 +44,7 @@ export async function drainKubernetesNodes(
   const isUnmarked = hasFailed && targets.every(({ node }) => node.drainMark === undefined);
   const isLate = isUnmarked ? isHostLate(context) : isKubernetesDrainLate(context);
   const prefix = isLate ? 'Kubernetes nodes were not drained in time. ' : '';
-  return { why: { ...why, message: prefix + why.message }, isLate };
+  return { why: { ...why, cause: prefix + why.cause }, isLate };
 }
 
 /** Whether a Kubernetes node has been cordoned for longer than `timeouts.drain`, for whatever reason. */
@@ -65,7 +66,10 @@ function isOverdue({ clock, record }: ObjectContext, since: string | undefined):
   return since !== undefined && clock.now() - Date.parse(since) > timeoutOf(record.object.spec, 'drain');
 }
 
-async function drainAll(context: ObjectContext, targets: readonly DrainTarget[]) {
+async function drainAll(
+  context: ObjectContext,
+  targets: readonly DrainTarget[],
+): Promise<readonly (Explanation | undefined)[]> {
   const { record, signal, nodeAccess, clusters, clock, announce } = context;
   const by = objectKey(record.object);
   await record.store((status) => withCordons(status, targets));
@@ -88,11 +92,12 @@ async function drainAll(context: ObjectContext, targets: readonly DrainTarget[])
   const { target, pod } = own;
   const { name } = target.node;
   if (wasScheduledDespiteCordon(pod, target.mark)) {
-    const message = `The operator's own pod came back to ${name} despite the cordon: narrow the chart's \`tolerations\`.`;
-    return [{ message, stalled: true }];
+    const cause = `The operator's own pod came back to ${name} despite the cordon:`;
+    return [{ cause, advice: "narrow the chart's `tolerations`.", stalled: true }];
   }
   const rejected = await evictPods(target, [pod], { dryRun: false }, signal);
-  return [rejected ?? { message: `The operator moves its own pod off ${name} first.`, stalled: false }];
+  const until = untilEvent('The drain goes on once it runs elsewhere.');
+  return [rejected ?? { cause: `The operator moves its own pod off ${name} first.`, until }];
 }
 
 /**

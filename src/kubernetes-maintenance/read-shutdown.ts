@@ -110,7 +110,7 @@ async function examine(context: ShutdownContext, guests: HostGuests): Promise<Ku
   const advice = 'Pause the MachineHealthCheck if there is one, then set spec.unreachableMachines: Shutdown.';
   const [risk] = record.object.spec.unreachableMachines === 'Shutdown' ? [] : unprotected;
   const obstacle = toWaitReason(
-    risk === undefined ? waits : [{ message: `${risk} ${advice}`, stalled: true }, ...waits],
+    risk === undefined ? waits : [{ cause: risk, advice, stalled: true }, ...waits],
   );
   const undrained = kubeletsOn(context, host).map(
     (node) => `${host} is itself the Kubernetes node ${describeNode(node)}, whose pods stop without a drain.`,

@@ -1,8 +1,9 @@
 import { findCondition } from '../api/condition-updates.ts';
+import { describeWait, type Explanation, type Wait } from '../api/wait.ts';
 import { objectKey } from '../kubernetes/client/kubernetes-object.ts';
 import { RequestFailure } from '../kubernetes-nodes/access/api-server.ts';
 import type { NodeAccess, NodeSource } from '../kubernetes-nodes/access/node-access.ts';
-import { type DrainWait, waitAfter } from '../kubernetes-nodes/drain/drain-node.ts';
+import { waitAfter } from '../kubernetes-nodes/drain/drain-node.ts';
 import {
   describeWithin,
   heldBy,
@@ -15,7 +16,6 @@ import { SKIP_REMEDIATION, skipRemediationFor } from '../kubernetes-nodes/model/
 import { sumBy, unique } from '../lib/collections.ts';
 import { present } from '../lib/text/listing.ts';
 import { allowsShutdown } from '../maintenance/drain/shutdown-consent.ts';
-import type { WaitReason } from '../maintenance/state/obstacles.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import { clusterKeyOf } from '../resources/kinds.ts';
 import { stalledFirst, toWaitReason } from './drain-waits.ts';
@@ -41,7 +41,7 @@ export async function releaseCordons(
   maintenance: StoredMaintenance,
   isHostOff: boolean,
   signal: AbortSignal,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   // Do not wait for Ready if the host is off or the maintenance is being deleted. A node that never becomes
   // Ready would otherwise block the remaining hosts or the deletion.
   const options = { awaitsReady: !isHostOff && maintenance.metadata.deletionTimestamp === undefined };
@@ -51,7 +51,7 @@ export async function releaseCordons(
     if (mayHold(source, maintenance))
       unreleased.push(...(await releaseIn(source, maintenance, options, signal)));
   const lost = unreachableCordons(maintenance, sources);
-  const maxLength = MAX_RELEASE_MESSAGE_LENGTH - sumBy(lost, ({ message }) => message.length);
+  const maxLength = MAX_RELEASE_MESSAGE_LENGTH - sumBy(lost, (wait) => describeWait(wait).length);
   const why = toWaitReason([...lost, waitForRelease(unreleased, maxLength)]);
   return why && { ...why, reason: 'NodeUnavailable' };
 }
@@ -63,16 +63,16 @@ export function howToUncordon(nodeAccess: NodeAccess, maintenance: StoredMainten
     const held = heldBy(source, objectKey(maintenance));
     return held.length > 0 ? releaseAdvice(source, held) : [];
   });
-  const unreachable = unreachableCordons(maintenance, sources).map(({ message }) => message);
+  const unreachable = unreachableCordons(maintenance, sources).map(describeWait);
   return [...unreachable, ...reachable];
 }
 
 /** Why a Node or Machine is not released. */
-interface Unreleased extends DrainWait {
+type Unreleased = Explanation & {
   readonly source: NodeSource;
   /** Undefined if the source is unreadable and none of its nodes is known to be held. */
   readonly node: KubernetesNode | undefined;
-}
+};
 
 async function releaseIn(
   source: NodeSource,
@@ -98,20 +98,22 @@ async function releaseIn(
 }
 
 /** Reports the causes and the commands for each source. Nodes that need user action come first. */
-function waitForRelease(unreleased: readonly Unreleased[], maxLength: number): DrainWait | undefined {
+function waitForRelease(unreleased: readonly Unreleased[], maxLength: number): Explanation | undefined {
   const sorted = stalledFirst(unreleased);
   const [first] = sorted;
   if (!first) return undefined;
-  const message = describeWithin(maxLength, sorted, (some) =>
+  const { cause, stalled = false } = first;
+  const advice = describeWithin(maxLength - cause.length - 1, sorted, (some) =>
     [...Map.groupBy(some, ({ source }) => source)]
       .flatMap(([source, group]) => {
         const nodes = group.flatMap(({ node }) => node ?? []);
-        const advice = nodes.length > 0 ? releaseAdvice(source, nodes) : UNKNOWN_CORDONS;
-        return [...unique(group.map((each) => each.message)), advice];
+        const commands = nodes.length > 0 ? releaseAdvice(source, nodes) : UNKNOWN_CORDONS;
+        const otherCauses = group.map((each) => each.cause).filter((each) => each !== cause);
+        return [...unique(otherCauses), commands];
       })
       .join(' '),
   );
-  return { message, stalled: first.stalled };
+  return { cause, advice, stalled };
 }
 
 /**
@@ -144,7 +146,7 @@ export function mayHold(source: NodeSource, maintenance: StoredMaintenance): boo
 function unreachableCordons(
   { status, metadata }: StoredMaintenance,
   sources: readonly NodeSource[],
-): readonly DrainWait[] {
+): readonly Explanation[] {
   const reachable = sources.flatMap((source) => (source.kind === 'Other' ? source.cluster : []));
   const lost = (status?.hold?.cordoned ?? []).filter(
     ({ cluster, name }) => !reachable.includes(cluster) && isObjectName(name),
@@ -161,5 +163,5 @@ function unreachableCordons(
       )
       .join(' '),
   );
-  return [{ message: present([commands, machines, confirm]).join(' '), stalled: true }];
+  return [{ cause: commands, advice: present([machines, confirm]).join(' '), stalled: true }];
 }

@@ -1,4 +1,5 @@
 import type { MaintainedNode } from '../api/generated/node-maintenance.ts';
+import { untilEvent, type Wait } from '../api/wait.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type NodeReading, readPreRebootFacts } from './drain/node-facts.ts';
 import { whyUndone } from './drain/stuck-drain.ts';
@@ -7,7 +8,6 @@ import { holdLock } from './hold/reboot-lock.ts';
 import { whyNotProven } from './state/harm.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from './state/maintenance-context.ts';
 import { finalStep, isDisruptive, type NodeStep, needsLock, nextStep } from './state/next-step.ts';
-import type { WaitReason } from './state/obstacles.ts';
 
 export interface Decision {
   readonly step: NodeStep;
@@ -43,12 +43,16 @@ export async function decide(
 }
 
 /** Reserves the cluster, so that BalancePolicies stop migrating. Returns a reason to wait until they have. */
-function claimCluster({ peers }: MaintenanceContext): WaitReason | undefined {
+function claimCluster({ peers }: MaintenanceContext): Wait | undefined {
   // Wait only for migrations in flight. Policies start no new migrations once `status.node` is set.
   const holder = peers.acquireCluster();
   return holder === undefined
     ? undefined
-    : { reason: 'ClusterHeld', message: `${holder} still migrates guests.` };
+    : {
+        reason: 'ClusterHeld',
+        cause: `${holder} still migrates guests.`,
+        until: untilEvent('The maintenance goes on once those migrations have ended.'),
+      };
 }
 
 /**
@@ -74,13 +78,14 @@ export function trackSpecChange({ record, memory, clock }: BaseMaintenanceContex
 function awaitPolicies(
   { record, memory, clock }: BaseMaintenanceContext,
   { guests, shutDown }: NodeReading,
-): WaitReason | undefined {
+): Wait | undefined {
   const ageMs = clock.now() - Date.parse(record.object.metadata.creationTimestamp ?? '');
   // The age can be negative, because the API server's clock may be ahead of the operator's clock.
   const isRecent = Math.abs(ageMs) < GRACE_MS || memory.specChangedAt !== undefined;
   if (!isRecent || guests.length + shutDown.length === 0) return undefined;
   return {
     reason: 'Maintaining',
-    message: 'Starting in a few seconds, in case policies are still being applied.',
+    cause: 'Policies of the same change may not have been applied yet.',
+    until: untilEvent('Starting in a few seconds.'),
   };
 }

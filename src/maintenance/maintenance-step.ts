@@ -1,6 +1,7 @@
 import { type GateName, isGateAhead, isPassing, waitingGate } from '../api/gates.ts';
 import type { GateStatus, MaintainedNode } from '../api/generated/node-maintenance.ts';
 import { isBeforeReboot, isRebooting } from '../api/node-states.ts';
+import type { Wait } from '../api/wait.ts';
 import { matchesAnyGlob } from '../lib/text/glob.ts';
 import { notQuorate } from '../migrations/quorum.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
@@ -9,7 +10,6 @@ import type { TurnFinding } from './reboot/follow-turn.ts';
 import { isAllowedOffline } from './state/candidates.ts';
 import type { Maintenance } from './state/maintenance.ts';
 import { activeNode, awaitsGuests, nodeIn } from './state/node-entries.ts';
-import type { WaitReason } from './state/obstacles.ts';
 
 /** The state machine of a whole maintenance. It is pure, and leaves one node's states to `next-step.ts`. */
 
@@ -23,7 +23,7 @@ export interface Observations {
   /** Undefined until the cluster has been read. */
   readonly turn?: TurnFinding;
   /** Undefined until the release of the lock and the cordons has been tried. */
-  readonly release?: { readonly failure: WaitReason | undefined };
+  readonly release?: { readonly failure: Wait | undefined };
 }
 
 /** A step that adds to the observations. The state machine is then asked again. */
@@ -38,9 +38,9 @@ export type MaintenanceStep =
   | { readonly kind: 'FollowReboot'; readonly node: MaintainedNode }
   | { readonly kind: 'AwaitMigrations'; readonly node: MaintainedNode | undefined }
   /** The node may be on its way to a boot that the maintenance has not requested. */
-  | { readonly kind: 'AwaitBoot'; readonly node: MaintainedNode; readonly why: WaitReason }
-  | { readonly kind: 'AwaitRelease'; readonly why: WaitReason }
-  | { readonly kind: 'AwaitRecovery'; readonly why: WaitReason | undefined }
+  | { readonly kind: 'AwaitBoot'; readonly node: MaintainedNode; readonly why: Wait }
+  | { readonly kind: 'AwaitRelease'; readonly why: Wait }
+  | { readonly kind: 'AwaitRecovery'; readonly why: Wait | undefined }
   /** The failed node resumes if it has recovered. If not, the maintenance takes the step `otherwise`. */
   | {
       readonly kind: 'Recover';

@@ -1,6 +1,7 @@
 import { isGateAhead } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
+import { describeObstacle, describeWait, untilEvent, type Wait } from '../api/wait.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
@@ -37,7 +38,6 @@ import {
 import { checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
 import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
-import type { WaitReason } from './state/obstacles.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
 import { advance, failNode, report } from './status/report.ts';
 
@@ -157,7 +157,7 @@ async function renewLock(context: MaintenanceContext, { name }: MaintainedNode):
   await recoverFromLock(context, inventory);
   if (rebootingNode(context.record.status)) return dropRun(context.migrations, `${name} reboots`);
   const lock = await holdLock(context, name, inventory);
-  if (lock.kind === 'Held') dropRun(context.migrations, lock.why.message);
+  if (lock.kind === 'Held') dropRun(context.migrations, describeObstacle(lock.why));
 }
 
 /** Removes a node's entry from the status, once the maintenance no longer needs the node. */
@@ -188,7 +188,8 @@ async function awaitMigrations(
   const requeueMs = MIGRATING_POLL_MS;
   if (node?.state === 'Returning') return await report(context, { node: node.name, requeueMs });
   if (node?.state !== 'Draining') {
-    const why: WaitReason = { reason: 'Migrating', message: 'Waiting for the migrations in flight.' };
+    const until = untilEvent('The maintenance goes on once they have ended.');
+    const why: Wait = { reason: 'Migrating', cause: 'Migrations are in flight.', until };
     return await report(context, { why, node: node?.name, requeueMs });
   }
   const { spec } = context.record.object;
@@ -211,11 +212,12 @@ async function awaitMigrations(
     ...(!guests && guestsOf(node)),
   };
   // A drain that stands still for ten minutes would look stuck.
-  const trial = migrations.length === 0 ? context.migrations.memory.run?.trialReason : undefined;
-  const why: WaitReason | undefined =
-    trial === undefined
-      ? undefined
-      : { reason: 'Maintaining', message: `${node.name} is being drained. ${trial}.` };
+  const trial = migrations.length === 0 ? context.migrations.memory.run?.trialWait : undefined;
+  const why: Wait | undefined = trial && {
+    ...trial,
+    reason: 'Maintaining',
+    cause: `${node.name} is being drained. ${trial.cause}`,
+  };
   return await report(context, { node: node.name, why, entry, requeueMs });
 }
 
@@ -250,7 +252,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
 }
 
 /** The wait reasons that are specific to one node, so that another node may be able to start. */
-const NODE_SPECIFIC_REASONS: readonly WaitReason['reason'][] = [
+const NODE_SPECIFIC_REASONS: readonly Wait['reason'][] = [
   'GuestsLeft',
   'NoRoom',
   'HaTakesBack',
@@ -262,7 +264,7 @@ const NODE_SPECIFIC_REASONS: readonly WaitReason['reason'][] = [
 ];
 
 /** Returns the requeue delay for a wait. It is longer outside the windows, and if the wait's end triggers a reconcile. */
-function requeueDelayFor(context: MaintenanceContext, why: WaitReason | undefined): number {
+function requeueDelayFor(context: MaintenanceContext, why: Wait | undefined): number {
   const { record, clock } = context;
   if (whyHarmed(context)) return HARMED_POLL_MS;
   if (why?.reason === 'Suspended') return IDLE_POLL_MS;
@@ -294,9 +296,9 @@ async function takeNodeStep(
     }
     case 'ReturnToService': {
       const { why } = step;
-      dropRun(migrations, why.message);
+      dropRun(migrations, describeObstacle(why));
       const entry = inState(withDrainTime(node, false, now), 'Waiting', now, { why });
-      const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${why.message}`;
+      const event = `${name} is released${why.reason === 'OutsideWindow' ? ' until the next window' : ''}. ${describeWait(why)}`;
       return await report(context, { why, entry, event, requeueMs: requeueDelayFor(context, why) });
     }
     case 'Claim': {

@@ -1,5 +1,6 @@
 import type { WatchedGuest } from '../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
+import type { Wait } from '../api/wait.ts';
 import type { WatchRecord } from './record/watch-record.ts';
 
 /** How the owner of a plan uses the watch of its physical cluster. */
@@ -11,7 +12,7 @@ export interface GuestWatch {
   /** Returns what the last look at a watched guest has shown. Undefined if this process has not looked yet. */
   sightingOf(guest: WatchedGuest): Sighting | undefined;
   /** Returns the message about the harmed guests that stop all work, or undefined if there are none. */
-  describeHarm(): string | undefined;
+  harmWait(): Wait | undefined;
 }
 
 /** What a process remembers between two looks at a guest. Losing it only costs another look. */

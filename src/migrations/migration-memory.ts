@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../api/generated/balance-policy.ts';
+import type { Explanation } from '../api/wait.ts';
 import type { GuestExamination } from '../balancing/model/guest-examination.ts';
 import type { BalanceSettings, PlannedMigration } from '../balancing/model/plan.ts';
 import { getOrCreate } from '../lib/collections.ts';
@@ -73,13 +74,10 @@ export interface Run {
   readonly remaining: readonly PlannedMigration[];
   /** The finished moves, oldest first. */
   readonly ended: readonly EndedMove[];
-  /**
-   * A phrase for the status message that says which migration is waiting, and why. It is not set for a
-   * migration that waits only because of the concurrency limits.
-   */
-  readonly waitReason?: string | undefined;
-  /** Like `waitReason`, for a migration that waits until a guest has passed its whole watch on a suspect node. */
-  readonly trialReason?: string | undefined;
+  /** Which migration is waiting, and why. It is not set for one that waits only for the concurrency limits. */
+  readonly wait?: Explanation | undefined;
+  /** Like `wait`, for a migration that waits until a guest has passed its whole watch on a suspect node. */
+  readonly trialWait?: Explanation | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number | undefined;
   /** The VMIDs of the guests that have to prove a target. The wait ends early once one of them has. */

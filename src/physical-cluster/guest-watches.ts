@@ -4,7 +4,7 @@ import { objectKey, parseKey } from '../kubernetes/client/kubernetes-object.ts';
 import { persistStatusChange, statusEquals } from '../kubernetes/runtime/status-writer.ts';
 import type { Logger } from '../lib/logger.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../migrations/guest-watch.ts';
-import { acceptHarmCommand, describeHarm } from '../migrations/record/harm-messages.ts';
+import { acceptHarmCommand, harmWait } from '../migrations/record/harm-messages.ts';
 import {
   combinedRecord,
   openHarm,
@@ -129,10 +129,10 @@ export function createGuestWatches(options: GuestWatchOptions) {
         store: (change) => store(key, identity, change),
         sightingOf: (guest) =>
           keys.flatMap((each) => sightingIn(memories.get(each)?.sightings ?? new Map(), guest) ?? []).at(0),
-        describeHarm() {
+        harmWait() {
           for (const each of keys) {
             const guests = openHarm(listsOf(each, identity));
-            if (guests.length > 0) return describeHarm(guests, acceptHarmCommand(parseKey(each), guests));
+            if (guests.length > 0) return harmWait(guests, acceptHarmCommand(parseKey(each), guests));
           }
           return undefined;
         },

@@ -1,6 +1,7 @@
 import { Cron } from 'croner';
 import type { MigrationWindow } from '../api/generated/balance-policy.ts';
 import { isTimeZone } from '../api/validation/schedule-warnings.ts';
+import { type Until, untilTime, type Wait } from '../api/wait.ts';
 import { getOrCreate } from '../lib/collections.ts';
 import { parseDuration } from '../lib/duration.ts';
 import { messageOf, OperatorError } from '../lib/errors.ts';
@@ -155,4 +156,12 @@ function nextStart(cron: Cron, now: number): number {
 
 function invalid(index: number, problem: string): OperatorError {
   return new OperatorError('InvalidSpec', `\`spec.windows[${index}]\`: ${problem}.`);
+}
+
+export function untilNextWindow(opens: number): Until {
+  return untilTime(opens, (time) => `The next one opens at ${time}.`);
+}
+
+export function closedWindowWait(opens: number): Wait {
+  return { reason: 'OutsideWindow', cause: 'No window is open.', until: untilNextWindow(opens) };
 }

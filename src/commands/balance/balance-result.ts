@@ -1,5 +1,6 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { describeWait } from '../../api/wait.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import type { GuestWatch } from '../../migrations/guest-watch.ts';
 import { belongsToPlan } from '../../migrations/record/migration-record.ts';
@@ -23,7 +24,8 @@ export function balanceResult(
     const summary = ended.length > 0 && `${succeeded} of ${countOf(ended.length, 'migration')} succeeded.`;
     return { isGood: isGood && !hasFailed, message: present([summary, detail]).join(' ') };
   };
-  const harm = watch.describeHarm() ?? watch.describeNewPossibleHarm();
+  const harmed = watch.harmWait();
+  const harm = harmed ? describeWait(harmed) : watch.describeNewPossibleHarm();
   if (harm !== undefined) return result(false, harm);
   if (migrations.length > 0) {
     const isOverdue = migrations.some(({ state }) => state === 'Overdue');

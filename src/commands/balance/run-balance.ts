@@ -1,4 +1,5 @@
 import type { PlanStatus } from '../../api/generated/balance-policy.ts';
+import { describeWait } from '../../api/wait.ts';
 import { misspelledExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
@@ -16,7 +17,7 @@ import { unprovenGuests } from '../../migrations/record/watch-record.ts';
 import { isMigratingAgain } from '../../migrations/record/watched-migrations.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
 import { dropRun, isBusy } from '../../migrations/run/run.ts';
-import { describeAwaited } from '../../migrations/watch/awaited-guests.ts';
+import { whyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import { type WatchAnnouncer, type WatchContext, watchGuests } from '../../migrations/watch/watch-guests.ts';
 import { withoutHeldNodes } from '../../physical-cluster/held-nodes.ts';
 import { createBlockingPlanner, type Planner } from '../../plan-worker/planner.ts';
@@ -91,7 +92,7 @@ export async function runBalance(run: BalanceRun): Promise<void> {
       const hasFoundHarm = record.watch.describeNewPossibleHarm() !== undefined;
       if (hasFoundHarm) dropRun(context, 'a guest may have been harmed');
       await followMigrations(context);
-      const isHarmed = hasFoundHarm || record.watch.describeHarm() !== undefined;
+      const isHarmed = hasFoundHarm || record.watch.harmWait() !== undefined;
       if (!isBusy(context) && !hasEvaluated(record) && !isHarmed) {
         if ((await statisticsDelayMs(context)) > 0) run.onSettling();
         else await continueRun(context, await evaluate(context, run));
@@ -147,7 +148,8 @@ async function readAwaited(
   { wait, record }: BalanceRun,
 ): Promise<string | undefined> {
   if (record.policy.spec.mode === 'DryRun') return undefined;
-  return await describeAwaited(context, wait ? unprovenGuests(record.watch.lists()) : []);
+  const why = await whyAwaited(context, wait ? unprovenGuests(record.watch.lists()) : []);
+  return why && describeWait(why);
 }
 
 /**

@@ -2,11 +2,7 @@ import type { HarmedGuest } from '../../api/generated/pve-cluster.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import { type GuestWatch, type Sightings, sightingIn } from '../../migrations/guest-watch.ts';
-import {
-  describeHarm,
-  describePossiblyHarmed,
-  newestHarmTime,
-} from '../../migrations/record/harm-messages.ts';
+import { describePossiblyHarmed, harmWait, newestHarmTime } from '../../migrations/record/harm-messages.ts';
 import { openHarm, type WatchRecord } from '../../migrations/record/watch-record.ts';
 import { CONNECTION_OPTIONS } from '../connection/connection-options.ts';
 import { withoutSecrets } from '../option-table.ts';
@@ -39,9 +35,9 @@ export function createRunWatch({ lists, store }: WatchStore, args: readonly stri
     describeNewPossibleHarm: () => describePossiblyHarmed(found),
     sightings,
     sightingOf: (guest) => sightingIn(sightings, guest),
-    describeHarm() {
+    harmWait() {
       const guests = openHarm(lists());
-      return guests.length === 0 ? undefined : describeHarm(guests, acceptCommand(args, guests));
+      return guests.length === 0 ? undefined : harmWait(guests, acceptCommand(args, guests));
     },
   };
 }

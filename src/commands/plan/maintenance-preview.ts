@@ -2,6 +2,7 @@ import type { BalancePolicy } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenance, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import { describeWait } from '../../api/wait.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { fieldsOf } from '../../lib/fields.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -95,9 +96,10 @@ async function previewManifest(
   const missing = whyNoNode(spec.nodes, names, 'kubectl cslb');
   const selected = names.filter((each) => matchesAnyGlob(spec.nodes, each));
   const [node] = selected;
-  if (missing !== undefined || node === undefined) return leftOut('NodeNotFound', missing?.message ?? '');
+  if (missing !== undefined || node === undefined)
+    return leftOut('NodeNotFound', missing ? describeWait(missing) : '');
   const tooMany = whyTooMany(selected, 'kubectl cslb');
-  if (tooMany !== undefined) return leftOut('TooManyNodes', tooMany.message);
+  if (tooMany !== undefined) return leftOut('TooManyNodes', describeWait(tooMany));
   if (isSuspended(object)) {
     const held = rebootsNodes(spec.action)
       ? ''

@@ -1,6 +1,7 @@
 import { failedConditions, findCondition } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { describeWait } from '../../api/wait.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
@@ -97,7 +98,7 @@ export async function windDown(
       turn = await findBoot(context);
     });
     if (isRead && turn?.kind !== 'ShuttingDown') break;
-    if (turn?.kind === 'ShuttingDown') onWait(turn.why.message);
+    if (turn?.kind === 'ShuttingDown') onWait(describeWait(turn.why));
     await clock.sleep(REBOOT_POLL_MS, signal);
   }
   while (needsFollowing(record.object)) {
@@ -117,7 +118,10 @@ export async function windDown(
   const failure = await releaseHold(context, proxmox, await proxmox.readInventory(signal));
   const { status } = record;
   const unreadable = turn?.kind === 'Unreadable' ? status.turn : undefined;
-  return { failure: failure?.message, down: hasOpenReboot(status) ? status.reboot : unreadable };
+  return {
+    failure: failure && describeWait(failure),
+    down: hasOpenReboot(status) ? status.reboot : unreadable,
+  };
 }
 
 /** Finds a boot whose guests have yet to start: one that somebody else has caused, or the late boot of a failed node. */

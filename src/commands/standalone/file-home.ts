@@ -2,6 +2,7 @@ import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { RETRY_NODES, STOPPED } from '../../api/resource.ts';
 import { announcedOrder } from '../../api/turn-order.ts';
+import { describeWait } from '../../api/wait.ts';
 import { invalidInput, isOperatorError } from '../../lib/errors.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -193,7 +194,10 @@ async function previewOf(
   const candidates = await findCandidates(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const { preview } = record.status;
-  if (!preview) throw invalidInput(`there is no preview. ${candidates.why?.message ?? 'No node needs it.'}`);
+  if (!preview)
+    throw invalidInput(
+      `there is no preview. ${candidates.why ? describeWait(candidates.why) : 'No node needs it.'}`,
+    );
   if (await proxmox.mayLockReboots(signal)) return preview;
   return { ...preview, blockers: [CANNOT_HOLD, ...preview.blockers] };
 }

@@ -1,6 +1,7 @@
 import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { describeWait, type Wait } from '../../api/wait.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
@@ -94,7 +95,7 @@ async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Pro
   if (!notReady) await reconcile.harmKeeper.keep(context, clusterKeyOf(record.object), record, POLICY_LIMITS);
   if (isRetryRequested(record.policy)) await watch.store(withReopenedNodes);
   await followMigrations(context, notReady);
-  const harm = watch.describeHarm();
+  const harm = watch.harmWait();
   if (harm !== undefined) return await stallForHarm(reconcile, context, harm);
   if (!isBusy(context)) {
     host.releaseCluster();
@@ -108,9 +109,9 @@ async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Pro
 async function stallForHarm(
   reconcile: PolicyReconcile,
   context: PolicyContext,
-  message: string,
+  harm: Wait,
 ): Promise<ReconcileResult> {
-  const result = await fail(reconcile, new OperatorError('GuestHarmed', message));
+  const result = await fail(reconcile, new OperatorError('GuestHarmed', describeWait(harm)));
   await refreshWhileStalled(context);
   return result;
 }

@@ -46,7 +46,7 @@ export function createMarkSweeper(
       current.set(name, since);
       if (clock.monotonic() - since < GRACE_MS) continue;
       const wait = await releaseNode(source, node, { awaitsReady: true }, signal);
-      const detail = wait && `${wait.message} ${releaseAdvice(source, [node])}`;
+      const detail = wait && `${wait.cause} ${releaseAdvice(source, [node])}`;
       if (detail) logger.warn({ node: name, detail }, 'Could not release Kubernetes node');
       else logger.info({ node: name }, 'Released Kubernetes node');
     }

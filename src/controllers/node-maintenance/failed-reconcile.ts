@@ -2,6 +2,7 @@ import { failedConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { handledRequest } from '../../api/request-annotation.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import { describeWait } from '../../api/wait.ts';
 import type { ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { clusterOfReboot } from '../../kubernetes-maintenance/clean-up.ts';
 import type { ObjectContext } from '../../kubernetes-maintenance/maintenance-services.ts';
@@ -52,7 +53,11 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     `To release the lock and any cordons meanwhile: \`${pluginCommand('suspend', record.object)}\`.`;
   const failure = outcomeOfError(error);
   const stalled = failure.stalled || needsUser;
-  const advice = present([releaseFailure?.message, stalled && howToStart(reboot), howToRelease]);
+  const advice = present([
+    releaseFailure && describeWait(releaseFailure),
+    stalled && howToStart(reboot),
+    howToRelease,
+  ]);
   const message = advice.length > 0 ? [asSentence(failure.message), ...advice].join(' ') : failure.message;
   return await storeFailure({ ...context, memory: runMemory }, error, {
     logMessage: 'Could not maintain nodes',

@@ -1,3 +1,4 @@
+import { type Explanation, untilEvent } from '../../api/wait.ts';
 import { indexBy } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -32,16 +33,16 @@ export interface MachineTarget {
   readonly authority: MachineAuthority;
 }
 
-/** What a drain or its cleanup waits for. */
-export interface DrainWait {
-  readonly message: string;
-  /** Whether only a person can end the wait. */
-  readonly stalled: boolean;
+export function waitAfter(failure: RequestFailure): Explanation {
+  const cause = describeFailure(failure);
+  return failure.isDenied
+    ? { cause, advice: GRANT_PERMISSIONS, stalled: true }
+    : { cause, until: UNTIL_ACCEPTED };
 }
 
-export function waitAfter(failure: RequestFailure): DrainWait {
-  return { message: describeFailure(failure), stalled: failure.isDenied };
-}
+const GRANT_PERMISSIONS = 'docs/guides/kubernetes-nodes.md lists the permissions.';
+const UNTIL_ACCEPTED = untilEvent('The operator keeps trying.');
+const UNTIL_DONE = untilEvent('The reboot waits for that.');
 
 /** The maximum number of concurrent evictions. It is above a kubelet's default pod limit. */
 const MAX_EVICTIONS = 128;
@@ -103,7 +104,7 @@ export async function drainNode(
   target: TargetWithPods,
   options: { readonly dryRun: boolean },
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   const leaving = leavingPods(target);
   const awaited = options.dryRun ? leaving.filter(({ isTerminating }) => isTerminating) : leaving;
   return (
@@ -121,20 +122,20 @@ export async function drainNode(
 export async function checkStart(
   target: TargetWithPods,
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   await target.authority.listAttachedVolumes(target.node.name, signal);
   const leaving = leavingPods(target);
   return checkControllers(target.node, leaving) ?? (await checkEvictionPermission(target, leaving, signal));
 }
 
 /** Reports pods without a controller, which an eviction would delete for good. */
-function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): DrainWait | undefined {
+function checkControllers(node: KubernetesNode, leaving: readonly Pod[]): Explanation | undefined {
   const bare = leaving.filter(({ controller, isTerminating }) => controller === undefined && !isTerminating);
   const [first] = bare;
   if (!first) return undefined;
   const command = `kubectl delete pod --namespace ${first.namespace} ${first.name}`;
-  const message = `Pods without a controller are on ${describeNode(node)}. Delete them: ${nameAll(bare)} (\`${command}\`).`;
-  return { message, stalled: true };
+  const cause = `Pods without a controller are on ${describeNode(node)}.`;
+  return { cause, advice: `Delete them: ${nameAll(bare)} (\`${command}\`).`, stalled: true };
 }
 
 /**
@@ -146,7 +147,7 @@ export async function evictPods(
   pods: readonly Pod[],
   options: { readonly dryRun: boolean },
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   const staying = pods.filter(({ isTerminating }) => !isTerminating);
   return waitForEvictions(target.node, await findRejections(target, staying, options, signal));
 }
@@ -160,7 +161,7 @@ async function checkEvictionPermission(
   target: DrainTarget,
   pods: readonly Pod[],
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   const staying = pods.filter(({ isTerminating }) => !isTerminating);
   const samples = [...indexBy(staying, ({ namespace }) => namespace).values()];
   const rejections = await findRejections(target, samples, { dryRun: true }, signal);
@@ -194,18 +195,18 @@ async function findRejections(
 }
 
 /** Lists the rejected evictions. If a permission is missing, lists only those that lack it. */
-function waitForEvictions(node: KubernetesNode, rejections: readonly Rejection[]): DrainWait | undefined {
+function waitForEvictions(node: KubernetesNode, rejections: readonly Rejection[]): Explanation | undefined {
   if (rejections.length === 0) return undefined;
   const denied = rejections.filter(({ failure }) => failure.isDenied);
   const [first] = denied;
   if (first) {
     const pods = nameAll(denied.map(({ pod }) => pod));
-    const message = `Pods cannot leave ${describeNode(node)}: ${pods}. ${describeFailure(first.failure)} docs/guides/kubernetes-nodes.md lists the permissions.`;
-    return { message, stalled: true };
+    const cause = `Pods cannot leave ${describeNode(node)}: ${pods}. ${describeFailure(first.failure)}`;
+    return { cause, advice: GRANT_PERMISSIONS, stalled: true };
   }
   const named = rejections.map(({ pod, failure }) => `${pod.key} (${describeRejection(failure)})`);
-  const message = `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(named, 3)}.`;
-  return { message, stalled: false };
+  const cause = `Pods may not leave ${describeNode(node)} yet: ${abbreviateList(named, 3)}.`;
+  return { cause, until: UNTIL_ACCEPTED };
 }
 
 function describeRejection({ status, message }: RequestFailure): string {
@@ -214,9 +215,9 @@ function describeRejection({ status, message }: RequestFailure): string {
   return message;
 }
 
-function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWait | undefined {
+function waitForPods(node: KubernetesNode, pods: readonly Pod[]): Explanation | undefined {
   if (pods.length === 0) return undefined;
-  return { message: `Pods are leaving ${describeNode(node)}: ${nameAll(pods)}.`, stalled: false };
+  return { cause: `Pods are leaving ${describeNode(node)}: ${nameAll(pods)}.`, until: UNTIL_DONE };
 }
 
 /**
@@ -226,7 +227,7 @@ function waitForPods(node: KubernetesNode, pods: readonly Pod[]): DrainWait | un
 async function waitForVolumes(
   { node, authority, pods }: TargetWithPods,
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   const attached = new Set(await authority.listAttachedVolumes(node.name, signal));
   const claims = pods
     .filter(({ isFinished }) => !isFinished)
@@ -234,8 +235,8 @@ async function waitForVolumes(
   for (const claim of claims)
     if (attached.size > 0) attached.delete((await authority.getClaimedVolume(claim, signal)) ?? '');
   if (attached.size === 0) return undefined;
-  const message = `Volumes are being detached from ${describeNode(node)}: ${abbreviateList([...attached], 3)}.`;
-  return { message, stalled: false };
+  const cause = `Volumes are being detached from ${describeNode(node)}: ${abbreviateList([...attached], 3)}.`;
+  return { cause, until: UNTIL_DONE };
 }
 
 function nameAll(pods: readonly Pod[]): string {

@@ -1,3 +1,4 @@
+import { type Explanation, untilEvent } from '../../api/wait.ts';
 import type { NamespacedName } from '../../kubernetes/client/kubernetes-object.ts';
 import { present } from '../../lib/text/listing.ts';
 import { orFailure, RequestFailure } from '../access/api-server.ts';
@@ -5,7 +6,7 @@ import type { NodeSource } from '../access/node-access.ts';
 import type { DrainAuthority } from '../access/node-api.ts';
 import { DRAIN_MARK, describeNode, type KubernetesNode } from '../model/kubernetes-node.ts';
 import { holderOf, isSkippedByOperator, SKIP_REMEDIATION } from '../model/machine.ts';
-import { type DrainWait, waitAfter } from './drain-node.ts';
+import { waitAfter } from './drain-node.ts';
 
 /**
  * Undoes a drain's changes to Nodes and Cluster API Machines, or says how a user can. Their annotations record
@@ -23,15 +24,20 @@ export async function releaseNode(
   node: KubernetesNode,
   { awaitsReady }: { readonly awaitsReady: boolean },
   signal: AbortSignal,
-): Promise<DrainWait | undefined> {
+): Promise<Explanation | undefined> {
   const name = `The Kubernetes node ${describeNode(node)}`;
   if (!node.isReady && (awaitsReady || node.machine))
-    return { message: `${name} is not Ready yet.`, stalled: false };
+    return { cause: `${name} is not Ready yet.`, until: untilEvent('It is released once it is.') };
   const write =
     source.kind === 'Machines'
       ? source.machines?.setSkipRemediation(node, null, signal)
       : source.drain && uncordon(source.drain, node, signal);
-  if (!write) return { message: `${name} may no longer be changed by the operator.`, stalled: true };
+  if (!write)
+    return {
+      cause: `${name} may no longer be changed by the operator.`,
+      advice: 'Release it by hand.',
+      stalled: true,
+    };
   const failure = await orFailure(write);
   source.store.invalidate();
   return failure instanceof RequestFailure && failure.status !== 404 ? waitAfter(failure) : undefined;

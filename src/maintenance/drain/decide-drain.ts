@@ -1,10 +1,11 @@
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import type { Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { ascending } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest, PreRebootFacts } from '../state/next-step.ts';
-import { assessObstacles, type WaitReason } from '../state/obstacles.ts';
+import { assessObstacles } from '../state/obstacles.ts';
 import { describeOwnGuests, ownContainers, withOwnReason, withoutOwnShutdown } from './own-guests.ts';
 import { leavingInPlace, type PlannedGuests, type PlanSource, planGuests } from './plan-guests.ts';
 import type { RoomQuestion } from './room-shortage.ts';
@@ -26,7 +27,7 @@ export interface DrainDecision
   /** Drains the Kubernetes nodes before the reboot. */
   readonly evictPods: KubernetesShutdown['evictPods'];
   /** Every reason against taking the node down now, the most severe first. */
-  readonly obstacles: readonly WaitReason[];
+  readonly obstacles: readonly Wait[];
 }
 
 const MAX_SHUT_DOWN = MAINTENANCE_LIMITS['reboot.guests'];

@@ -9,8 +9,8 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { ascending, indexBy, partition } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { LeavingGuest } from '../state/next-step.ts';
-import { haErrorCommands, type NodeSurvey, type WaitReason } from '../state/obstacles.ts';
+import type { LeavingGuest, StayReason } from '../state/next-step.ts';
+import { haErrorCommands, type NodeSurvey } from '../state/obstacles.ts';
 import { type FateScope, fateOf, type Stay } from './guest-fate.ts';
 import { checkHaEvacuation } from './ha-evacuation.ts';
 import { afterMoves } from './projected-cluster.ts';
@@ -28,7 +28,7 @@ export interface NodeGuests {
   /** Those that have to leave before the node is drained, including any that migrate to it. */
   readonly leaving: readonly LeavingGuest[];
   /** Those that cannot move and may go down with the node, with the reason. Sorted by VMID. */
-  readonly bound: readonly { readonly guest: Guest; readonly why: WaitReason }[];
+  readonly bound: readonly { readonly guest: Guest; readonly why: StayReason }[];
   /** Those that Proxmox HA moves away by itself while the node shuts down. */
   readonly leftToHa: readonly Guest[];
 }
@@ -54,7 +54,7 @@ export function sortGuests(question: DrainQuestion, cluster: Cluster, plan: Plan
     .filter((guest) => guest.node === node || guest.node === '')
     .map(({ vmid, detail }): LeavingGuest => {
       const message = `it could not be read: ${detail}`;
-      return { vmid, name: '', why: { reason: 'DataIncomplete', message } };
+      return { vmid, name: '', why: { reason: 'DataIncomplete', message, remedies: ['Wait'] } };
     });
   const arriving = cluster.incoming
     .filter((guest) => guest.node === node && !onNode.some(({ vmid }) => vmid === guest.vmid))
@@ -90,7 +90,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
     const { vmid, name } = guest;
     const fate = fateOf(guest, skipped.get(vmid) ?? unexplained, scope);
     const stay = fate.kind === 'LeftToHa' ? whyNotByHa(guest) : fate.stay;
-    const why = stay && waitReasonOf(guest, stay, question, cluster);
+    const why = stay && stayReasonOf(guest, stay, question, cluster);
     if (!why) leftToHa.push(guest);
     else if (fate.kind === 'ShutDown') bound.push({ guest, why });
     else stuck.push({ vmid, name, why });
@@ -98,7 +98,7 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   return { stuck, bound, leftToHa };
 }
 
-function waitReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): WaitReason {
+function stayReasonOf(guest: Guest, stay: Stay, question: DrainQuestion, cluster: Cluster): StayReason {
   const advice = unblockAdvice(guest, question.survey.impact.tasks) ?? maintenanceModeAdvice(guest, cluster);
   const remedies: readonly Remedy[] = advice === undefined ? stay.remedies : ['ActOnGuests'];
   // Only HA guests can leave a node in maintenance mode.

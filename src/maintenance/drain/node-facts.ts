@@ -2,6 +2,7 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, rebootsNodes } from '../../api/maintenance-actions.ts';
 import { specInForce } from '../../api/suspension.ts';
 import { scheduleWarning } from '../../api/validation/schedule-warnings.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
 import { descending } from '../../lib/collections.ts';
@@ -11,7 +12,7 @@ import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { foreignMigrations } from '../../migrations/record/in-flight.ts';
-import { windowState } from '../../policy/windows.ts';
+import { closedWindowWait, nextGap, untilNextWindow, windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { FIT_NODE } from '../../proxmox/nodes/node-fitness.ts';
 import { readForeignLock } from '../hold/reboot-lock.ts';
@@ -28,7 +29,7 @@ import type { Maintenance } from '../state/maintenance.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
-import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
+import type { NodeSurvey } from '../state/obstacles.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
 import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
@@ -37,20 +38,26 @@ import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
  * Returns why work that takes `milliseconds` must not start now. Either the maintenance is suspended, or its
  * maintenance window is closed or closes too soon.
  */
-export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 0): WaitReason | undefined {
+export function whyPaused(maintenance: Maintenance, now: number, milliseconds = 0): Wait | undefined {
   const { suspend, windows } = specInForce(maintenance);
   const window = windowState(windows, now);
-  if (suspend) return { reason: 'Suspended', message: 'The maintenance is suspended.' };
+  if (suspend) {
+    const until = untilEvent('Nothing starts until it is resumed.');
+    return { reason: 'Suspended', cause: 'The maintenance is suspended.', until };
+  }
   if (window.kind === 'Closed') {
-    const message = `No window is open. The next one opens at ${formatTime(window.opens)}.`;
     const warnings = windows
       .flatMap(({ schedule }) => scheduleWarning(schedule) ?? [])
       .map((warning) => `Check spec.windows: ${warning}`);
-    return { reason: 'OutsideWindow', message: [message, ...warnings].join(' ') };
+    return { ...closedWindowWait(window.opens), ...(warnings.length > 0 && { details: warnings.join(' ') }) };
   }
   if (window.closes === undefined || window.closes - now >= milliseconds) return undefined;
-  const message = `The window closes at ${formatTime(window.closes)}, and a reboot may take longer.`;
-  return { reason: 'OutsideWindow', message };
+  const gap = nextGap(windows, now);
+  return {
+    reason: 'OutsideWindow',
+    cause: `The window closes at ${formatTime(window.closes)}, and a reboot may take longer.`,
+    until: gap ? untilNextWindow(gap.opens) : untilEvent('The maintenance waits for the next window.'),
+  };
 }
 
 /** How many recently finished nodes are used to estimate the time per node. One node may be atypical. */
@@ -124,11 +131,11 @@ export async function readPreRebootFacts(
     // A node that is kept empty is often switched off. Ignore the error if the cluster's inventory confirms
     // that the node has no guests.
     if (isKeptEmpty && !hasGuests(node.name, inventory)) return facts;
-    const advice = isOffline(node.name, inventory)
-      ? ` ${advise(context.host.terms.program, 'BringNodeBack')}`
-      : '';
-    const message = asSentence(`${node.name} could not be read: ${error.message}`) + advice;
-    return { ...facts, unreadable: { reason: 'NodeUnavailable', message } };
+    const wayOut = isOffline(node.name, inventory)
+      ? { advice: advise(context.host.terms.program, 'BringNodeBack') }
+      : { until: untilEvent('The maintenance waits until it can be read.') };
+    const cause = asSentence(`${node.name} could not be read: ${error.message}`);
+    return { ...facts, unreadable: { reason: 'NodeUnavailable', cause, ...wayOut } };
   }
 }
 

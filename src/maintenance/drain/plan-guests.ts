@@ -9,7 +9,7 @@ import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { partition } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+import type { StayReason } from '../state/next-step.ts';
 import { type DrainQuestion, guestsOn, type NodeGuests, sortGuests } from './leaving-guests.ts';
 import { assessRoom, type RoomQuestion, type RoomShortage, shortageReason } from './room-shortage.ts';
 import { allowsShutdown } from './shutdown-consent.ts';
@@ -78,7 +78,7 @@ function hasRoomForRest({ leaving, bound, staying }: Attempt): boolean {
   return all.every(({ vmid, why }) => !lacksRoom(why) || staying.some((guest) => guest.vmid === vmid));
 }
 
-function lacksRoom(why: WaitReason | undefined): boolean {
+function lacksRoom(why: StayReason | undefined): boolean {
   return why?.reason === 'NoRoom';
 }
 
@@ -112,7 +112,7 @@ async function smallestAlternative(
 /** Gives the guests that stay for lack of room their common reason. None goes down while more room may come. */
 function explained(attempt: Attempt, shortage: RoomShortage, question: DrainQuestion): PlannedGuests {
   const { staying, leaving } = attempt;
-  const isChosen = (vmid: number, why: WaitReason | undefined) =>
+  const isChosen = (vmid: number, why: StayReason | undefined) =>
     lacksRoom(why) && staying.some((guest) => guest.vmid === vmid);
   const waits = shortage.awaited !== undefined;
   const [forRoom, others] = partition(attempt.bound, ({ guest, why }) => isChosen(guest.vmid, why));

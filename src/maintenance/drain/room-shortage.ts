@@ -21,7 +21,7 @@ import { formatBytes } from '../../lib/bytes.ts';
 import { ascending, sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from '../state/advice.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+import type { StayReason } from '../state/next-step.ts';
 import { describeLackOfRoom } from './guest-fate.ts';
 import { type DrainQuestion, guestsOn } from './leaving-guests.ts';
 import { type Consent, consentToMakeRoom, horizonOf, mayShutDown } from './shutdown-consent.ts';
@@ -193,7 +193,7 @@ export function shortageReason(
   { lack, lacksDiskSpace, mayCountCache, awaited, consentFor, whyTooLarge }: RoomShortage,
   stuck: readonly Guest[],
   { spec, survey }: DrainQuestion,
-): { readonly why: WaitReason; readonly proposed: readonly number[] } {
+): { readonly why: StayReason; readonly proposed: readonly number[] } {
   if (awaited !== undefined)
     return {
       why: { reason: 'NoRoom', message: `${lack} while ${awaited}`, remedies: ['Wait'] },

@@ -1,9 +1,9 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+import { failureAfter, type LeavingGuest, type NodeFailure, stuckGuests } from '../state/next-step.ts';
 
 /** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */
 
@@ -37,7 +37,7 @@ export function whyUndone(
   context: MaintenanceContext,
   node: string,
   guests: readonly LeavingGuest[],
-): WaitReason | undefined {
+): NodeFailure | undefined {
   const byGuest = Map.groupBy(recentDepartures(context), ({ vmid }) => vmid);
   const back = guests.filter(({ vmid }) => (byGuest.get(vmid)?.length ?? 0) >= MAX_DEPARTURES);
   if (back.length === 0) return undefined;
@@ -53,7 +53,7 @@ export function whyStuck(
   context: MaintenanceContext,
   node: string,
   guests: readonly LeavingGuest[],
-): WaitReason | undefined {
+): Wait | undefined {
   const hasJustMigrated = context.memory.departures.some(
     ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
   );
@@ -66,10 +66,10 @@ export function whyStuck(
  * Returns the failure for a Kubernetes drain that has timed out. After the second timeout, the node waits for
  * the next scheduled retry. Each attempt disrupts pods, and a dry run cannot show that they have nowhere to go.
  */
-export function whyNotEvicted({ memory }: MaintenanceContext, node: string, why: WaitReason): WaitReason {
+export function whyNotEvicted({ memory }: MaintenanceContext, node: string, why: Wait): NodeFailure {
   const isRepeated = memory.timedOutNode === node;
   memory.timedOutNode = node;
-  return isRepeated ? { reason: 'NodeFailed', message: why.message } : why;
+  return failureAfter(isRepeated ? { ...why, reason: 'NodeFailed' } : why);
 }
 
 function recentDepartures({ memory, clock, record }: MaintenanceContext) {

@@ -5,7 +5,7 @@ import type {
   MaintainedNode,
   NodeMaintenanceStatus,
 } from '../../api/generated/node-maintenance.ts';
-import { present } from '../../lib/text/listing.ts';
+import { untilTime, type Wait } from '../../api/wait.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -18,7 +18,6 @@ import {
   WAITING_POLL_MS,
 } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import { describeGate } from '../status/gate-condition.ts';
 import { report } from '../status/report.ts';
 import { gateDeadline, gateOutcome } from './gate-outcome.ts';
@@ -128,12 +127,12 @@ function withGate(gate: GateStatus) {
   return (status: NodeMaintenanceStatus): NodeMaintenanceStatus => ({ ...status, gate });
 }
 
-function whyAtGate({ record, host }: MaintenanceContext, gate: GateStatus): WaitReason {
+function whyAtGate({ record, host }: MaintenanceContext, gate: GateStatus): Wait {
   const command = host.terms.passCommand?.(gate.id);
-  const message = present([
-    describeGate(gate),
-    `It fails at ${formatTime(gateDeadline(record.object, gate))}.`,
-    command && `To let it go on: \`${command}\`.`,
-  ]).join(' ');
-  return { reason: 'AtGate', message };
+  return {
+    reason: 'AtGate',
+    cause: describeGate(gate),
+    until: untilTime(gateDeadline(record.object, gate), (time) => `It fails at ${time}.`),
+    advice: command && `To let it go on: \`${command}\`.`,
+  };
 }

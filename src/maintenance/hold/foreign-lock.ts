@@ -1,10 +1,10 @@
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 
 /**
  * Evaluates a reboot lock that another maintenance holds, and formats the commands to clean up an abandoned
@@ -17,6 +17,7 @@ export const LEASE_TIMEOUT_MS = 30 * 60_000;
  * is generous because the lock holder's own timeout is unknown.
  */
 const MAX_REBOOT_TIMEOUTS = 3;
+const UNTIL_RELEASED = untilEvent('This maintenance waits until that lock is released.');
 const MAX_COMMENT_LENGTH = 200;
 /** The maximum number of VMIDs in a command, which keeps the message within its length limit. */
 const MAX_GUESTS_IN_COMMAND = 16;
@@ -34,28 +35,33 @@ export function assessLock(
   comment: string,
   inventory: Pick<Inventory, 'cluster' | 'proxmoxTime'>,
   rebootTimeoutMs: number,
-): WaitReason {
+): Wait {
   const reason = 'ClusterHeld';
   const { cluster } = inventory;
   const holder = parseLock(comment);
   if (holder?.isLease) {
-    const message = `The maintenance '${holder.name}' works on ${holder.node} and holds the pool ${REBOOT_POOL} as its lock.`;
-    return { reason, message };
+    const cause = `The maintenance '${holder.name}' works on ${holder.node} and holds the pool ${REBOOT_POOL} as its lock.`;
+    return { reason, cause, until: UNTIL_RELEASED };
   }
   if (!holder || !isAbandoned(holder, inventory, rebootTimeoutMs)) {
-    const advice = holder ? '' : ` If that is over, remove it: ${unlockCommands(cluster)}.`;
-    const message = `The pool ${REBOOT_POOL} says that another node reboots: '${shorten(comment, MAX_COMMENT_LENGTH)}'.${advice}`;
-    return { reason, message, stalled: !holder };
+    const cause = `The pool ${REBOOT_POOL} says that another node reboots: '${shorten(comment, MAX_COMMENT_LENGTH)}'.`;
+    if (holder) return { reason, cause, until: UNTIL_RELEASED };
+    return {
+      reason,
+      cause,
+      advice: `If that is over, remove it: ${unlockCommands(cluster)}.`,
+      stalled: true,
+    };
   }
   const down = holder.guests.filter(
     (vmid) => !cluster.guests.some((guest) => guest.vmid === vmid && guest.status === 'running'),
   );
-  const message = present([
-    `The maintenance '${holder.name}' did not finish the reboot of ${holder.node} that it requested at ${holder.time}.`,
+  const cause = `The maintenance '${holder.name}' did not finish the reboot of ${holder.node} that it requested at ${holder.time}.`;
+  const advice = present([
     down.length > 0 && `Guests are still down. Start them first: ${startCommand(holder.node, down)}.`,
     `Remove its lock: ${unlockCommands(cluster)}.`,
   ]).join(' ');
-  return { reason, message, stalled: true };
+  return { reason, cause, advice, stalled: true };
 }
 
 function isAbandoned(

@@ -1,4 +1,5 @@
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { type Wait, withOthers } from '../../api/wait.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -7,7 +8,7 @@ import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import { isAllowedOffline } from '../state/candidates.ts';
 import type { HoldWait, KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { BaseMaintenanceContext, MaintenanceContext } from '../state/maintenance-context.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+import { asStalled } from '../state/stall.ts';
 import { unlockCommands } from './foreign-lock.ts';
 import { ownLockId } from './reboot-lock.ts';
 
@@ -15,6 +16,8 @@ import { ownLockId } from './reboot-lock.ts';
 
 /** How long a release may keep failing before it sets `Stalled`. */
 const RELEASE_TIMEOUT_MS = 10 * 60_000;
+
+const MAY_BE_LOCKED = `The pool ${REBOOT_POOL} may still lock the cluster.`;
 
 /** Something that a maintenance changes for one node, and has to undo. It may keep a field in `status.hold`. */
 interface HoldPart {
@@ -29,7 +32,7 @@ interface HoldPart {
     context: BaseMaintenanceContext,
     proxmox: ProxmoxCluster | undefined,
     inventory: Inventory | undefined,
-  ): Promise<WaitReason | undefined>;
+  ): Promise<Wait | undefined>;
   /** Returns the commands that release the part by hand. Sends no request. */
   howToRelease(context: BaseMaintenanceContext): readonly string[];
 }
@@ -39,7 +42,7 @@ type RebootNeeds = Pick<KubernetesShutdown, 'evictPods'>;
 /** The parts in the order in which they are acquired. They are released in the opposite order. */
 const HOLD_PARTS: readonly HoldPart[] = [
   // `holdLock` takes the lock before the drain, because its result decides the node's step.
-  { name: 'Lock', release: releaseLock, howToRelease: () => [howToUnlock()] },
+  { name: 'Lock', release: releaseLock, howToRelease: () => [`${MAY_BE_LOCKED} ${howToUnlock()}`] },
   {
     name: 'Cordons',
     acquire: async (_, { evictPods }) => await evictPods?.(),
@@ -60,10 +63,10 @@ export async function acquireHold(
   return undefined;
 }
 
-export interface ReleaseFailure extends WaitReason {
+export type ReleaseFailure = Wait & {
   /** Whether all other parts are released, and only the lock is left. */
   readonly isLockOnly: boolean;
-}
+};
 
 /**
  * Releases all parts, and then removes `status.hold`. If something cannot be released, returns the reason and the
@@ -77,19 +80,17 @@ export async function releaseHold(
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
 ): Promise<ReleaseFailure | undefined> {
-  const failures: (WaitReason & Pick<HoldPart, 'name'>)[] = [];
+  const failures: (Wait & Pick<HoldPart, 'name'>)[] = [];
   for (const { name, release } of HOLD_PARTS.toReversed()) {
     const why = await release(context, proxmox, inventory);
     if (why) failures.push({ ...why, name });
   }
-  const [first] = failures;
+  const [first, ...others] = failures;
   if (first) {
     const stalled = isReleaseOverdue(context) || failures.some((why) => why.stalled);
-    const message = failures.map((why) => why.message).join(' ');
+    const wait = withOthers(first, others);
     return {
-      reason: first.reason,
-      message,
-      stalled,
+      ...(stalled ? asStalled(wait) : wait),
       isLockOnly: failures.every(({ name }) => name === 'Lock'),
     };
   }
@@ -115,12 +116,14 @@ async function releaseLock(
   context: BaseMaintenanceContext,
   proxmox: ProxmoxCluster | undefined,
   inventory?: Inventory,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   const { record, signal } = context;
   if (!record.status.hold && !inventory?.pools.includes(REBOOT_POOL)) return undefined;
-  const failed = (cause: string): WaitReason => ({
+  const failed = (cause: string): Wait => ({
     reason: 'ClusterHeld',
-    message: `${howToUnlock(inventory)} ${asSentence(cause)}`,
+    cause: MAY_BE_LOCKED,
+    advice: howToUnlock(inventory),
+    details: asSentence(cause),
   });
   if (!proxmox) return failed('There is no connection to the cluster');
   try {
@@ -134,14 +137,14 @@ async function releaseLock(
 }
 
 function howToUnlock(inventory?: Inventory): string {
-  return `The pool ${REBOOT_POOL} may still lock the cluster. If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
+  return `If its comment names this maintenance, remove it: ${unlockCommands(inventory?.cluster ?? { guests: [] })}.`;
 }
 
 export async function releaseCordons(
   { record, host, signal }: BaseMaintenanceContext,
   _: ProxmoxCluster | undefined,
   inventory: Inventory | undefined,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   const { hold } = record.status;
   const isHostOff = hold && inventory && isAllowedOffline(record.object.spec, hold.node, inventory);
   const why = await host.cordons?.release(isHostOff === true, signal);

@@ -1,4 +1,6 @@
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isLockOf, parseLock, REBOOT_POOL, type RebootHolder } from '../../proxmox/nodes/reboot-lock.ts';
@@ -9,7 +11,6 @@ import {
 } from '../state/maintenance-context.ts';
 import type { LockResult } from '../state/next-step.ts';
 import { rebootingNode } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import { assessLock, isExpired } from './foreign-lock.ts';
 import { recoverHold } from './hold.ts';
 
@@ -116,8 +117,11 @@ export async function holdLock(
     case 'Held':
       return heldBy(response.by);
     case 'Failed': {
-      const message = `The pool ${REBOOT_POOL} could not be written as the cluster's lock: ${response.message}`;
-      return { kind: 'Failed', why: { reason: 'ClusterHeld', message } };
+      const cause = asSentence(
+        `The pool ${REBOOT_POOL} could not be written as the cluster's lock: ${response.message}`,
+      );
+      const until = untilEvent('The maintenance tries again every minute.');
+      return { kind: 'Failed', why: { reason: 'ClusterHeld', cause, until } };
     }
   }
 }
@@ -147,12 +151,12 @@ export async function readForeignLock(context: MaintenanceContext, inventory: In
 export async function whyUnfinished(
   context: MaintenanceContext,
   inventory: Inventory,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   const lock = await readForeignLock(context, inventory);
   if (!lock?.holder || lock.holder.isLease) return undefined;
   return lock.why.stalled || lock.holder.name === context.host.key ? lock.why : undefined;
 }
 
-function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): WaitReason {
+function assess({ record }: MaintenanceContext, comment: string, inventory: Inventory): Wait {
   return assessLock(comment, inventory, timeoutOf(record.object.spec, 'reboot'));
 }

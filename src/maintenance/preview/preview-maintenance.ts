@@ -3,6 +3,7 @@ import type {
   PreviewedGuest,
   PreviewStatus,
 } from '../../api/generated/node-maintenance.ts';
+import type { Wait } from '../../api/wait.ts';
 import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
@@ -25,7 +26,7 @@ import { inTurnOrder } from '../state/candidates.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
-import type { NodeSurvey, WaitReason } from '../state/obstacles.ts';
+import type { NodeSurvey } from '../state/obstacles.ts';
 import { isBlockedForGood, withLeaversExamined } from './saved-plans.ts';
 
 export interface PreviewQuestion {
@@ -61,7 +62,9 @@ export interface NodeTurn {
   readonly proposed: readonly number[];
   /** How full the targets get, the fullest first. */
   readonly targets: NonNullable<PreviewStatus['targets']>;
-  readonly obstacles: readonly WaitReason[];
+  readonly obstacles: readonly Wait[];
+  /** Why the node could not be read, if so. Nothing else is known of its turn then. */
+  readonly unreadDetail?: string;
   /** The ties that its migrations break, each with a phrase for the harm. */
   readonly brokenTies: readonly { readonly vmid: number; readonly name: string; readonly harm: string }[];
   /** Whether all guests with a broken tie return after the reboot. */
@@ -202,11 +205,6 @@ async function previewNode(
 }
 
 function unreadTurn(node: string, detail: string): NodeTurn {
-  const why: WaitReason = {
-    reason: 'NodeUnavailable',
-    message: `${node} could not be read: ${detail}.`,
-    remedies: ['ReadAgain'],
-  };
   return {
     node,
     migrations: [],
@@ -214,7 +212,8 @@ function unreadTurn(node: string, detail: string): NodeTurn {
     stuck: [],
     proposed: [],
     targets: [],
-    obstacles: [why],
+    obstacles: [],
+    unreadDetail: detail,
     brokenTies: [],
     returnsHome: true,
     notes: [],

@@ -1,11 +1,11 @@
 import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+import { describeObstacle, type Wait } from '../../api/wait.ts';
 import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import type { NodeTurn } from './preview-maintenance.ts';
 
 /** A preview as it is shown and stored. */
@@ -18,13 +18,15 @@ type Blocker = PreviewSummary['blockers'][number];
  *
  * @param general What blocks the maintenance as a whole.
  */
-export function summarizePreview(
-  turns: readonly NodeTurn[],
-  general: readonly WaitReason[] = [],
-): PreviewSummary {
-  const obstacles = indexBy([...general, ...turns.flatMap((turn) => turn.obstacles)], (why) => why.message);
+export function summarizePreview(turns: readonly NodeTurn[], general: readonly Wait[] = []): PreviewSummary {
+  const obstacles = indexBy([...general, ...turns.flatMap((turn) => turn.obstacles)], describeObstacle);
   const blockers = [
-    ...[...obstacles.values()].map((why) => ({ remedy: remedyOf(why), message: why.message })),
+    ...[...obstacles.values()].map((why) => ({ remedy: remedyOf(why), message: describeObstacle(why) })),
+    ...turns.flatMap(({ node, unreadDetail }) =>
+      unreadDetail === undefined
+        ? []
+        : [{ remedy: 'ReadAgain', message: `${node} could not be read: ${unreadDetail}.` }],
+    ),
     ...guestBlockers(turns),
   ];
   const order: readonly string[] = Object.keys(REMEDIES);
@@ -47,9 +49,9 @@ export function summarizePreview(
   };
 }
 
-function remedyOf({ reason, stalled, remedies = [] }: WaitReason): Remedy {
+function remedyOf({ reason, stalled }: Wait): Remedy {
   if (reason === 'Forbidden') return 'GrantPrivileges';
-  return remedies[0] ?? (stalled ? 'FixCluster' : 'Wait');
+  return stalled ? 'FixCluster' : 'Wait';
 }
 
 function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {

@@ -1,4 +1,5 @@
 import type { MaintainedNode, RebootIntent } from '../../api/generated/node-maintenance.ts';
+import { untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
@@ -14,7 +15,6 @@ import { type MaintenanceContext, REBOOT_POLL_MS, WAITING_POLL_MS } from '../sta
 import { nextStep } from '../state/next-step.ts';
 import { withoutLastReboot } from '../state/node-defects.ts';
 import { inState, withNode } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import { storeRefusal } from '../status/report.ts';
 import { readBaseline } from './baseline.ts';
 import { nextSlot } from './reboot-slot.ts';
@@ -51,7 +51,7 @@ interface RebootRequest {
 
 /** Why no request was sent, and when to try again. */
 interface Postponed {
-  readonly why: WaitReason;
+  readonly why: Wait;
   readonly requeueMs: number;
 }
 
@@ -123,11 +123,12 @@ async function awaitTurn(
     const waitMs = opens - proxmoxTime;
     if (waitMs <= 0) return { proxmoxTime, deadline: readAt + closes - proxmoxTime };
     if (readAt + waitMs > giveUpAt) {
-      const message = `${node.name} reboots in its time slot, at ${formatTime(opens)}.`;
+      const cause = `${node.name} reboots in its time slot,`;
+      const until = untilTime(opens, (time) => `at ${time}.`);
       // The interval is random, because a fixed one could miss every slot on the simulator's faster clock.
       const pollMs = REBOOT_POLL_MS * (1 + 2 * random());
       const requeueMs = Math.min(pollMs, Math.max(0, waitMs - MAX_SLOT_WAIT_MS) + SLOT_POLL_MS);
-      return { why: { reason: 'Maintaining', message }, requeueMs };
+      return { why: { reason: 'Maintaining', cause, until }, requeueMs };
     }
     await clock.sleep(Math.min(waitMs, SLOT_POLL_MS), signal);
   }
@@ -153,14 +154,14 @@ async function send(
   context: MaintenanceContext,
   request: RebootRequest,
   intent: Intent,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   const { record, proxmox, clock, announce } = context;
   const { node, shutDown, inventory, lockTime } = request;
   const { reboot, entry, deadline } = intent;
   const { name } = node;
   const { reboot: before, turn } = record.status;
   const isInSlot = () => clock.monotonic() < deadline;
-  let why: WaitReason | undefined;
+  let why: Wait | undefined;
   const response = await sendOnce(context, {
     timeoutMs: REQUEST_TIMEOUT_MS,
     storeIntent: () =>
@@ -213,7 +214,8 @@ async function send(
     case 'MissedSlot':
       return {
         reason: 'Maintaining',
-        message: `The preflight check of ${name} took longer than its time slot.`,
+        cause: `The preflight check of ${name} took longer than its time slot.`,
+        until: untilEvent('It is repeated in the next one.'),
       };
     case 'Unknown':
       context.logger.warn(
@@ -240,11 +242,12 @@ async function preflight(
   context: MaintenanceContext,
   request: RebootRequest,
   reboot: RebootIntent,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   const { node, shutDown, lockTime } = request;
-  const changed: WaitReason = {
+  const changed: Wait = {
     reason: 'Maintaining',
-    message: `${node.name} is checked again, because something changed just before its reboot.`,
+    cause: `${node.name} is checked again, because something changed just before its reboot.`,
+    until: untilEvent('That takes a few seconds.'),
   };
   if (lockTime !== undefined) {
     const lock = await holdLock(context, node.name, request.inventory, reboot);
@@ -252,10 +255,13 @@ async function preflight(
   }
   const inventory = await context.migrations.readInventory(context.signal, context.ended);
   if (inventory.proxmoxTime < Date.parse(reboot.intentTime) - CLOCK_TOLERANCE_MS) {
-    const message = `Proxmox sent outdated responses, so ${node.name} does not reboot: check the nodes' clocks and any caching proxy.`;
-    return { reason: 'DataIncomplete', message };
+    const cause = `Proxmox sent outdated responses, so ${node.name} does not reboot:`;
+    return { reason: 'DataIncomplete', cause, advice: "check the nodes' clocks and any caching proxy." };
   }
-  if (!inventory.quorate) return { reason: 'NotQuorate', message: 'The cluster has lost its quorum.' };
+  if (!inventory.quorate) {
+    const until = untilEvent('The reboot waits until it is back.');
+    return { reason: 'NotQuorate', cause: 'The cluster has lost its quorum.', until };
+  }
   const facts = await readPreRebootFacts(context, node, inventory);
   const step = nextStep(node, facts, context.clock.now());
   if (step.kind !== 'Reboot') return step.kind === 'Wait' ? step.why : changed;

@@ -1,5 +1,6 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { type MaintenanceAction, rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Wait } from '../../api/wait.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
 import { serviceId } from '../../balancing/model/high-availability.ts';
 import { partition } from '../../lib/collections.ts';
@@ -7,13 +8,6 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import type { FitnessQuestion, NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import { advise, type MaintenanceProgram } from './advice.ts';
-
-/** An obstacle that lies in the node itself. It has the shape of a `WaitReason`. */
-interface Unfitness {
-  readonly reason: 'ServesStorage' | 'GuestsLeft' | 'UpgradeUnfinished';
-  readonly message: string;
-  readonly stalled?: boolean;
-}
 
 /** Returns how much of a node's fitness matters in its state. Undefined if nothing does. */
 export function fitnessScope(
@@ -30,7 +24,7 @@ export function assessFitness(
   fitness: NodeFitness,
   { action, storagesThatMayBeOff = [] }: NodeMaintenanceSpec,
   program: MaintenanceProgram,
-): { readonly obstacles: readonly Unfitness[]; readonly notes: readonly string[] } {
+): { readonly obstacles: readonly Wait[]; readonly notes: readonly string[] } {
   const mustStayOn = ({ name }: { readonly name: string }) =>
     rebootsNodes(action) && !matchesAnyGlob(storagesThatMayBeOff, name);
   const [used, unused] = partition(fitness.servedStorages, ({ guests }) => guests.length > 0);
@@ -40,15 +34,17 @@ export function assessFitness(
     `${node} serves the storage ${name}, so its guests hang while ${node} is down: ${nameGuests(guests)}.`;
   const acceptOff = (name: string) => advise(program, 'AcceptStorageOff', name);
   const [stranded, moving] = partition(fitness.recoveredGuests, ({ hasLocalVolumes }) => hasLocalVolumes);
-  const obstacles: readonly (Unfitness | undefined)[] = [
+  const obstacles: readonly (Wait | undefined)[] = [
     ...needed.map((storage) => ({
       reason: 'ServesStorage' as const,
-      message: `${describe(storage)} Stop these guests or move their disks, or ${acceptOff(storage.name)}.`,
+      cause: describe(storage),
+      advice: `Stop these guests or move their disks, or ${acceptOff(storage.name)}.`,
       stalled: true,
     })),
     ...doubtful.map(({ name, unreadVmids }) => ({
       reason: 'ServesStorage' as const,
-      message: `${node} serves the storage ${name}, which may be used by guests that could not be read: ${abbreviateList(unreadVmids)}. Check pvestatd on their nodes, or ${acceptOff(name)}.`,
+      cause: `${node} serves the storage ${name}, which may be used by guests that could not be read: ${abbreviateList(unreadVmids)}.`,
+      advice: `Check pvestatd on their nodes, or ${acceptOff(name)}.`,
     })),
     whyStranded(
       node,
@@ -74,17 +70,19 @@ export function nameGuests(guests: readonly Guest[]): string {
   return abbreviateList(guests.map(({ vmid, name }) => `${vmid} (${name})`));
 }
 
-function whyStranded(node: string, guests: readonly Guest[]): Unfitness | undefined {
+function whyStranded(node: string, guests: readonly Guest[]): Wait | undefined {
   const [first] = guests;
   if (!first) return undefined;
-  const message = `With shutdown_policy=failover, HA would give stopped guests of ${node} to other nodes, without their local disks: ${nameGuests(guests)}. Migrate them, or keep each in place: \`ha-manager set ${serviceId(first)} --state disabled\`.`;
-  return { reason: 'GuestsLeft', message, stalled: true };
+  const cause = `With shutdown_policy=failover, HA would give stopped guests of ${node} to other nodes, without their local disks: ${nameGuests(guests)}.`;
+  const advice = `Migrate them, or keep each in place: \`ha-manager set ${serviceId(first)} --state disabled\`.`;
+  return { reason: 'GuestsLeft', cause, advice, stalled: true };
 }
 
-function whyUpgrading(node: string, { unfinishedPackages }: NodeFitness): Unfitness | undefined {
+function whyUpgrading(node: string, { unfinishedPackages }: NodeFitness): Wait | undefined {
   if (unfinishedPackages.length === 0) return undefined;
-  const message = `Packages are half installed on ${node}, so it might not boot: ${abbreviateList(unfinishedPackages)}. If no upgrade is running there, finish it with \`dpkg --configure -a\`.`;
-  return { reason: 'UpgradeUnfinished', message };
+  const cause = `Packages are half installed on ${node}, so it might not boot: ${abbreviateList(unfinishedPackages)}.`;
+  const advice = 'If no upgrade is running there, finish it with `dpkg --configure -a`.';
+  return { reason: 'UpgradeUnfinished', cause, advice };
 }
 
 /** Names the changes that nobody has applied, and that the node's boot activates unattended. */

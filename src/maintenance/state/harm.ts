@@ -1,27 +1,25 @@
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
-import { present } from '../../lib/text/listing.ts';
+import type { Wait } from '../../api/wait.ts';
 import { isStartedByReboot } from '../../migrations/record/watch-cause.ts';
 import { openHarm, suspectedNode, unprovenGuests } from '../../migrations/record/watch-record.ts';
-import { describeAwaited, guestsBeforeReboot } from '../../migrations/watch/awaited-guests.ts';
+import { guestsBeforeReboot, whyAwaited } from '../../migrations/watch/awaited-guests.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { MaintenanceContext } from './maintenance-context.ts';
 import { describeKernels } from './node-defects.ts';
-import type { WaitReason } from './obstacles.ts';
 
 /** Decides what watched and harmed guests mean for a maintenance. */
 
 type HarmContext = Pick<MaintenanceContext, 'migrations' | 'record'>;
 
 /** Returns why nothing may start, if a guest has been harmed. After a reboot, the message names both kernels. */
-export function whyHarmed({ migrations: { watch }, record }: HarmContext): WaitReason | undefined {
-  const harm = watch.describeHarm();
+export function whyHarmed({ migrations: { watch }, record }: HarmContext): Wait | undefined {
+  const harm = watch.harmWait();
   if (harm === undefined) return undefined;
   const suspected = openHarm(watch.lists()).map(suspectedNode);
   const rebooted = record.status.nodes?.find(
     ({ name, kernelAfter }) => kernelAfter && suspected.includes(name),
   );
-  const message = present([harm, rebooted && describeKernels(rebooted)]).join(' ');
-  return { reason: 'GuestHarmed', message, stalled: true };
+  return { ...harm, details: rebooted && describeKernels(rebooted) };
 }
 
 /** Returns why the node does not reboot yet, if a watched guest is too new, in doubt or harmed. */
@@ -29,12 +27,12 @@ export async function whyNotProven(
   context: HarmContext,
   node: string,
   inventory: Inventory,
-): Promise<WaitReason | undefined> {
+): Promise<Wait | undefined> {
   return await awaiting(context, guestsBeforeReboot(node, context.migrations.watch.lists(), inventory));
 }
 
 /** Returns why a maintenance whose nodes are all done is not complete yet. */
-export async function whyNotFinished(context: HarmContext): Promise<WaitReason | undefined> {
+export async function whyNotFinished(context: HarmContext): Promise<Wait | undefined> {
   const { migrations, record } = context;
   const { history = [], nodes = [] } = record.status;
   const isOwn = (guest: WatchedGuest) =>
@@ -44,11 +42,8 @@ export async function whyNotFinished(context: HarmContext): Promise<WaitReason |
   return await awaiting(context, unprovenGuests(migrations.watch.lists()).filter(isOwn));
 }
 
-async function awaiting(
-  context: HarmContext,
-  guests: readonly WatchedGuest[],
-): Promise<WaitReason | undefined> {
-  const message = await describeAwaited(context.migrations, guests);
+async function awaiting(context: HarmContext, guests: readonly WatchedGuest[]): Promise<Wait | undefined> {
+  const awaited = await whyAwaited(context.migrations, guests);
   // The watch runs alongside. A guest that it has listed during the caller's reads is no longer in doubt.
-  return whyHarmed(context) ?? (message === undefined ? undefined : { reason: 'Maintaining', message });
+  return whyHarmed(context) ?? (awaited && { reason: 'Maintaining', ...awaited });
 }

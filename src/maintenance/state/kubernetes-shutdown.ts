@@ -1,7 +1,7 @@
+import type { Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { KubernetesCluster } from '../../balancing/outage/kubernetes.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
-import type { WaitReason } from './obstacles.ts';
 
 /** The impact of a host's shutdown on Kubernetes. It is read again for every decision. */
 export interface KubernetesShutdown {
@@ -16,13 +16,13 @@ export interface KubernetesShutdown {
   /** The affected Kubernetes clusters, used to assess whether they can tolerate the shutdown. */
   readonly clusters: Reading<readonly KubernetesCluster[]>;
   /** Why the drain would get stuck, and therefore must not start. */
-  readonly obstacle: WaitReason | undefined;
+  readonly obstacle: Wait | undefined;
   readonly notes: readonly string[];
 }
 
 /** Why a part of a hold is not in place yet. */
 export interface HoldWait {
-  readonly why: WaitReason;
+  readonly why: Wait;
   /** Whether the wait has lasted so long that the node fails. */
   readonly isLate: boolean;
 }

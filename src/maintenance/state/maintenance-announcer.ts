@@ -1,8 +1,8 @@
 import type { ErrorOutcome } from '../../api/error-outcomes.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { describeWait, type Wait } from '../../api/wait.ts';
 import type { Logger } from '../../lib/logger.ts';
 import { createPolicyAnnouncer, type PolicyEvent } from '../../policy/policy-announcer.ts';
-import type { WaitReason } from './obstacles.ts';
 
 export type MaintenanceAnnouncer = ReturnType<typeof createMaintenanceAnnouncer>;
 
@@ -18,7 +18,9 @@ export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void
       logger[state === 'Failed' ? 'warn' : 'info']({ node, state, detail: message }, 'Node changed state');
     },
     /** Reports a new or changed reason to wait. */
-    waiting({ reason, message, stalled }: WaitReason) {
+    waiting(wait: Wait) {
+      const { reason, stalled } = wait;
+      const message = describeWait(wait);
       record(stalled ? 'Warning' : 'Normal', reason, message);
       logger[stalled ? 'warn' : 'info']({ reason, detail: message }, 'Maintenance is waiting');
     },

@@ -2,6 +2,7 @@ import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { StatusStore, StatusUpdate } from '../../api/status-store.ts';
+import type { Wait } from '../../api/wait.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { OperatorError } from '../../lib/errors.ts';
 import type { MigrationContext, OtherMigrations } from '../../migrations/migration-context.ts';
@@ -15,7 +16,6 @@ import type { HostGuests, KubernetesShutdown } from './kubernetes-shutdown.ts';
 import type { Maintenance, MaintenanceTerms } from './maintenance.ts';
 import type { MaintenanceAnnouncer } from './maintenance-announcer.ts';
 import type { MaintenanceMemory } from './maintenance-memory.ts';
-import type { WaitReason } from './obstacles.ts';
 
 export interface MaintenanceRecord extends StatusStore<NodeMaintenanceStatus> {
   /** The maintenance as it was last read or written. */
@@ -53,7 +53,7 @@ export interface Cordons {
    *
    * @param isHostOff Whether the nodes' Proxmox host is offline and listed in `spec.nodesThatMayBeOff`.
    */
-  release(isHostOff: boolean, signal: AbortSignal): Promise<WaitReason | undefined>;
+  release(isHostOff: boolean, signal: AbortSignal): Promise<Wait | undefined>;
   /** Returns the commands that release the nodes that are known to be held. Sends no request. */
   howToRelease(): readonly string[];
 }

@@ -1,10 +1,12 @@
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
+import type { Reason } from '../../api/reasons.ts';
+import { REMEDIES, type Remedy } from '../../api/remedies.ts';
+import { describeObstacle, untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
-import type { WaitReason } from './obstacles.ts';
 
 /**
  * The state machine of one node: Waiting → Draining → Drained → Rebooting → Settling → Done, or Failed. Pure:
@@ -14,17 +16,17 @@ import type { WaitReason } from './obstacles.ts';
 /** The next step for a node whose reboot has not been requested. */
 export type NodeStep =
   /** Nothing happens to the node. Policies may migrate guests in the meantime. */
-  | { readonly kind: 'Wait'; readonly why: WaitReason }
+  | { readonly kind: 'Wait'; readonly why: Wait }
   /** Policies start no more migrations, and the node waits for those in flight. */
-  | { readonly kind: 'Claim'; readonly why: WaitReason }
+  | { readonly kind: 'Claim'; readonly why: Wait }
   /** The node's guests are migrated away. */
   | { readonly kind: 'Drain' }
   | { readonly kind: 'Drained' }
   /** The operator requests the node's reboot. */
   | { readonly kind: 'Reboot' }
-  | { readonly kind: 'Fail'; readonly why: WaitReason }
+  | { readonly kind: 'Fail'; readonly why: NodeFailure }
   /** The maintenance has to pause (see `PreRebootFacts.pause`). Policies may use the node again. */
-  | { readonly kind: 'ReturnToService'; readonly why: WaitReason }
+  | { readonly kind: 'ReturnToService'; readonly why: Wait }
   /** The maintenance no longer needs the node. */
   | { readonly kind: 'RemoveNode' };
 
@@ -38,14 +40,36 @@ export type RebootStep =
   /** The guests that the reboot shut down are started again. */
   | { readonly kind: 'StartGuests'; readonly vmids: readonly number[] }
   | { readonly kind: 'Finish' }
-  | { readonly kind: 'Fail'; readonly why: WaitReason };
+  | { readonly kind: 'Fail'; readonly why: NodeFailure };
+
+/** Why a node has failed. The maintenance then waits for its recovery or a retry, which `Ready` adds. */
+export interface NodeFailure {
+  readonly reason: Reason;
+  readonly message: string;
+}
+
+/** Returns the failure of a node whose wait has lasted too long. */
+export function failureAfter(wait: Wait): NodeFailure {
+  return { reason: wait.reason, message: describeObstacle(wait) };
+}
+
+/** Why one guest cannot leave its node now. `stuckGuests` makes one wait of all guests' reasons. */
+export interface StayReason {
+  readonly reason: Reason;
+  /** A phrase about the guest. */
+  readonly message: string;
+  /** Whether only a person can let the guest go. */
+  readonly stalled?: boolean;
+  /** What the guest needs in order to leave. */
+  readonly remedies: readonly Remedy[];
+}
 
 /** A guest that has to leave the node before its reboot. */
 export interface LeavingGuest {
   readonly vmid: number;
   readonly name: string;
   /** Why the guest cannot leave now. Undefined if it can. */
-  readonly why: WaitReason | undefined;
+  readonly why: StayReason | undefined;
 }
 
 /** The facts about a node whose reboot has not been requested. */
@@ -56,11 +80,11 @@ export interface PreRebootFacts {
   /** Whether the spec selects the node and the node needs the action. */
   readonly isWanted: boolean;
   /** Set if the maintenance is suspended, no window is open for long enough, or a rebooted node has a defect. */
-  readonly pause: WaitReason | undefined;
+  readonly pause: Wait | undefined;
   /** Set if the node's guests and obstacles could not be read. */
-  readonly unreadable: WaitReason | undefined;
+  readonly unreadable: Wait | undefined;
   /** Why the node must not go down now. */
-  readonly obstacle: WaitReason | undefined;
+  readonly obstacle: Wait | undefined;
   /** Messages that are worth reporting but block nothing. */
   readonly notes: readonly string[];
   /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
@@ -136,17 +160,22 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   if (unreadable) return { kind: 'Wait', why: unreadable };
   switch (ACTIONS[action].afterDrain) {
     case 'KeepEmpty':
-      return { kind: 'Wait', why: { reason: 'Drained', message: `No guest is left on ${node.name}.` } };
+      return { kind: 'Wait', why: whyKeptEmpty(node.name) };
     case 'Reboot':
       return obstacle ? { kind: 'Wait', why: obstacle } : { kind: 'Reboot' };
   }
+}
+
+function whyKeptEmpty(node: string): Wait {
+  const until = untilEvent('It stays empty until the maintenance is ended.');
+  return { reason: 'Drained', cause: `No guest is left on ${node}.`, until };
 }
 
 export type LockResult =
   /** `time` is when the lock was last written, in Proxmox time. */
   | { readonly kind: 'Taken'; readonly time: number }
   | { readonly kind: 'Forbidden' }
-  | { readonly kind: 'Held' | 'Failed'; readonly why: WaitReason };
+  | { readonly kind: 'Held' | 'Failed'; readonly why: Wait };
 
 /** Whether a step affects guests, so that policies have to stand back first. */
 export function isDisruptive({ kind }: NodeStep): boolean {
@@ -164,7 +193,7 @@ interface TurnFacts {
   /** Undefined if the step needs no lock. */
   readonly lock: LockResult | undefined;
   /** Set if guests keep coming back to the node. */
-  readonly undone: WaitReason | undefined;
+  readonly undone: NodeFailure | undefined;
   readonly isKubernetesDrainLate: boolean;
 }
 
@@ -177,7 +206,7 @@ export function finalStep({ state }: MaintainedNode, wanted: NodeStep, facts: Tu
     return { kind: 'ReturnToService', why: lock.why };
   const step: NodeStep = lock && 'why' in lock ? { kind: 'Wait', why: lock.why } : wanted;
   if (step.kind === 'Wait' && state === 'Drained' && facts.isKubernetesDrainLate)
-    return { kind: 'Fail', why: step.why };
+    return { kind: 'Fail', why: failureAfter(step.why) };
   return step.kind === 'Drain' && undone ? { kind: 'Fail', why: undone } : step;
 }
 
@@ -189,8 +218,10 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
   const late = facts.isBackupRunning
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
-  if (late)
-    return { kind: 'Fail', why: { ...late, message: `${late.message} ${found?.message ?? ''}`.trimEnd() } };
+  if (late) {
+    const message = present([late.message, found && describeObstacle(found)]).join(' ');
+    return { kind: 'Fail', why: { ...late, message } };
+  }
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
 }
 
@@ -200,7 +231,7 @@ export function checkDrainTimeout(
   drainTimeoutMs: number,
   now: number,
   guestsLeft?: number,
-): WaitReason | undefined {
+): NodeFailure | undefined {
   if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
   const left = guestsLeft === undefined ? '' : `, ${guestsLeft} guests are left`;
   return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
@@ -211,7 +242,7 @@ export function stuckGuests(
   node: string,
   guests: readonly LeavingGuest[],
   program: MaintenanceProgram,
-): WaitReason | undefined {
+): Wait | undefined {
   const stuck = guests.flatMap(({ vmid, name, why }) => (why ? [{ vmid, name, why }] : []));
   // The message names only a few guests, so the guests that need user action come first.
   stuck.sort(descending(({ why }) => Number(why.stalled ?? false)));
@@ -222,11 +253,15 @@ export function stuckGuests(
       `${abbreviateList(some.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()))} (${cause})`,
   );
   const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
-  const sentences = [
-    `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`,
-    ...remedies.map((remedy) => adviseRemedy(program, remedy)),
-  ];
-  return { ...first.why, message: sentences.join(' ') };
+  const { reason, stalled } = first.why;
+  const cause = `Guests that cannot leave ${node}: ${abbreviateList(named, 3, '; ')}.`;
+  if (!stalled) return { reason, cause, until: untilEvent(REMEDIES.Wait) };
+  return {
+    reason,
+    cause,
+    advice: remedies.map((remedy) => adviseRemedy(program, remedy)).join(' '),
+    stalled,
+  };
 }
 
 export function whileRebooting(node: MaintainedNode, facts: RebootingFacts, now: number): RebootStep {

@@ -1,11 +1,11 @@
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
+import type { Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from './advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
-import type { WaitReason } from './obstacles.ts';
 
 /** Decides what a rebooted node's defect means for the maintenance. `reboot/find-defects.ts` finds the defects. */
 
@@ -40,21 +40,23 @@ export function whyDefective(
   { spec, status }: Pick<Maintenance, 'spec' | 'status'>,
   terms: MaintenanceTerms,
   next?: string,
-): WaitReason | undefined {
+): Wait | undefined {
   const [first, ...others] = (status?.nodes ?? [])
     .filter((node) => node.name !== next && !isSkippedAsOffline(node) && !mayBeDegraded(spec, node.name))
     .flatMap((node) => (node.defect ? [{ node, ...node.defect }] : []));
   if (!first) return undefined;
   const { node, kind, vmid } = first;
-  const message = present([
+  const cause = present([
     `${node.name} ${DEFECT_PHRASES[kind]}${vmid === undefined ? '' : ` (guest ${vmid})`}, so no further node starts.`,
     describeKernels(node),
     others.length > 0 &&
       `Other nodes have defects too: ${abbreviateList(others.map((each) => each.node.name))}.`,
+  ]).join(' ');
+  const advice = present([
     `Repair ${node.name}, and then run ${retryPhrase(terms)}.`,
     advise(terms.program, 'AcceptDefect'),
   ]).join(' ');
-  return { reason: 'NodeDegraded', message, stalled: true };
+  return { reason: 'NodeDegraded', cause, advice, stalled: true };
 }
 
 /** Returns the cluster in which no guest is sent to a node with a defect, even an accepted one. */

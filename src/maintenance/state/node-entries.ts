@@ -1,11 +1,11 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isActiveNode, isRebooting } from '../../api/node-states.ts';
+import { describeWait, type Wait } from '../../api/wait.ts';
 import { compareNames } from '../../balancing/model/order.ts';
 import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
-import type { LeavingGuest } from './next-step.ts';
-import type { WaitReason } from './obstacles.ts';
+import type { LeavingGuest, NodeFailure } from './next-step.ts';
 
 /** Reads and updates the entries of a maintenance's `status.nodes`. */
 
@@ -83,7 +83,7 @@ export function withNode(status: NodeMaintenanceStatus, node: MaintainedNode): N
 /** The observations to store in a node's entry. */
 interface Findings {
   /** What the node waits for, or why it has failed. */
-  readonly why?: WaitReason | undefined;
+  readonly why?: Wait | NodeFailure | undefined;
   /** The guests that have to leave the node. */
   readonly guests?: readonly LeavingGuest[];
   /** The messages to store if there is no `why`. */
@@ -98,7 +98,7 @@ export function inState(
   { why, guests = [], notes = [] }: Findings = {},
 ): MaintainedNode {
   const { reason: _, message: __, guests: ___, guestsLeft: ____, ...rest } = node;
-  const message = why?.message ?? notes.join(' ');
+  const message = why && 'cause' in why ? describeWait(why) : (why?.message ?? notes.join(' '));
   return {
     ...rest,
     ...(why && { reason: why.reason }),

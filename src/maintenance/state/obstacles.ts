@@ -1,6 +1,7 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import type { Reason } from '../../api/reasons.ts';
-import type { Remedy } from '../../api/remedies.ts';
+import { REMEDIES } from '../../api/remedies.ts';
+import { type Explanation, untilEvent, type Wait, withOthers } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
@@ -11,7 +12,7 @@ import {
   type OutageFacts,
 } from '../../balancing/outage/assess-outage.ts';
 import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
-import { ascending, partition, unique } from '../../lib/collections.ts';
+import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
@@ -21,17 +22,7 @@ import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
 import { advise, type MaintenanceProgram } from './advice.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 import type { HeldNode } from './held-nodes.ts';
-
-/** What a node waits for, or why it has failed. */
-export interface WaitReason {
-  readonly reason: Reason;
-  /** The explanation for users, in full sentences. */
-  readonly message: string;
-  /** Whether only a person can end the wait. Sets `Stalled`, so the message has to say what to do. */
-  readonly stalled?: boolean;
-  /** What a guest needs in order to leave. */
-  readonly remedies?: readonly Remedy[];
-}
+import { asStalled } from './stall.ts';
 
 /** What is known about a node apart from its running guests. */
 export interface NodeSurvey {
@@ -45,7 +36,7 @@ export interface NodeSurvey {
    * Set if another maintenance holds the Proxmox cluster's reboot lock. That maintenance may belong to an
    * operator in another Kubernetes cluster.
    */
-  readonly lock: WaitReason | undefined;
+  readonly lock: Wait | undefined;
   /** Running migrations that no maintenance or policy started, formatted for messages. */
   readonly foreignMigrations: readonly string[];
   /** The privileges that the credentials lack, such as `Sys.PowerMgmt on /nodes`. */
@@ -102,14 +93,12 @@ export function assessObstacles(facts: RebootPreconditions) {
   return { obstacles, notes: [...fitness.notes, ...notesOf(facts, outage)] };
 }
 
-/** @param found The message of the obstacle; falsy if it does not apply. */
-function obstacle(
-  reason: Reason,
-  found: string | Omit<WaitReason, 'reason'> | false | undefined,
-): WaitReason | undefined {
-  if (!found) return undefined;
-  return typeof found === 'string' ? { reason, message: found } : { reason, ...found };
+/** @param found Falsy if the obstacle does not apply. */
+function obstacle(reason: Reason, found: Found): Wait | undefined {
+  return found ? { reason, ...found } : undefined;
 }
+
+type Found = Explanation | false | undefined;
 
 const OUTAGE_REASONS: Readonly<Record<OutageSubject, Reason>> = {
   Quorum: 'QuorumAtRisk',
@@ -117,53 +106,59 @@ const OUTAGE_REASONS: Readonly<Record<OutageSubject, Reason>> = {
   Kubernetes: 'GuestsLeft',
 };
 const MAX_FINDINGS = 3;
+const UNTIL_IT_HAS_PASSED = untilEvent(REMEDIES.Wait);
 
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
-function outageObstacles(
-  { objections }: OutageAssessment,
-  { program, impact }: NodeSurvey,
-): readonly WaitReason[] {
+function outageObstacles({ objections }: OutageAssessment, { program, impact }: NodeSurvey): readonly Wait[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
     // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
     const checks = unique(findings.map(({ check }) => check));
-    const message = present([
-      ...unique(findings.map(describeFinding)).slice(0, MAX_FINDINGS),
+    const shown = [...indexBy(findings, describeFinding).values()].slice(0, MAX_FINDINGS);
+    const { message, remedy } = shown.at(-1) ?? {};
+    const earlier = shown.slice(0, -1).map(describeFinding);
+    const advice = present([
+      remedy && `${remedy}.`,
       !checks.includes(undefined) && advise(program, 'IgnoreCephWarnings', checks.join(', ')),
       subject === 'Quorum' && impact.isQDeviceUnknown && advise(program, 'DenyQDevice'),
     ]).join(' ');
-    return {
-      reason: OUTAGE_REASONS[subject],
-      message,
-      stalled: findings.some(({ isPermanent }) => isPermanent),
-    };
+    const reason = OUTAGE_REASONS[subject];
+    const isPermanent = findings.some((finding) => finding.isPermanent);
+    const cause = [...earlier, `${message}${remedy ? ':' : '.'}`].join(' ');
+    const wait: Wait =
+      remedy || (isPermanent && advice)
+        ? { reason, cause, advice }
+        : { reason, cause, until: UNTIL_IT_HAS_PASSED, advice: advice || undefined };
+    return isPermanent ? asStalled(wait) : wait;
   });
 }
 
-function missingPrivileges({ missingPrivileges, seesAllGuests, program }: RebootPreconditions) {
+function missingPrivileges({ missingPrivileges, seesAllGuests, program }: RebootPreconditions): Found {
   const missing = present([...missingPrivileges, !seesAllGuests && 'VM.Audit on /vms']);
-  const message = `The credentials lack ${missing.join(', ')}: run \`${program} init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`;
-  return missing.length > 0 && { message, stalled: true };
-}
-
-/** The command that holds a node may be dead, so its lock is reported too: only the lock names the guests that are down. */
-function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions) {
-  if (!other) return undefined;
-  const held = `${other.holder} has ${other.name}, and only one node may be down at a time.`;
-  if (other.howToEnd === undefined) return held;
+  if (missing.length === 0) return undefined;
   return {
-    message: present([held, other.howToEnd, lock?.message]).join(' '),
-    ...(lock?.stalled && { stalled: true }),
+    cause: `The credentials lack ${missing.join(', ')}:`,
+    advice: `run \`${program} init HOST --maintenance\`, or see docs/guides/maintenance.md for a token of your own.`,
+    stalled: true,
   };
 }
 
-function absentNodes(preconditions: RebootPreconditions) {
+/** The command that holds a node may be dead, so its lock is reported too: only the lock names the guests that are down. */
+function otherMaintenance({ othersNodes: [other], lock }: RebootPreconditions): Found {
+  if (!other) return undefined;
+  const cause = `${other.holder} has ${other.name}, and only one node may be down at a time.`;
+  if (other.howToEnd === undefined)
+    return { cause, until: untilEvent(`This maintenance waits until ${other.name} is back in service.`) };
+  return withOthers({ cause, advice: other.howToEnd, stalled: lock?.stalled === true }, lock ? [lock] : []);
+}
+
+function absentNodes(preconditions: RebootPreconditions): Found {
   const absent = unavailableNodes(preconditions).filter(({ mayBeOff }) => !mayBeOff);
   if (absent.length === 0) return false;
-  return present([
-    `Not available: ${abbreviateList(absent.map(({ name, detail }) => `${name} (${detail})`))}.`,
-    // A node whose statistics are stale is up, and its detail says what to check.
-    absent.some(({ isStale }) => !isStale) && advise(preconditions.program, 'BringNodeBack'),
-  ]).join(' ');
+  const cause = `Not available: ${abbreviateList(absent.map(({ name, detail }) => `${name} (${detail})`))}.`;
+  // A node whose statistics are stale is up, and its detail says what to check.
+  return absent.every(({ isStale }) => isStale)
+    ? { cause, until: UNTIL_IT_HAS_PASSED }
+    : { cause, advice: advise(preconditions.program, 'BringNodeBack') };
 }
 
 /** Returns the unavailable nodes. The node to reboot is left out if it is only in HA maintenance mode. */
@@ -189,45 +184,50 @@ function unavailableNodes({ node, cluster, spec: { nodesThatMayBeOff = [] } }: R
  * Reports nodes that have just booted and may not be ready for load. The node to reboot needs a minimum
  * uptime too, because its reboot is later detected by a short uptime.
  */
-function recentlyBootedNodes({ node, cluster }: RebootPreconditions) {
+function recentlyBootedNodes({ node, cluster }: RebootPreconditions): Found {
   const justBooted = cluster.nodes
     .filter(({ name, availability }) => name === node || availability === 'Online')
     .filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
-  return (
-    justBooted.length > 0 &&
-    `Up for less than 5 minutes: ${abbreviateList(justBooted.map(({ name }) => name))}.`
-  );
+  if (justBooted.length === 0) return undefined;
+  return {
+    cause: `Up for less than 5 minutes: ${abbreviateList(justBooted.map(({ name }) => name))}.`,
+    until: untilEvent('The maintenance waits until that time is over.'),
+  };
 }
 
-function busyHa({ cluster: { guests, ha } }: RebootPreconditions) {
+function busyHa({ cluster: { guests, ha } }: RebootPreconditions): Found {
   const managed = guests.filter((guest) => guest.ha !== undefined);
   // The HA state `error` does not count as busy, because HA leaves such a guest alone until a user acts.
   const busy = managed
     .filter((guest) => !HA_IDLE_STATES.includes(guest.ha?.state) && guest.ha?.state !== 'error')
     .sort(ascending(({ vmid }) => vmid))
     .map((guest) => `${guest.vmid} (${guest.ha?.state})`);
-  if (busy.length > 0) return `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`;
-  return managed.length > 0 && ha.hold !== undefined && `Proxmox HA cannot move guests now: ${ha.hold}.`;
+  const until = UNTIL_IT_HAS_PASSED;
+  if (busy.length > 0) return { cause: `Proxmox HA is busy with guests: ${abbreviateList(busy)}.`, until };
+  if (managed.length === 0 || ha.hold === undefined) return undefined;
+  return { cause: `Proxmox HA cannot move guests now: ${ha.hold}.`, until };
 }
 
-function tasks({ node, impact, foreignMigrations }: RebootPreconditions) {
+function tasks({ node, impact, foreignMigrations }: RebootPreconditions): Found {
   const [old] = impact.oldTasks;
-  const message = present([
+  const cause = present([
     impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
-    old &&
-      `${old.name} has run for more than a day. If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${old.upid}`)}\`.`,
     foreignMigrations.length > 0 &&
       `Another client is migrating guests: ${abbreviateList(foreignMigrations)}.`,
+    old && `${old.name} has run for more than a day.`,
   ]).join(' ');
-  return old ? { message, stalled: true } : message;
+  if (!old)
+    return cause !== '' && { cause, until: untilEvent('The maintenance waits until they have ended.') };
+  const advice = `If it hangs, stop it: \`pvesh delete ${shellQuote(`/nodes/${node}/tasks/${old.upid}`)}\`.`;
+  return { cause, advice, stalled: true };
 }
 
-function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions) {
+function unwantedStarts({ node, wouldStart, spec }: RebootPreconditions): Found {
   const [first] = wouldStart;
   if (!first || spec.stoppedGuestsWithOnboot !== 'Wait') return undefined;
   const command = `${first.type === 'qemu' ? 'qm' : 'pct'} set ${first.vmid} --onboot 0`;
-  const message = `The reboot of ${node} would start guests that are stopped: ${nameGuests(wouldStart)}. Clear their onboot: \`${command}\`.`;
-  return { message, stalled: true };
+  const cause = `The reboot of ${node} would start guests that are stopped: ${nameGuests(wouldStart)}.`;
+  return { cause, advice: `Clear their onboot: \`${command}\`.`, stalled: true };
 }
 
 function notesOf(preconditions: RebootPreconditions, outage: OutageAssessment): readonly string[] {

@@ -4,6 +4,7 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { needsPerson } from '../../api/remedies.ts';
+import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
 import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -13,7 +14,6 @@ import { advise } from '../state/advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import { gateCondition } from './gate-condition.ts';
 
 /** The wait reasons that are part of normal operation and keep `Ready` True. */
@@ -34,7 +34,7 @@ export const EXPECTED_REASONS: readonly Reason[] = [
 export function summarizeStatus(
   { spec, terms }: Pick<Maintenance, 'spec'> & { readonly terms: MaintenanceTerms },
   status: NodeMaintenanceStatus,
-  why: WaitReason | undefined,
+  why: Wait | undefined,
   warning: string | undefined,
 ): { readonly progress: string; readonly conditions: readonly ConditionUpdate[] } {
   const { node, preview } = status;
@@ -50,14 +50,15 @@ export function summarizeStatus(
   const working = nodes.find(({ name }) => name === node);
   const done = nodes.filter(({ state }) => state === finalState).length;
   const message = `${done} of ${nodes.length} nodes are done.`;
-  const ready: WaitReason = working
+  const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
         message: present([describeWork(working), describeLater(preview, nodes, terms)]).join(' '),
       }
     : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
-  const current = stalled ?? why ?? ready;
+  const wait = stalled ?? why;
+  const current = wait ? { reason: wait.reason, message: describeWait(wait) } : ready;
   const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
@@ -78,23 +79,22 @@ export function summarizeStatus(
 function whyFailed(
   terms: MaintenanceTerms,
   status: NodeMaintenanceStatus,
-  why: WaitReason | undefined,
-): WaitReason | undefined {
+  why: Wait | undefined,
+): Wait | undefined {
   const failed = nodeIn(status, 'Failed');
   if (!failed) return undefined;
   const retry = failedGate(status)
     ? `It stays as it is, and no other node starts. To wait at that gate again: ${retryPhrase(terms)}.`
     : `No other node starts until it has recovered. To retry now: ${retryPhrase(terms)}.`;
   const hasBooted = status.reboot?.node === failed.name && failed.watchTime !== undefined;
-  const sentences = [
-    asSentence(failed.message ?? failed.name),
+  const advice = present([
     howToStart(status.reboot),
     hasBooted && describeKernels(failed),
-    why?.message,
+    why && describeObstacle(why),
     retry,
     hasBooted && advise(terms.program, 'AcceptLosses'),
-  ];
-  return { reason: 'NodeFailed', message: present(sentences).join(' ') };
+  ]).join(' ');
+  return { reason: 'NodeFailed', cause: asSentence(failed.message ?? failed.name), advice, stalled: true };
 }
 
 /** Explains how to start the guests that a reboot has shut down. Undefined if there are none. */

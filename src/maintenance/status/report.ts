@@ -4,6 +4,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isRebooting } from '../../api/node-states.ts';
 import { handledRequest } from '../../api/request-annotation.ts';
 import type { StatusUpdate } from '../../api/status-store.ts';
+import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { WITHOUT_LOCK } from '../hold/reboot-lock.ts';
 import { whyHarmed, whyNotFinished } from '../state/harm.ts';
@@ -12,8 +13,8 @@ import {
   type MaintenanceContext,
   REBOOT_POLL_MS,
 } from '../state/maintenance-context.ts';
+import type { NodeFailure } from '../state/next-step.ts';
 import { inState, withNode } from '../state/node-entries.ts';
-import type { WaitReason } from '../state/obstacles.ts';
 import { EXPECTED_REASONS, summarizeStatus } from './maintenance-conditions.ts';
 import { escalate } from './stalled-wait.ts';
 
@@ -22,7 +23,7 @@ interface Outcome {
   /** The node being worked on, stored as `status.node`. Policies start no migrations while it is set. */
   readonly node?: string | undefined;
   /** What the maintenance waits for. */
-  readonly why?: WaitReason | undefined;
+  readonly why?: Wait | undefined;
   /** The node's new entry in `status.nodes`. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
@@ -76,7 +77,7 @@ export async function report(
 function completes(
   { record, host: { terms } }: MaintenanceContext,
   status: NodeMaintenanceStatus,
-  why: WaitReason | undefined,
+  why: Wait | undefined,
 ): boolean {
   if (findCondition(status.conditions, 'Complete')?.status === 'True') return false;
   const { conditions } = summarizeStatus({ spec: record.object.spec, terms }, status, why, undefined);
@@ -100,7 +101,7 @@ export function advance(
 export function failNode(
   context: MaintenanceContext,
   node: MaintainedNode,
-  { reason, message }: WaitReason,
+  { reason, message }: NodeFailure,
 ): Promise<number> {
   const { guests = [] } = context.record.status.reboot ?? {};
   // Name the guests that the reboot shut down, because they stay down until the maintenance continues.

@@ -2,8 +2,9 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { isRebooting } from '../../api/node-states.ts';
 import type { Reason } from '../../api/reasons.ts';
+import type { Wait } from '../../api/wait.ts';
 import { type BaseMaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import type { WaitReason } from '../state/obstacles.ts';
+import { asStalled } from '../state/stall.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
 
 /** The wait reasons with a longer timeout. Backups, migrations and other maintenances can take hours. */
@@ -17,8 +18,8 @@ const SLOW_TIMEOUT_MS = 24 * 3_600_000;
  */
 export function escalate(
   { memory, clock, record }: BaseMaintenanceContext,
-  why: WaitReason | undefined,
-): WaitReason | undefined {
+  why: Wait | undefined,
+): Wait | undefined {
   const now = clock.monotonic();
   // A wait that was stalled before an operator restart stays stalled, so that its alert keeps firing.
   const last = memory.wait ?? {
@@ -44,11 +45,11 @@ export function escalate(
     ? SLOW_TIMEOUT_MS
     : timeoutOf(record.object.spec, 'drain');
   const totalMs = (waitedMs.get(why.reason) ?? 0) + (earlierMs.get(why.reason) ?? 0);
-  return totalMs > timeoutMs ? { ...why, stalled: true } : why;
+  return totalMs > timeoutMs ? asStalled(why) : why;
 }
 
 /** Whether the maintenance is still trying to take down a node, as it did in earlier windows. */
-function isSameAttempt({ nodes = [] }: NodeMaintenanceStatus, why: WaitReason | undefined): boolean {
+function isSameAttempt({ nodes = [] }: NodeMaintenanceStatus, why: Wait | undefined): boolean {
   if (why?.reason === 'Suspended' || why?.reason === 'Drained') return false;
   return !nodes.some(isRebooting) && nodes.some(({ state }) => state !== 'Done');
 }

@@ -1,5 +1,6 @@
 import type { HarmedGuest, WatchedGuest } from '../../api/generated/pve-cluster.ts';
 import { ACCEPT_HARM } from '../../api/resource.ts';
+import { describeWait, type Wait } from '../../api/wait.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { isStartedByReboot } from './watch-cause.ts';
 
@@ -163,17 +164,24 @@ const MAX_DESCRIBED_LENGTH = 560;
  *
  * @param acceptCommand The command that accepts them.
  */
-export function describeHarm(guests: readonly HarmedGuest[], acceptCommand: string): string {
+export function harmWait(guests: readonly HarmedGuest[], acceptCommand: string): Wait {
   const all = guests.map(describeHarmedGuest);
   const fitting = all.filter(
     (_, at) => at === 0 || all.slice(0, at + 1).join(' ').length <= MAX_DESCRIBED_LENGTH,
   );
   const others = guests.slice(fitting.length).map(({ vmid }) => vmid);
-  return present([
+  const cause = present([
     ...fitting,
     others.length > 0 && `Also harmed: ${abbreviateList(others)}.`,
-    `No migration or reboot starts meanwhile. To accept this and go on: \`${acceptCommand}\`.`,
+    'No migration or reboot starts meanwhile.',
   ]).join(' ');
+  const advice = `To accept this and go on: \`${acceptCommand}\`.`;
+  return { reason: 'GuestHarmed', cause, advice, stalled: true };
+}
+
+/** Returns the message of `harmWait`. */
+export function describeHarm(guests: readonly HarmedGuest[], acceptCommand: string): string {
+  return describeWait(harmWait(guests, acceptCommand));
 }
 
 /** Returns the command that accepts a PveCluster's harmed guests. Flux leaves its field manager's fields alone. */

@@ -1,5 +1,6 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { WatchedGuest } from '../../api/generated/pve-cluster.ts';
+import { type Explanation, untilEvent } from '../../api/wait.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { indexBy, minBy } from '../../lib/collections.ts';
@@ -19,6 +20,8 @@ import { isMigratingAgain } from '../record/watched-migrations.ts';
 /** Decides which watched guests a migration or a reboot has to wait for. */
 
 type DoubtContext = Pick<MigrationContext, 'watch' | 'proxmox' | 'signal' | 'record' | 'others'>;
+
+export const UNTIL_CHECKED = untilEvent('The work goes on once that guest is found well.');
 
 const PROOF = `${PROOF_MS / 1_000} s`;
 
@@ -144,14 +147,18 @@ export function guestsBeforeReboot(
 }
 
 /** Names what work waits for: these unproven guests, or else any guest in doubt. Undefined if there is neither. */
-export async function describeAwaited(
+export async function whyAwaited(
   context: DoubtContext,
   guests: readonly WatchedGuest[],
-): Promise<string | undefined> {
+): Promise<Explanation | undefined> {
   const named = abbreviateList(guests.map(({ vmid, node }) => `${vmid} on ${node}`));
   const isBooting = guests.some((guest) => isStartedByReboot(guest) && guest.heartbeat);
   const booted = isBooting ? ', and their balloon drivers report' : '';
-  if (guests.length > 0) return `Waiting until guests have run for ${PROOF}${booted}: ${named}.`;
+  if (guests.length > 0)
+    return {
+      cause: 'Guests have just moved or started.',
+      until: untilEvent(`Waiting until guests have run for ${PROOF}${booted}: ${named}.`),
+    };
   const doubt = await readDoubt(context);
-  return doubt && `Waiting, because ${doubt}.`;
+  return doubt === undefined ? undefined : { cause: `Waiting, because ${doubt}.`, until: UNTIL_CHECKED };
 }

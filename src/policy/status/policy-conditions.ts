@@ -1,6 +1,7 @@
 import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { describeWait } from '../../api/wait.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -197,12 +198,12 @@ function balancedReason({ cpuSpread }: Plan): Reason {
  */
 export function migratingConditions(
   inFlight: readonly MigrationEntry[],
-  run: Pick<Run, 'remaining' | 'waitReason'> | undefined,
+  run: Pick<Run, 'remaining' | 'wait'> | undefined,
   conflict?: string,
 ): readonly ConditionUpdate[] {
   const count = run?.remaining.length ?? 0;
   const pending = count > 0 ? `, ${count} to come` : '';
-  const waiting = count > 0 && run?.waitReason !== undefined ? ` ${run.waitReason}.` : '';
+  const waiting = count > 0 && run?.wait ? ` ${describeWait(run.wait)}` : '';
   const warnings = inFlight
     .filter(({ notConverging }) => notConverging)
     .map((entry) => ` ${entry.type}/${entry.vmid} is ${describeNotConverging(entry)}.`)

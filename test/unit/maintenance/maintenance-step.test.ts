@@ -41,7 +41,9 @@ describe('nextMaintenanceStep with spec.gates', () => {
         migrations: 'None',
         inventory: inventoryAt(0, { pve1: 1_000 }),
         release: { failure: undefined },
-        ...(turn && { turn: { kind: turn, node, why: { reason: 'Maintaining', message: '' } } }),
+        ...(turn && {
+          turn: { kind: turn, node, why: { reason: 'Maintaining', cause: 'Down.', advice: 'Look.' } },
+        }),
       };
       expect(nextMaintenanceStep(maintenance, observations).kind).to.equal(kind);
     });

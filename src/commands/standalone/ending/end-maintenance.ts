@@ -1,6 +1,7 @@
 import { isGateAhead } from '../../../api/gates.ts';
 import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../../api/node-states.ts';
+import { describeWait } from '../../../api/wait.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { unique } from '../../../lib/collections.ts';
 import { usageError } from '../../../lib/errors.ts';
@@ -179,8 +180,9 @@ function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly st
   const stopped = cluster.guests.filter(
     ({ vmid, status }) => status === 'stopped' && watchedGuests.some((each) => each.vmid === vmid),
   );
+  const harm = whyHarmed(context);
   return present([
-    whyHarmed(context)?.message,
+    harm && describeWait(harm),
     ...[...Map.groupBy(stopped, ({ node }) => node)].map(([node, guests]) =>
       describeGuestsDown(
         node,

@@ -1,5 +1,6 @@
 import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../../api/generated/status-limits.ts';
+import { describeWait } from '../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { unique } from '../../../lib/collections.ts';
@@ -41,7 +42,7 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   }
   await repeatUntil(engine, async () => {
     const why = await whyNotFinished(context);
-    if (why && !why.stalled) say(why.message);
+    if (why && !why.stalled) say(describeWait(why));
     return why === undefined;
   });
 }

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { describeWait } from '../../../../src/api/wait.ts';
 import type { MaintenanceProgram } from '../../../../src/maintenance/state/advice.ts';
 import { summarizeStatus } from '../../../../src/maintenance/status/maintenance-conditions.ts';
 import { examined, gib } from '../../../support/balancing/cluster-model.ts';
@@ -35,7 +36,7 @@ describe("a maintenance's advice", () => {
       const survey = { program, impact: { ...impact, isQDeviceUnknown } };
       const [first] = (await decidedDrain(full, { survey })).obstacles;
       expect(first?.reason).to.equal('QuorumAtRisk');
-      expect(first?.message.includes('set spec.qdevice to None')).to.equal(namesField);
+      expect(first && describeWait(first).includes('set spec.qdevice to None')).to.equal(namesField);
     });
   }
 });

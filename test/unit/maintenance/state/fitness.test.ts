@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { NodeMaintenanceSpec } from '../../../../src/api/generated/node-maintenance.ts';
+import { describeWait } from '../../../../src/api/wait.ts';
 import { assessFitness, fitnessScope } from '../../../../src/maintenance/state/fitness.ts';
 import { FIT_NODE, type NodeFitness } from '../../../../src/proxmox/nodes/node-fitness.ts';
 import { guest } from '../../../support/balancing/cluster-model.ts';
@@ -68,7 +69,7 @@ describe('assessFitness', () => {
       const { obstacles, notes } = assessFitness('pve1', { ...FIT_NODE, ...fitness }, spec, 'cslb');
       const [finding = '', ...others] = [
         ...obstacles.map(
-          ({ stalled, reason, message }) => `${stalled ? 'Stall' : 'Wait'} ${reason}: ${message}`,
+          (wait) => `${wait.stalled ? 'Stall' : 'Wait'} ${wait.reason}: ${describeWait(wait)}`,
         ),
         ...notes.map((note) => `Note: ${note}`),
       ];

@@ -15,13 +15,13 @@ const NOW = Date.parse('2026-01-01T12:00:00Z');
 const HOUR = 3_600_000;
 const YES_OR_NO = [true, false];
 
-const why = { reason: 'NodeBusy', message: 'Something.' } as const;
+const why = { reason: 'NodeBusy', cause: 'Something.', advice: 'Act.' } as const;
 const GUESTS: readonly (readonly LeavingGuest[])[] = [
   [],
   [{ vmid: 100, name: 'a', why: undefined }],
   [
     { vmid: 100, name: 'a', why: undefined },
-    { vmid: 101, name: 'b', why },
+    { vmid: 101, name: 'b', why: { reason: 'NodeBusy', message: 'something', remedies: ['Wait'] } },
   ],
 ];
 

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { MaintainedNode, NodeMaintenanceSpec } from '../../../../src/api/generated/node-maintenance.ts';
+import { describeWait } from '../../../../src/api/wait.ts';
 import {
   describeKernels,
   whyDefective,
@@ -41,7 +42,8 @@ describe('whyDefective before the turn of pve3', () => {
   ] as const)
     it(`stalls for ${title}`, () => {
       expect(why(nodes)).to.include({ reason: 'NodeDegraded', stalled: true });
-      expect(why(nodes)?.message).to.include(phrase);
+      const wait = why(nodes);
+      expect(wait && describeWait(wait)).to.include(phrase);
     });
 });
 

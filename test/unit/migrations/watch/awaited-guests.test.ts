@@ -1,14 +1,15 @@
 import { expect } from 'chai';
 import type { MigrationEntry } from '../../../../src/api/generated/balance-policy.ts';
+import { describeWait } from '../../../../src/api/wait.ts';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import type { WatchRecord } from '../../../../src/migrations/record/watch-record.ts';
 import {
   balancingPausedUntil,
-  describeAwaited,
   describeFirstGuest,
   firstGuestBefore,
   guestsBeforeReboot,
   readDoubt,
+  whyAwaited,
 } from '../../../../src/migrations/watch/awaited-guests.ts';
 import { absentNode, cluster } from '../../../support/balancing/cluster-model.ts';
 import { lookContext, UNREACHABLE } from '../../../support/policies/look-context.ts';
@@ -279,35 +280,38 @@ describe('readDoubt', () => {
     ));
 });
 
-describe('describeAwaited', () => {
+describe('whyAwaited', () => {
   for (const [title, guests, doubt, message] of [
     [
       'names the unproven guests',
       [watched({ heartbeat: true })],
       {},
-      'Waiting until guests have run for 90 s: 101 on pve2.',
+      'Guests have just moved or started. Waiting until guests have run for 90 s: 101 on pve2.',
     ],
     [
       'says that a VM has to report after its boot',
       [watched({ migration: undefined, heartbeat: true })],
       {},
-      'Waiting until guests have run for 90 s, and their balloon drivers report: 101 on pve2.',
+      'Guests have just moved or started. Waiting until guests have run for 90 s, and their balloon drivers report: 101 on pve2.',
     ],
     [
       'expects no report from a booted VM without a balloon driver',
       [watched({ migration: undefined })],
       {},
-      'Waiting until guests have run for 90 s: 101 on pve2.',
+      'Guests have just moved or started. Waiting until guests have run for 90 s: 101 on pve2.',
     ],
     [
       'names a guest in doubt',
       [],
       { reading: { status: 'stopped' } },
-      'Waiting, because guest 101 on pve2 may have been harmed, and is being checked.',
+      'Waiting, because guest 101 on pve2 may have been harmed, and is being checked. The work goes on once that guest is found well.',
     ],
     ['is undefined if there is nothing to wait for', [], {}, undefined],
   ] as const)
-    it(title, async () => expect(await describeAwaited(contextOf(doubt), guests)).to.equal(message));
+    it(title, async () => {
+      const wait = await whyAwaited(contextOf(doubt), guests);
+      expect(wait && describeWait(wait)).to.equal(message);
+    });
 });
 
 describe('describeFirstGuest', () => {
