@@ -51,7 +51,7 @@ describe('a policy whose HA guests are moved by others', () => {
     await world.minutes(30);
 
     const again = ownMigrations(world).slice(before);
-    expect(again.filter(({ id }) => moved.includes(Number(id)))).to.deep.equal([]);
+    expect(again.filter(({ vmid = 0 }) => moved.includes(vmid))).to.deep.equal([]);
     expect(world.policy().cooldowns?.map(({ vmid }) => vmid)).to.include.members(moved);
     expect(world.policy().movedBack?.map(({ vmid }) => vmid)).to.have.members(moved);
   });
