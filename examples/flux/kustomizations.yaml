@@ -25,7 +25,8 @@ spec:
   timeout: 5m
   sourceRef: {kind: GitRepository, name: flux-system}
   # Optional: fail as soon as a cluster is unreachable, and do not wait for a blocked maintenance.
-  # These apply to plain manifests in apps/proxmox, not to the objects of a HelmRelease.
+  # These apply to plain manifests in apps/proxmox, and to the objects of a HelmRelease only if
+  # `healthChecks` lists them in place of `wait`.
   healthCheckExprs:
     - apiVersion: pve-cslb.io/v1alpha1
       kind: PveCluster

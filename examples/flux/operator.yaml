@@ -25,10 +25,10 @@ spec:
   chartRef: {kind: OCIRepository, name: pve-cslb-operator}
   install:
     crds: Skip                       # the CRDs are templates, so they are still installed and upgraded
-    strategy: {name: RetryOnFailure, retryInterval: 1m}
+    strategy: {name: RetryOnFailure}
   upgrade:
     crds: Skip
-    strategy: {name: RetryOnFailure, retryInterval: 1m}
+    strategy: {name: RetryOnFailure}
   driftDetection: {mode: enabled}
   values:
     image: {registry: registry.example, repository: pve-cslb-operator, tag: dev}

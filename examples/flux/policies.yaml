@@ -19,11 +19,15 @@ spec:
   dependsOn:
     - {name: pve-cslb-operator, namespace: pve-cslb-system}
   chartRef: {kind: OCIRepository, name: pve-cslb-policies}
-  # Retry in place (Flux 2.7 or newer). A rollback would undo the change, even `suspend: true`.
+  # Keep `disableWait`. Otherwise a stalled policy fails the release, and if your repository's defaults
+  # force `RemediateOnFailure`, Flux undoes the commit, even `suspend: true`.
+  # Add no `retryInterval`, which is invalid under those defaults. `strategy` needs Flux 2.7 or newer.
   install:
-    strategy: {name: RetryOnFailure, retryInterval: 1m}
+    disableWait: true
+    strategy: {name: RetryOnFailure}
   upgrade:
-    strategy: {name: RetryOnFailure, retryInterval: 1m}
+    disableWait: true
+    strategy: {name: RetryOnFailure}
   values:
     clusters:
       lab:

@@ -69,6 +69,15 @@ describe('the examples of the documentation', () => {
     }
   });
 
+  it('let no stalled policy fail its HelmRelease, and have no field that Flux rejects with RemediateOnFailure', () => {
+    const releases = ofKind('HelmRelease');
+    expect(JSON.stringify(releases)).to.not.include('retryInterval');
+    expect(releases.find(({ metadata }) => fieldsOf(metadata).name === 'lab')).to.nested.include({
+      'spec.install.disableWait': true,
+      'spec.upgrade.disableWait': true,
+    });
+  });
+
   it("use the tutorial's namespace for GitOps, which Flux never deletes", () => {
     const gitOps = DOCUMENTED_MANIFESTS.filter(({ page }) => /^examples\/(flux|argocd|secrets)/.test(page));
     const text = JSON.stringify(gitOps.map((manifest) => manifest.objects));
