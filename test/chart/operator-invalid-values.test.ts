@@ -69,7 +69,7 @@ const CONTRADICTIONS: readonly Refused[] = [
   },
   {
     what: 'a monitor where Prometheus Operator is not installed',
-    values: { metrics: { serviceMonitor: { enabled: true } } },
+    values: { metrics: { serviceMonitor: { enabled: true, renderMode: 'failIfMissing' } } },
     because:
       'metrics.serviceMonitor.enabled is true, but the cluster does not serve monitoring.coreos.com/v1/ServiceMonitor: install the Prometheus Operator first, or set metrics.serviceMonitor.renderMode to skipIfMissing (or, for helm template, to alwaysRender).',
   },

@@ -12,7 +12,7 @@ last value holds until the next pod reports one. With `status=""`, they give the
     severity: critical
   annotations:
     summary: The operator is down, or Prometheus cannot scrape it.
-    description: No metrics of the operator in {{ include "pve-cslb-operator.namespace" . }} for 5 minutes. While the operator is down, nothing is balanced. Migrations in flight continue.
+    description: No metrics of the operator in {{ include "pve-cslb-operator.namespace" . }} for 5 minutes. While the operator is down, nothing is balanced. Migrations in flight continue.{{ with include "pve-cslb-operator.scrapeWarning" . }} {{ . }}{{ end }}
 - alert: PveCslbNoLeader
   expr: max by (namespace, name) (leader_election_master_status{namespace={{ $namespace }},name={{ include "pve-cslb-operator.leaseName" . | quote }}}) == 0
   for: 2m

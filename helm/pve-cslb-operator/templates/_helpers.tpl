@@ -160,6 +160,16 @@ true
 {{- end -}}
 {{- end -}}
 
+{{- /* A sentence if the alerts are on and the chart renders no monitor, or else nothing. The user may scrape in another way, so this is no error. */ -}}
+{{- define "pve-cslb-operator.scrapeWarning" -}}
+{{- $metrics := .Values.metrics -}}
+{{- $service := include "pve-cslb-operator.rendersForeign" (dict "context" . "values" $metrics.serviceMonitor "api" "monitoring.coreos.com/v1/ServiceMonitor" "key" "metrics.serviceMonitor") -}}
+{{- $pod := include "pve-cslb-operator.rendersForeign" (dict "context" . "values" $metrics.podMonitor "api" "monitoring.coreos.com/v1/PodMonitor" "key" "metrics.podMonitor") -}}
+{{- if and $metrics.prometheusRule.enabled (not $service) (not $pod) -}}
+The chart creates no monitor for its alerts. Unless Prometheus scrapes the operator in another way, set metrics.serviceMonitor.enabled=true.
+{{- end -}}
+{{- end -}}
+
 {{- /* How many milliseconds a duration such as 1m30s is. */ -}}
 {{- define "pve-cslb-operator.milliseconds" -}}
 {{- $total := 0.0 -}}

@@ -17,6 +17,9 @@
 {{- fail (printf "metrics.prometheusRule.disabledAlerts has %s: there is no such alert, but %s." . (join ", " $known)) }}
 {{- end }}
 {{- end }}
+{{- with include "pve-cslb-operator.scrapeWarning" . }}
+# WARNING: {{ . }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
