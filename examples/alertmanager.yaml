@@ -1,4 +1,5 @@
-# An Alertmanager configuration for the chart's alerts (metrics.prometheusRule.enabled).
+# An Alertmanager configuration for the chart's alerts (metrics.prometheusRule.enabled, with
+# metrics.serviceMonitor.enabled).
 # Merge the inner route and its receivers into your own.
 route:
   receiver: default
@@ -7,7 +8,7 @@ route:
       receiver: proxmox-mail
       group_by: [alertname, namespace]
       routes:
-        # Lost quorum, a stopped maintenance, or no working operator.
+        # A harmed guest, lost quorum, a stopped maintenance, or no working operator.
         - matchers: ['severity="critical"']
           receiver: proxmox-pager
 receivers:

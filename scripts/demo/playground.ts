@@ -9,6 +9,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 import { chartTool } from '../../test/support/chart/helm.ts';
 import { startControlPlane } from '../../test/support/control-plane/control-plane.ts';
+import { schemalessCrd } from '../../test/support/crds/schemaless-crd.ts';
 import { ensureControlPlane } from '../tools/control-plane.mjs';
 import { createCleanUp } from './clean-up.ts';
 import { runInstalledOperator } from './installed-operator.ts';
@@ -30,6 +31,9 @@ export async function runPlayground(step: Step, output: TextSink, signal: AbortS
   try {
     const controlPlane = await step('Starting etcd and kube-apiserver', () => startControlPlane({ signal }));
     cleanUp.add(() => controlPlane.stop());
+    // The tutorial turns the alerts on, which needs these kinds of the Prometheus Operator.
+    for (const kind of ['ServiceMonitor', 'PrometheusRule'])
+      await controlPlane.api.create(schemalessCrd('monitoring.coreos.com', 'v1', kind));
     const simulator = await step('Simulating a Proxmox VE cluster', startProxmox);
     cleanUp.add(() => simulator.stop());
     // The control plane removes this directory when it stops.

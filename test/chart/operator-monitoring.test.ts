@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { chartFolder } from '../support/chart/helm.ts';
+import { chartFolder, runHelm } from '../support/chart/helm.ts';
 import { resultLabels, selectorsOf, undocumentedIn } from '../support/chart/promql.ts';
-import { objectOf, type RenderedObject, renderChart } from '../support/chart/render-chart.ts';
+import { helmTemplate, objectOf, type RenderedObject, renderChart } from '../support/chart/render-chart.ts';
 import { renderOperator } from '../support/chart/workload.ts';
 
 const CHART = 'pve-cslb-operator';
@@ -111,6 +111,17 @@ describe('the alerts of the operator chart', () => {
     expect(sections).to.deep.equal((await alerts()).map(({ alert }) => alert));
   });
 
+  it("each have a row in the runbook's first table, with their severity and their delay @core", async () => {
+    const [opening = ''] = RUNBOOK.split('\n## ');
+    const rows = [...opening.matchAll(/\| \[`(\w+)`\]\(#(\w+)\) \| (\w+) \| (.+) \|$/gm)];
+    expect(rows.map(([, ...cells]) => cells)).to.have.deep.members(
+      (await alerts()).map(({ alert, labels, for: delay = 'At once' }) => [
+        ...[alert, alert.toLowerCase()],
+        ...[labels.severity, delay],
+      ]),
+    );
+  });
+
   it('have a runbook link, a severity and a summary', async () => {
     for (const { alert, labels, annotations } of await alerts({
       runbookUrl: 'https://wiki.example/runbook',
@@ -189,6 +200,46 @@ describe('the alerts of the operator chart', () => {
   it('coexist with custom rules', async () => {
     const rule = { record: 'x:y', expr: 'sum(pve_cslb_plan_migrations)' };
     expect(await alerts({ extraRules: [rule] })).to.deep.include(rule);
+  });
+});
+
+describe('the operator chart, without a cluster,', () => {
+  const on = { enabled: true };
+  const ADVICE = 'set metrics.serviceMonitor.enabled=true.';
+
+  for (const [monitor, kind] of [
+    ['serviceMonitor', 'ServiceMonitor'],
+    ['podMonitor', 'PodMonitor'],
+  ] as const) {
+    it(`renders the alerts and a ${kind} with no further value, and without a warning${kind === 'PodMonitor' ? '' : ' @core'}`, async () => {
+      const rendering = { chart: CHART, values: { metrics: { [monitor]: on, prometheusRule: on } } };
+      const kinds = (await renderChart(rendering)).map((object) => object.kind);
+      expect(kinds).to.include.members([kind, 'PrometheusRule']);
+      expect((await helmTemplate(rendering)).stdout).to.not.include(ADVICE);
+    });
+  }
+
+  for (const [situation, serviceMonitor] of [
+    ['is off', {}],
+    ['is skipped', { ...on, renderMode: 'skipIfMissing' }],
+  ] as const) {
+    it(`says in its output and in the first alert that nothing scrapes, if the monitor ${situation}`, async () => {
+      const values = { metrics: { serviceMonitor, prometheusRule: on } };
+      const { stdout } = await helmTemplate({ chart: CHART, values });
+      expect(stdout.split('\n').find((line) => line.startsWith('# WARNING: '))).to.include(ADVICE);
+      expect(JSON.stringify(await find('PrometheusRule', values))).to.include(ADVICE);
+    });
+  }
+
+  it('warns in its notes if the alerts are on without a monitor', async () => {
+    const notes = async (...keys: readonly string[]) => {
+      const values = keys.map((key) => `--set=metrics.${key}.enabled=true`);
+      return (await runHelm(['install', CHART, chartFolder(CHART), '--dry-run=client', ...values])).stdout
+        .split('\nNOTES:\n')
+        .at(1);
+    };
+    expect(await notes('prometheusRule')).to.include(ADVICE);
+    expect(await notes('prometheusRule', 'serviceMonitor')).to.not.include('WARNING');
   });
 });
 

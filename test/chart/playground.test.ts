@@ -144,6 +144,12 @@ describe('a reader in the playground', function () {
       expect((await storedPolicy()).spec).to.include({ mode: 'Automatic', maxMigrations: 5, suspend: false });
     });
 
+    it('has turned on the alerts and their scrape', async () => {
+      expect(await playground.type(`kubectl get servicemonitors,prometheusrules ${SCOPE} --output name`))
+        .to.include('servicemonitor.monitoring.coreos.com/pve-cslb-operator')
+        .and.include('prometheusrule.monitoring.coreos.com/pve-cslb-operator');
+    });
+
     it('can change and remove fields of kubectl and init with a plain helm upgrade afterwards', async () => {
       const spec = { clusterRef: { name: 'lab' }, strategy: 'Cslb', mode: 'DryRun', tolerance: '30%' };
       writeFileSync(fileOf('values.yaml'), stringify({ policies: { lab: { spec } } }));

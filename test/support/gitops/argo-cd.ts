@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import type { ChartLab } from '../chart/chart-lab.ts';
 import { chartTool } from '../chart/helm.ts';
+import { schemalessCrd } from '../crds/schemaless-crd.ts';
 import { freePort } from '../processes/free-port.ts';
 import { startServerProcess } from '../processes/server-process.ts';
 import { waitFor } from '../processes/wait-for.ts';
@@ -16,28 +17,13 @@ export interface ArgoCd {
 
 const NAMESPACE = 'argocd';
 
-/** The binary does not contain Argo CD's CRDs, and it needs no schema. */
-function crdOf(kind: string): object {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.argoproj.io` },
-    spec: {
-      group: 'argoproj.io',
-      scope: 'Namespaced',
-      names: { kind, plural },
-      versions: [{ name: 'v1alpha1', served: true, storage: true, schema }],
-    },
-  };
-}
-
 async function install({ kubectl }: ChartLab, settingsFile: string): Promise<void> {
   const inArgo = (...args: readonly string[]) => kubectl([`--namespace=${NAMESPACE}`, ...args]);
   const create = (object: object) => kubectl(['create', '--filename=-'], JSON.stringify(object));
   await kubectl(['create', 'namespace', NAMESPACE]);
-  for (const kind of ['Application', 'ApplicationSet', 'AppProject']) await create(crdOf(kind));
+  // The binary does not contain Argo CD's CRDs, and it needs no schema.
+  for (const kind of ['Application', 'ApplicationSet', 'AppProject'])
+    await create(schemalessCrd('argoproj.io', 'v1alpha1', kind));
   await kubectl(['wait', '--for=condition=Established', 'crd', '--all']);
   await inArgo('create', `--filename=${settingsFile}`);
   await inArgo('create', 'configmap', 'argocd-rbac-cm');
