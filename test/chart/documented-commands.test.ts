@@ -1,6 +1,6 @@
 // @extended: It is slow.
 
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,6 +10,7 @@ import { ensureControlPlane } from '../../scripts/tools/control-plane.mjs';
 import { createIdentity } from '../../simulator/access/certificates.ts';
 import { chartTool } from '../support/chart/helm.ts';
 import { type ControlPlane, startControlPlane } from '../support/control-plane/control-plane.ts';
+import { kubernetesNode } from '../support/control-plane/kubernetes-node.ts';
 import { blocksBelow } from '../support/documentation/documented-blocks.ts';
 import { type CommandResult, runCommand } from '../support/processes/run-command.ts';
 
@@ -24,8 +25,10 @@ const guide = (heading: string) => blocksBelow(PAGE, heading);
 
 describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
   const [, clone = ''] = guide('Choose a release or a clone');
-  // The second block uses a variable of the first.
-  const install = guide('The operator from a clone').join('');
+  // Later blocks use the variables of earlier ones.
+  const fromClone = (...headings: readonly string[]) =>
+    ['The operator from a clone', ...headings].flatMap(guide).join('');
+  const install = fromClone('Through a registry');
   const directory = mkdtempSync(join(tmpdir(), 'pve-cslb-install-'));
   let controlPlane: ControlPlane;
   let path: string;
@@ -42,7 +45,10 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     symlinkSync('.', join(directory, addressesOf(readProject(ROOT)).name));
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
     // Docker is a stub, because the image tests cover the build.
-    symlinkSync('/bin/true', join(directory, 'docker'));
+    stub('docker', 'echo "docker $*"');
+    // Each node of k3s is a directory.
+    stub('ssh', 'mkdir -p "$1" && sh -c "$(echo "$2" | sed "s|/var/lib/rancher/k3s/agent|$1|")"');
+    await controlPlane.api.create(kubernetesNode('arm64'));
     checkOut('1234567');
   });
 
@@ -53,7 +59,16 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
 
   /** Makes `git` report this commit, which becomes the image's tag. */
   function checkOut(commit: string): void {
-    writeFileSync(join(directory, 'git'), `#!/bin/sh\n[ $1 = clone ] || echo ${commit}\n`, { mode: 0o755 });
+    stub('git', `[ $1 = clone ] || echo ${commit}`);
+  }
+
+  function stub(program: string, script: string): void {
+    writeFileSync(join(directory, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  }
+
+  async function deployed(field: string): Promise<string> {
+    const args = ['get', 'deployments', '--all-namespaces', `--output=jsonpath={..${field}}`];
+    return (await controlPlane.kubectl(args)).stdout;
   }
 
   /** Runs a block as a user would in a clone, except that watches time out. */
@@ -91,6 +106,28 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     ]);
   });
 
+  it("copy an image for the nodes' architecture to each node of k3s, and run that image", async () => {
+    const { code, stdout, stderr } = await type(fromClone('Into k3s without a registry'));
+    expect(code, stderr).to.equal(0);
+    const image = await deployed('image');
+    expect(stdout).to.include(`docker buildx build --platform linux/arm64 --tag ${image} --load .`);
+    expect(await deployed('imagePullPolicy')).to.equal('IfNotPresent');
+    const copies = globSync('*/images/*.tar', { cwd: directory });
+    expect(copies.map((file) => readFileSync(join(directory, file), 'utf8'))).to.deep.equal(
+      Array.from({ length: 2 }, () => `docker save ${image}\n`),
+    );
+  });
+
+  it("push an image for the nodes' architecture, and give its pod the registry's login", async () => {
+    const login = 'REGISTRY_USER=me REGISTRY_TOKEN=secret\n';
+    const { code, stdout, stderr } = await type(
+      login + fromClone('Through a registry', 'If the registry needs a login'),
+    );
+    expect(code, stderr).to.equal(0);
+    expect(stdout).to.include(`--platform linux/arm64 --tag ${await deployed('image')} --push .`);
+    expect(await names('secrets')).to.include(`secret/${await deployed('imagePullSecrets[0].name')}`);
+  });
+
   it('and those of docs/runbook.md are understood', async () => {
     const runbook = read('docs/runbook.md');
     const blocks = [...runbook.matchAll(/^## (.*)$/gm)].flatMap(({ 1: alert = '' }) =>
@@ -105,13 +142,10 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
   });
 
   it('upgrade, with the previous values', async () => {
-    const images = async () =>
-      (await controlPlane.kubectl(['get', 'deployments', '--all-namespaces', '--output=jsonpath={..image}']))
-        .stdout;
-    const before = await images();
+    const before = await deployed('image');
     checkOut('89abcde');
     await succeeds([install, ...guide('Upgrade')]);
-    expect(await images()).to.not.equal(before);
+    expect(await deployed('image')).to.not.equal(before);
     await succeeds(guide('Version skew and rollback'));
     const { stdout } = await controlPlane.kubectl([
       ...['get', 'bpol/lab', '--namespace=pve-cslb-system'],

@@ -2,7 +2,7 @@
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { V1Deployment } from '@kubernetes/client-node';
+import type { V1Deployment, V1ObjectMeta, V1ReplicaSet } from '@kubernetes/client-node';
 import { expect } from 'chai';
 import type { ScenarioDocument } from '../../simulator/scenario/document.ts';
 import { shellQuote } from '../../src/lib/text/shell-quote.ts';
@@ -116,6 +116,29 @@ describe('the first hour, in a terminal of 80 columns with the default settings'
       'unpulled',
     );
     expect(cluster.simulator.requests()).to.deep.equal([]);
+  });
+
+  it("waits for the new pod of a corrected Deployment, and does not quote the old pod's error", async () => {
+    const { api } = lab.controlPlane;
+    const deployment = await api.read<V1Deployment>('apps/v1', 'Deployment', SYSTEM, 'pve-cslb-operator');
+    const { selector, template } = deployment.spec ?? {};
+    const ownedBy = (kind: string, { name, uid }: V1ObjectMeta = {}) => ({
+      ownerReferences: [{ apiVersion: 'apps/v1', kind, name, uid }],
+    });
+    const createReplicaSet = (revision: string) =>
+      api.create<V1ReplicaSet>({
+        ...{ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec: { selector, template } },
+        metadata: {
+          ...{ name: `revision-${revision}`, namespace: SYSTEM, labels: template?.metadata?.labels },
+          ...{ annotations: { 'deployment.kubernetes.io/revision': revision } },
+          ...ownedBy('Deployment', deployment.metadata),
+        },
+      });
+    const patch = JSON.stringify({ metadata: ownedBy('ReplicaSet', (await createReplicaSet('1')).metadata) });
+    await lab.kubectl(['patch', 'pod/unpulled', '-n', SYSTEM, '--patch', patch]);
+    await createReplicaSet('2');
+    const { stderr } = await shell.run(`kubectl cslb init ${(await start()).host} --timeout 1s`);
+    expect(stderr).to.include('does not run (0 of 1 replica ready)').and.not.include('ImagePullBackOff');
   });
 
   it('leads from `kubectl cslb init` through every command to an approved migration', async () => {

@@ -20,6 +20,7 @@ import {
 } from '../support/commands/init-cluster.ts';
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
+import { kubernetesNode } from '../support/control-plane/kubernetes-node.ts';
 import { blocksBelow, blocksOf } from '../support/documentation/documented-blocks.ts';
 import { DOCUMENTED_MANIFESTS } from '../support/documentation/documented-manifests.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
@@ -29,8 +30,10 @@ import { waitFor } from '../support/processes/wait-for.ts';
 const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
 const PAGE = 'docs/getting-started.md';
 const unfolded = (block: string) => block.replaceAll(/\\\n */g, '');
-const FROM_CLONE = blocksBelow('docs/guides/install.md', 'The operator from a clone');
-const [PREPARE = '', INSTALL = ''] = FROM_CLONE.map(unfolded);
+const [NAME_BUILD, PREPARE, BUILD] = ['The operator from a clone', 'Through a registry'].flatMap((heading) =>
+  blocksBelow('docs/guides/install.md', heading).map(unfolded),
+);
+const INSTALL = `${NAME_BUILD}${BUILD}`;
 const [INIT = ''] = blocksBelow(PAGE, '2. Connect the cluster');
 const [SHOWN_CHANGES] = blocksOf(PAGE, 'text');
 const SYSTEM = 'pve-cslb-system';
@@ -49,6 +52,7 @@ describe('kubectl cslb init', () => {
     for (const program of ['git', 'docker']) {
       writeFileSync(join(lab.directory, program), '#!/bin/sh\necho "$COMMIT"\n', { mode: 0o755 });
     }
+    await lab.controlPlane.api.create(kubernetesNode('amd64'));
     symlinkSync(CHARTS, join(lab.directory, 'helm'));
   });
 

@@ -96,7 +96,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     await shell(guide('Single executable, for Linux')[0]);
     const advice = await shell(`kubectl cslb init ${hosts.registry} --namespace ${SYSTEM} 2>&1 || true`);
     const command = await shell(`echo ${guide('The operator from a release')[0]}`);
-    expect(advice).to.include(command).and.not.include('docker build');
+    expect(advice).to.include(command).and.not.include('docker buildx');
   });
 
   it('has a chart that runs the image that was pushed', async () => {

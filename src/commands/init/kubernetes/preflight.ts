@@ -15,8 +15,10 @@ export const OPERATOR_NAMESPACE = 'pve-cslb-system';
 export const OPERATOR_SELECTOR =
   'app.kubernetes.io/part-of=pve-cslb-operator,app.kubernetes.io/component=operator';
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deployment' };
+const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets', kind: 'ReplicaSet' };
 export const POLL_INTERVAL_MS = 500;
 const NAMESPACES_FLAG = '--watch-namespaces=';
+const FIRST_ARCHITECTURE = 'jsonpath={.items[0].status.nodeInfo.architecture}';
 /** The OCI address of the charts. It is null in a program that was built from a clone. */
 const PUBLISHED_CHARTS: string | null = project.publishing.charts;
 
@@ -111,7 +113,11 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   const deadline = io.clock.monotonic() + timeoutMs;
   for (let deployment = first; ; ) {
     const pods = await orForbidden(client.list<PodObject>(PODS, scope, NEVER_ABORTED));
-    const state = operatorState(deployment, pods === 'Forbidden' ? [] : pods.items);
+    const replicaSets = await orForbidden(client.list(REPLICA_SETS, scope, NEVER_ABORTED));
+    const state = operatorState(deployment, {
+      pods: pods === 'Forbidden' ? [] : pods.items,
+      replicaSets: replicaSets === 'Forbidden' ? [] : replicaSets.items,
+    });
     if (state.kind === 'Ready') return;
     if (state.kind === 'Failing' || io.clock.monotonic() >= deadline) {
       const command = `kubectl describe deployments,pods --namespace ${namespace} --selector ${OPERATOR_SELECTOR}`;
@@ -148,11 +154,14 @@ function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
     'In a checkout of pve-cslb-operator, with REGISTRY set to a registry that Kubernetes can pull from:',
     [
       'TAG=$(git rev-parse --short HEAD)',
-      'docker build --tag "$REGISTRY/pve-cslb-operator:$TAG" .',
-      'docker push "$REGISTRY/pve-cslb-operator:$TAG"',
+      `ARCH=$(${commandLine('kubectl', 'get', 'nodes', '--output', FIRST_ARCHITECTURE, ...contextFlags)})`,
+      'docker buildx build --platform "linux/$ARCH" --tag "$REGISTRY/pve-cslb-operator:$TAG" --push .',
       `${helm('./helm/pve-cslb-operator')} --set-string "image.registry=$REGISTRY,image.repository=pve-cslb-operator,image.tag=$TAG"`,
     ],
   );
+  printSection(io, 'For k3s without a registry, or for a registry with a login, see:', [
+    'docs/guides/install.md#the-operator-from-a-clone',
+  ]);
 }
 
 /** Returns `Forbidden` instead of throwing on a 403, because the user may have access to only one namespace. */
