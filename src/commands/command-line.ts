@@ -1,10 +1,11 @@
 import project from '../../package.json' with { type: 'json' };
+import type { Environment } from '../lib/environment.ts';
 import { isOperatorError, messageOf, usageError } from '../lib/errors.ts';
-import type { CommandEntry, ExitCode, ProcessIo } from './command.ts';
+import type { Command, CommandEntry, ExitCode, ProcessIo } from './command.ts';
 import { loadCommandSpec } from './completion/completed-program.ts';
 import { completePlugin, optionAwaitingValue } from './completion/plugin-completion.ts';
 import { definitionLines, helpSections, helpWidth, usageLines } from './help.ts';
-import type { OptionTable } from './option-table.ts';
+import { type OptionTable, withHome } from './option-table.ts';
 import { screenSizeOf } from './terminal/live-screen.ts';
 import { paragraphs, printable, wrapText } from './terminal/table.ts';
 
@@ -66,7 +67,11 @@ export async function runCommandLine(
       return 0;
     }
     isVerbose ||= hasCombinedVerboseFlag(rest, command.options);
-    return await command.run(rest, { ...io, isVerbose, screenSize: () => screenSizeOf(io.screenSize()) });
+    return await command.run(withHomePaths(rest, command, io.env), {
+      ...io,
+      isVerbose,
+      screenSize: () => screenSizeOf(io.screenSize()),
+    });
   } catch (error) {
     io.stderr.write(`${program.name}: ${printable(messageOf(error))}\n`);
     if (isVerbose && error instanceof Error) io.stderr.write(`${error.stack}\n`);
@@ -100,6 +105,21 @@ async function withCommandFirst(
 
 function listCommands(commands: readonly CommandEntry[]): string {
   return `use one of ${commands.map(({ name }) => `'${name}'`).join(', ')}, or --help.`;
+}
+
+/** Expands `~` in the arguments that are paths. */
+function withHomePaths(
+  args: readonly string[],
+  { options = {}, operand = {} }: Command,
+  env: Environment,
+): readonly string[] {
+  const named = Object.entries(options).map(([name, option]) => ({ ...option, name }));
+  return args.map((arg, at) => {
+    const [, flag, joined = ''] = /^(--[\w-]+)=(.*)$/.exec(arg) ?? [];
+    if (flag === undefined)
+      return withHome(arg, optionAwaitingValue(named, args[at - 1] ?? '') ?? operand, env);
+    return `${flag}=${withHome(joined, optionAwaitingValue(named, flag) ?? {}, env)}`;
+  });
 }
 
 function hasFlag(args: readonly string[], ...spellings: readonly string[]): boolean {

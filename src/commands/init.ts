@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from './command.ts';
-import { CONFIG_FILE_NAME } from './files/config-directory.ts';
+import { CONFIG_FILE_NAME, configFileOf } from './files/config-directory.ts';
 import { openConfigFile } from './init/config-destination.ts';
 import { printDryRun } from './init/dry-run.ts';
 import { INIT_OPTIONS, LOGIN_HELP, LOGIN_OPTIONS, readInitOptions } from './init/init-options.ts';
@@ -36,7 +36,7 @@ export const init: Command = {
   async run(args, io) {
     const { values, positionals } = parseOptions(args, ALL_OPTIONS, { allowPositionals: true });
     const options = readInitOptions(values, positionals, io);
-    const given = values['config-file'] || io.env.CSLB_CONFIG_FILE;
+    const given = values['config-file'] || configFileOf(io.env);
     if (values['dry-run']) {
       printDryRun(options, io, 'cslb', given ? ['--config-file', given] : []);
       return 0;

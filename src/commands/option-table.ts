@@ -2,6 +2,7 @@ import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { Environment } from '../lib/environment.ts';
 import { messageOf, usageError } from '../lib/errors.ts';
 import { unquoted } from '../lib/text/unquoted.ts';
+import { expandHome } from './files/home-path.ts';
 
 /**
  * A command-line option. Parsing, help, documentation and environment variables all derive from one table of
@@ -144,9 +145,20 @@ export function optionsInEnvironment<T extends OptionTable>(table: T, env: Envir
     const variable = variablesOf(name, option).find((each) => env[each]);
     const given = variable === undefined ? '' : (env[variable] ?? '');
     const text = option.keepsQuotes ? given : unquoted(given);
-    return variable && text ? [[name, parseOptionValue(text, variable, option)] as const] : [];
+    return variable && text
+      ? [[name, parseOptionValue(withHome(text, option, env), variable, option)] as const]
+      : [];
   });
   return Object.fromEntries(entries) as OptionValues<T>;
+}
+
+export function takesPath({ value }: Pick<Option, 'value'>): boolean {
+  return value === 'FILE' || value === 'DIR';
+}
+
+/** Expands `~` in the value of an option or an operand, if that value is a path. */
+export function withHome(text: string, option: Pick<Option, 'value'>, env: Environment): string {
+  return takesPath(option) ? expandHome(text, env) : text;
 }
 
 export function variablesOf(name: string, { variables = [variableOf(name)] }: Option): readonly string[] {

@@ -1,5 +1,6 @@
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { invalidInput } from './errors.ts';
+import { createFileDecoder, withLineFeeds } from './text/decode-file.ts';
 
 /** Reads the files that users give us. A pipe or a device has no size, so bytes are counted as they arrive. */
 
@@ -7,7 +8,7 @@ export interface FileLimit {
   readonly mebibytes: number;
   /** What to do about a larger file. */
   readonly advice: string;
-  /** Sees each chunk, and throws to reject the file. */
+  /** Sees each chunk as UTF-8, and throws to reject the file. */
   readonly inspect?: (chunk: Uint8Array) => void;
 }
 
@@ -16,7 +17,7 @@ export const MEBIBYTE = 2 ** 20;
 /** The limit of secrets, certificates and state files. */
 export const SMALL_FILE: FileLimit = { mebibytes: 2, advice: 'check that it is the right file' };
 
-/** Reads a stream as UTF-8. Rejects with `InvalidInput` as soon as it exceeds the limit. */
+/** Reads a stream as text. Rejects with `InvalidInput` as soon as it exceeds the limit. */
 export async function readLimitedStream(
   stream: AsyncIterable<Uint8Array>,
   limit: FileLimit,
@@ -46,16 +47,23 @@ export function readLimitedFileSync(file: string, limit: FileLimit): string {
 }
 
 function collect({ mebibytes, advice, inspect }: FileLimit) {
-  const chunks: Uint8Array[] = [];
+  const decoder = createFileDecoder();
+  const parts: string[] = [];
   let bytes = 0;
+  function keep(text: string): void {
+    inspect?.(Buffer.from(text));
+    parts.push(text);
+  }
   return {
     add(chunk: Uint8Array): void {
       bytes += chunk.length;
       if (bytes > mebibytes * MEBIBYTE)
         throw invalidInput(`it is larger than ${mebibytes} MiB, so ${advice}`);
-      inspect?.(chunk);
-      chunks.push(chunk);
+      keep(decoder.read(chunk));
     },
-    end: () => new TextDecoder().decode(Buffer.concat(chunks)),
+    end(): string {
+      keep(decoder.end());
+      return withLineFeeds(parts.join(''));
+    },
   };
 }

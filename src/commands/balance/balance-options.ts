@@ -11,7 +11,7 @@ import {
   type ConnectionSettings,
   connectionSettings,
 } from '../connection/connection-options.ts';
-import { defaultConfigFiles } from '../files/config-directory.ts';
+import { configFileOf, defaultConfigFiles } from '../files/config-directory.ts';
 import { nameOf } from '../files/manifest-file.ts';
 import { PROXLB_OPTION } from '../files/policy-file.ts';
 import {
@@ -217,7 +217,7 @@ export async function readConfigFile(
 export async function readBalanceOptions(args: readonly string[], io: CommandIo) {
   const { values } = parseOptions(args, { ...RUN_OPTIONS, ...SETTINGS });
   const run = mergeOptions(RUN_OPTIONS, values);
-  const configFile = run['config-file'] ?? (io.env.CSLB_CONFIG_FILE || undefined);
+  const configFile = run['config-file'] ?? configFileOf(io.env);
   const needsFile = !namesLogin(values, io.env);
   const file = configFile === undefined ? {} : await readConfigFile(configFile, io, needsFile);
   if (configFile === undefined && needsFile) mentionUnreadFile(io);

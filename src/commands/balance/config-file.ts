@@ -9,6 +9,7 @@ import {
   type OptionValues,
   parseOptionValue,
   variablesOf,
+  withHome,
 } from '../option-table.ts';
 
 /**
@@ -48,7 +49,7 @@ export async function optionsInFile<T extends OptionTable>(
       const expected = option.many ? 'a list of strings' : 'one value';
       throw invalidInput(`${nameOf(file)}: ${key} must be ${expected}.`);
     }
-    const text = texts.join(' ');
+    const text = withHome(texts.join(' '), option, io.env);
     return text === '' ? [] : [[name, parseOptionValue(text, `${nameOf(file)}: ${key}`, option)] as const];
   });
   return Object.fromEntries(entries) as OptionValues<T>;

@@ -1,5 +1,5 @@
 import type { CommandEntry, Operand } from '../command.ts';
-import type { Option, OptionTable } from '../option-table.ts';
+import { type Option, type OptionTable, takesPath } from '../option-table.ts';
 
 /** A program that takes a command as its first argument. */
 export interface CompletedProgram {
@@ -37,10 +37,6 @@ export async function loadCommandSpec({ name, summary, load }: CommandEntry) {
   const { options, operand } = await load();
   const all = Object.entries<Option>({ ...options, ...COMMON_OPTIONS });
   return { name, summary, operand, options: all.map(([option, about]) => ({ ...about, name: option })) };
-}
-
-export function takesPath({ value }: Operand): boolean {
-  return value === 'FILE' || value === 'DIR';
 }
 
 export function valueScript(operand: Operand = {}, { files, words, any }: ValueScripts): string {

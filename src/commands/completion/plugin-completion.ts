@@ -1,5 +1,6 @@
 import type { CommandEntry, Operand } from '../command.ts';
-import { type CommandCompletionSpec, loadCommandSpec, takesPath } from './completed-program.ts';
+import { takesPath } from '../option-table.ts';
+import { type CommandCompletionSpec, loadCommandSpec } from './completed-program.ts';
 
 /** Cobra's `ShellCompDirective`, which tells the shell what to do if no candidate matches. */
 const DIRECTIVES = { files: ':0', nothing: ':4' } as const;

@@ -1,5 +1,6 @@
 import { isAbsolute, join } from 'node:path';
 import type { Environment } from '../../lib/environment.ts';
+import { expandHome } from './home-path.ts';
 
 /** The name of the file that `cslb init` writes by default. */
 export const CONFIG_FILE_NAME = 'config.yaml';
@@ -12,6 +13,11 @@ export function userFile(
 ): string | undefined {
   if (isAbsolute(config)) return join(config, 'cslb', name);
   return HOME ? join(HOME, '.config', 'cslb', name) : undefined;
+}
+
+/** Returns the configuration file that the variable `CSLB_CONFIG_FILE` names. */
+export function configFileOf(env: Environment): string | undefined {
+  return env.CSLB_CONFIG_FILE ? expandHome(env.CSLB_CONFIG_FILE, env) : undefined;
 }
 
 /**

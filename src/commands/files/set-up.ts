@@ -19,7 +19,7 @@ import { type LiveCluster, type LiveOptions, withLiveCluster } from '../connecti
 import { mergeOptions, type OptionValues, optionsInEnvironment } from '../option-table.ts';
 import { fitTerminal } from '../terminal/fit-terminal.ts';
 import type { SettingSources } from './advice-terms.ts';
-import { defaultConfigFiles } from './config-directory.ts';
+import { configFileOf, defaultConfigFiles } from './config-directory.ts';
 import { nameOf } from './manifest-file.ts';
 import { readPolicyFile } from './policy-file.ts';
 
@@ -60,7 +60,7 @@ export async function readSetUp(options: SetUpOptions, io: CommandIo): Promise<S
   const hasCluster = options.snapshot !== undefined || namesCluster(options, io.env);
   const configFile =
     options['config-file'] ??
-    (hasCluster ? undefined : io.env.CSLB_CONFIG_FILE || defaultConfigFiles(io.env).find(existsSync));
+    (hasCluster ? undefined : (configFileOf(io.env) ?? defaultConfigFiles(io.env).find(existsSync)));
   const bare = { configFile, fileSettings: undefined, configuredPolicy: undefined };
   if (configFile === undefined) return { ...bare, connection: connectionSettings(options, io) };
   const file = await readConfigFile(configFile, io, !hasCluster && !namesLogin(options, io.env));
