@@ -13,6 +13,7 @@ const GUESTS = Object.entries({
   'Cluster API': { pool: 'autoscaled' },
   Karpenter: { tags: ['karpenter-worker'] },
   Omni: { tags: ['machine-request.talos-default-workers'] },
+  kubemox: { tags: ['kubemox'] },
   'a CI controller': { pool: 'ci-runners' },
   Veeam: { name: 'veeam-worker-pve1' },
   'a hosting panel': { pool: 'customers' },
