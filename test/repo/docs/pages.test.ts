@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';
 import { BLOCK_REASONS } from '../../../src/api/block-reasons.ts';
 import { OUTCOMES } from '../../../src/migrations/record/migration-record.ts';
+import { PROBLEM_KINDS } from '../../../src/presentation/cluster-view.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const PAGES = globSync('docs/**/*.md', { cwd: ROOT }).toSorted();
@@ -77,6 +78,11 @@ describe('docs/reference/status.md', () => {
     const rows = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| (.+) \| (\S.*) \|$/gm)];
     const meanings = rows.map(([, reason, meaning]) => [reason, meaning]);
     expect(meanings).to.deep.equal(Object.entries(BLOCK_REASONS));
+  });
+
+  it('lists every kind of problem, in the order in which they are shown', () => {
+    const [, section = ''] = /^## Problems$(.*?)^## /ms.exec(page) ?? [];
+    expect(section.match(/(?<=^\| `)\w+/gm)).to.deep.equal(PROBLEM_KINDS);
   });
 
   it('names the Event of each outcome', () => {
