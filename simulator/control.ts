@@ -9,6 +9,7 @@ import { constantDemand } from './scenario/demand.ts';
 import type { StateAfterFailure } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
+import type { Ceph } from './world/ceph.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
 import { delay, type Process } from './world/engine/process.ts';
 import type { Guest } from './world/guest.ts';
@@ -108,7 +109,7 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
     /**
      * Makes the guest's next migration end with `exitStatus`, and writes `reason` to the task log. The exit
      * status determines when the migration ends:
-     * - `migration aborted` and `can't lock file ...`: before the transfer.
+     * - `can't lock file ...`, and a VM's `migration aborted`: before the transfer. A container aborts after its shutdown.
      * - `WARNINGS: n`: after the transfer.
      * - Any other status: during the transfer.
      *
@@ -136,6 +137,10 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
       const repaired = nodeOf(node);
       repaired.startFaults =
         vmid === undefined ? [] : repaired.startFaults.filter((fault) => fault.vmid !== vmid);
+    },
+    /** Makes every run of the guest's replication jobs fail with this error. Undefined repairs them. */
+    failReplication(vmid: number, error: string | undefined): void {
+      cluster.replication.setError(guestOf(vmid).vmid, error);
     },
     lockGuest(vmid: number, lock: string): void {
       guestOf(vmid).lock = lock;
@@ -183,8 +188,22 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
     /** Raises a Ceph health warning, such as `OSD_NEARFULL`. Undefined clears the warning. */
     setCephWarning(check: string | undefined): void {
       settle();
-      if (!cluster.ceph) throw new Error('the simulated cluster has no Ceph');
-      cluster.ceph.warning = check;
+      cephOf(cluster).warning = check;
+    },
+    /** Raises a Ceph health check with the severity `HEALTH_ERR`. Undefined clears the error. */
+    setCephError(check: string | undefined): void {
+      settle();
+      cephOf(cluster).error = check;
+    },
+    /** Raises or clears the six checks with which current Ceph reports keys from before its upgrade. */
+    setOldCephKeys(hasOldKeys: boolean): void {
+      settle();
+      cephOf(cluster).hasOldKeys = hasOldKeys;
+    },
+    /** Does what `ceph health mute` does. */
+    muteCephCheck(check: string): void {
+      settle();
+      cephOf(cluster).muted.add(check);
     },
     /**
      * Sets the state of the QDevice, Corosync's external quorum voter. `stoppedOn` lists the nodes whose
@@ -226,6 +245,11 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       ).upid;
     },
   };
+}
+
+function cephOf({ ceph }: Cluster): Ceph {
+  if (!ceph) throw new Error('the simulated cluster has no Ceph');
+  return ceph;
 }
 
 function createApiControl({ cluster, accounts, tickets, faults }: ControlDependencies) {

@@ -7,16 +7,20 @@ export function applyEvent(control: Control, event: ScenarioEvent): void {
   applyToNodes(control, event);
   applyToGuests(control, event);
   applyHarm(control, event);
+  applyToCeph(control, event);
   if (event.disarmHa) control.disarmHa(event.disarmHa === 'off' ? undefined : event.disarmHa);
-  if (event.cephWarning !== undefined) {
-    control.setCephWarning(event.cephWarning === 'none' ? undefined : event.cephWarning);
-  }
   if (event.options) control.setOptions(event.options);
   if (event.revokeToken !== undefined) control.revokeToken(event.revokeToken);
   if (event.expireTickets) control.expireTickets();
   if (event.disableUser !== undefined) control.setUserEnabled(event.disableUser, false);
   if (event.enableUser !== undefined) control.setUserEnabled(event.enableUser, true);
   if (event.fault) control.addFault(faultOf(event.fault));
+}
+
+function applyToCeph(control: Control, { cephWarning, cephError, oldCephKeys }: ScenarioEvent): void {
+  if (cephWarning !== undefined) control.setCephWarning(cephWarning === 'none' ? undefined : cephWarning);
+  if (cephError !== undefined) control.setCephError(cephError === 'none' ? undefined : cephError);
+  if (oldCephKeys !== undefined) control.setOldCephKeys(oldCephKeys);
 }
 
 function applyToNodes(control: Control, event: ScenarioEvent): void {
@@ -46,6 +50,7 @@ function applyToGuests(control: Control, event: ScenarioEvent): void {
     const { vmid, exitStatus, reason, leaves } = failNextMigration;
     control.failNextMigration(vmid, exitStatus, reason, leaves);
   }
+  if (event.failReplication) control.failReplication(event.failReplication.vmid, event.failReplication.error);
   if (lock) control.lockGuest(lock.vmid, lock.lock);
   if (unlock !== undefined) control.unlockGuest(unlock);
   if (backup) control.backup(backup.vmid, backup.durationMs, backup.mode);

@@ -4,6 +4,7 @@ import { clusterRoutes } from './cluster/cluster.ts';
 import { metricRoutes } from './cluster/metrics.ts';
 import { optionRoutes } from './cluster/options.ts';
 import { poolRoutes } from './cluster/pools.ts';
+import { replicationRoutes } from './cluster/replication.ts';
 import { resourceRoutes } from './cluster/resources.ts';
 import type { Route } from './common/route.ts';
 import { guestConfigRoutes } from './guests/guest-config.ts';
@@ -34,6 +35,7 @@ export const routes: readonly Route[] = [
   ...backupRoutes,
   ...metricRoutes,
   ...monitoringRoutes,
+  ...replicationRoutes,
   ...haStatusRoutes,
   ...haResourceRoutes,
   ...haRuleRoutes,

@@ -7,6 +7,7 @@ import {
   failWhenFull,
   type MigrationContext,
   removesLock,
+  replicate,
   takeMigrationLock,
   throwInjectedFailure,
   transferBytes,
@@ -54,10 +55,11 @@ export function* migrateContainer(work: MigrationContext): Process {
   try {
     log.line(`starting migration of CT ${guest.vmid} to node '${target.name}' (${target.ip})`);
     checkVolumes(work, cleanup);
+    replicate(work, cleanup);
     yield* transferBytes(work, bytesToCopy(cluster, guest, target.name));
     logCopiedVolumes(work);
     yield delay(cluster.timeline, MOVE_MS);
-    throwInjectedFailure(work, 'transfer');
+    throwInjectedFailure(work, 'transfer', cleanup);
     if (!target.online || harmOnSource) throw log.phaseOneFailure('lost connection to target', cleanup);
     moveGuest(cluster, guest, target.name);
     keepLock = false;

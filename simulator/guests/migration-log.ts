@@ -20,7 +20,12 @@ export interface MigrationLog {
 }
 
 export function createMigrationLog(cluster: Cluster, task: Task): MigrationLog {
-  const line = (text: string) => task.log.push(`${timestamp(cluster.now())} ${text}`);
+  function line(text: string): void {
+    // Each line of an error is marked as one.
+    const [first, ...rest] = text.split('\n');
+    const lines = [first, ...rest.map((each) => (text.startsWith('ERROR: ') ? `ERROR: ${each}` : each))];
+    task.log.push(...lines.map((each) => `${timestamp(cluster.now())} ${each}`));
+  }
   const duration = () => formatDuration(cluster.now() - task.startedAt);
   const log: MigrationLog = {
     line,

@@ -73,6 +73,7 @@ export function* connect({ cluster, log, target }: MigrationContext): Process {
 export function throwInjectedFailure(
   { cluster, log, guest }: MigrationContext,
   phase: 'preparation' | 'transfer' | 'end',
+  cleanup: readonly string[] = [],
 ): void {
   const injectedFailure = cluster.injectedFailures.get(guest.vmid);
   if (!injectedFailure || phaseOf(guest, injectedFailure) !== phase) return;
@@ -84,7 +85,8 @@ export function throwInjectedFailure(
     if (exitStatus === 'OK') return;
     throw failureAtEnd(log, guest, injectedFailure);
   }
-  if (exitStatus === 'migration aborted') throw log.aborted(reason);
+  if (exitStatus === 'migration aborted')
+    throw phase === 'transfer' ? log.phaseOneFailure(reason, cleanup) : log.aborted(reason);
   if (exitStatus === 'migration problems') throw log.liveFailure(reason);
   throw new TaskFailure(exitStatus, exitStatus === 'unexpected status');
 }
@@ -93,7 +95,9 @@ function phaseOf(guest: Guest, { exitStatus, leaves }: InjectedFailure) {
   if (leaves !== undefined || exitStatus.startsWith('WARNINGS:')) return 'end';
   // Containers do not migrate live, so they can fail with `migration problems` only after the move.
   if (exitStatus === 'migration problems' && guest.type === 'lxc') return 'end';
-  const early = exitStatus === 'migration aborted' || exitStatus.startsWith("can't lock file");
+  // Whatever concerns a container's volumes fails only after its shutdown.
+  const early =
+    (exitStatus === 'migration aborted' && guest.type === 'qemu') || exitStatus.startsWith("can't lock file");
   return early ? 'preparation' : 'transfer';
 }
 
@@ -127,6 +131,20 @@ export function failWhenFull(
     `storage migration to storage '${storage}' failed - No space left on device`,
     cleanup,
   );
+}
+
+/** Runs the guest's replication job to the target, whatever its schedule, and fails the migration if the job fails. */
+export function replicate(
+  { cluster, log, guest, target }: MigrationContext,
+  cleanup: readonly string[] = [],
+): void {
+  const job = cluster.replication
+    .jobs()
+    .find((each) => each.guest === guest.vmid && each.target === target.name);
+  if (job === undefined) return;
+  log.line('start replication job');
+  log.line(job.error === undefined ? 'end replication job' : `end replication job with error: ${job.error}`);
+  if (job.error !== undefined) throw log.phaseOneFailure(job.error, cleanup);
 }
 
 /** Transfers bytes over the migration network, as fast as the links and the bandwidth limit allow. */

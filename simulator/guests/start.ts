@@ -1,7 +1,7 @@
 import type { Cluster } from '../world/cluster.ts';
 import { delay, type Process } from '../world/engine/process.ts';
 import { type Guest, kindOf } from '../world/guest.ts';
-import { moveGuest, setStatus } from '../world/guest-changes.ts';
+import { moveConfiguration, setStatus } from '../world/guest-changes.ts';
 import { hasMemoryFor } from '../world/load.ts';
 import { networkError } from '../world/network-cards.ts';
 import { type Node, nextPid } from '../world/node.ts';
@@ -59,6 +59,9 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
   return undefined;
 }
 
+/** Each node looks at its replication jobs once a minute. */
+const REPLICATION_ROUND_MS = 60_000;
+
 /**
  * Reassigns a guest from a dead node to `node`, as HA or an admin does. Only the guest's configuration moves,
  * not its local disks.
@@ -66,7 +69,9 @@ export function startGuest(cluster: Cluster, guest: Guest): StartFailure | undef
 export function takeOver(cluster: Cluster, guest: Guest, node: string): void {
   guest.recoveredFrom ??= { node: guest.node, replicas: cluster.replication.targetsOf(guest.vmid) };
   guest.lock = undefined;
-  moveGuest(cluster, guest, node);
+  cluster.replication.recover(guest.vmid, guest.node);
+  moveConfiguration(cluster, guest, node);
+  cluster.timeline.after(REPLICATION_ROUND_MS, () => cluster.replication.catchUp(guest.vmid, guest.node));
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   failWhenFull,
   type MigrationContext,
   removesLock,
+  replicate,
   takeMigrationLock,
   throwInjectedFailure,
   transferBytes,
@@ -50,6 +51,7 @@ export function* migrateVm(work: MigrationContext): Process {
   try {
     log.line(`starting migration of VM ${guest.vmid} to node '${target.name}' (${target.ip})`);
     failWhenFull(work);
+    replicate(work);
     if (guest.status === 'stopped') {
       yield* transferBytes(work, diskBytes);
       throwInjectedFailure(work, 'transfer');

@@ -284,7 +284,13 @@ export const SCENARIO = record(
       list(
         record(
           { guest: VMID, target: NAME },
-          { schedule: or(TEXT, '*/15'), removing: or(FLAG, false), disabled: or(FLAG, false) },
+          {
+            schedule: TEXT,
+            removing: or(FLAG, false),
+            disabled: or(FLAG, false),
+            /** Makes every run of the job fail with this error. */
+            error: TEXT,
+          },
         ),
       ),
       [],

@@ -36,6 +36,7 @@ const FAULT = record(
 );
 export type FaultSpecification = Filled<typeof FAULT>;
 
+const CEPH_CHECK = value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' });
 const NODE_TOGGLE = record({ node: NAME, on: FLAG }, {});
 
 const FIELDS = record(
@@ -54,7 +55,11 @@ const FIELDS = record(
     /** Makes the node's own API answer as a standalone host, as it does without corosync. */
     detach: NODE_TOGGLE,
     /** Raises a Ceph health warning, such as `OSD_NEARFULL`. `none` clears the warning. */
-    cephWarning: value({ type: 'string', pattern: '^([A-Z][A-Z0-9_]*|none)$' }),
+    cephWarning: CEPH_CHECK,
+    /** Raises a Ceph health error, such as `AUTH_BAD_CAPS`. `none` clears the error. */
+    cephError: CEPH_CHECK,
+    /** Raises or clears the `AUTH_INSECURE_*` checks of a Ceph whose keys are from before its upgrade. */
+    oldCephKeys: FLAG,
     quorum: FLAG,
     maintenance: NODE_TOGGLE,
     /** Delays every response of the node. Forwarded requests time out after 30 s. `0s` removes the delay. */
@@ -75,6 +80,8 @@ const FIELDS = record(
         leaves: value({ enum: ['locked', 'paused', 'stopped'] }),
       },
     ),
+    /** Makes every run of the guest's replication jobs fail. Without `error`, it repairs them. */
+    failReplication: record({ vmid: VMID }, { error: TEXT }),
     lock: record({ vmid: VMID, lock: TEXT }, {}),
     unlock: VMID,
     /** Starts a vzdump task, which locks the guest while it runs. */

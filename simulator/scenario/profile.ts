@@ -70,6 +70,8 @@ export type Feature =
   | 'haAutoRebalance'
   /** The datacenter option `token-policy` limits new tokens (§2.9). */
   | 'tokenPolicy'
+  /** Guests have an identity, and may not migrate to a node that would drop it (§6.1). */
+  | 'guestIdentity'
   /** A node's `cpuinfo` includes `vendor` and `family` (§4.5). */
   | 'cpuVendor';
 
@@ -114,8 +116,13 @@ export const PROFILES: readonly Profile[] = [
     features: new Set(PVE_9_FEATURES),
   },
   PVE_9_2,
-  // Only the token policy of 9.3 is confirmed. Everything else, also its kernel and QEMU, is that of 9.2.
-  { ...PVE_9_2, version: '9.3.0', release: '9.3', features: new Set([...PVE_9_2.features, 'tokenPolicy']) },
+  // Only the token policy and the guest identity of 9.3 are confirmed. Everything else, also its kernel and QEMU, is that of 9.2.
+  {
+    ...PVE_9_2,
+    version: '9.3.0',
+    release: '9.3',
+    features: new Set([...PVE_9_2.features, 'tokenPolicy', 'guestIdentity']),
+  },
 ];
 
 export function profileOf(release: string): Profile {

@@ -128,7 +128,8 @@ function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string |
 function guestsOf(event: EventDocument): readonly number[] {
   const { failNextMigration, failStarts, lock, backup, demand, haServiceState, user, harm, harmGuest } =
     event;
-  const action = failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState;
+  const action =
+    failNextMigration ?? failStarts ?? lock ?? backup ?? demand ?? haServiceState ?? event.failReplication;
   const vmid = event.unlock ?? (action ?? event.snapshot ?? user ?? harm ?? harmGuest)?.vmid;
   return event.backupJob?.guests ?? (vmid === undefined ? [] : [vmid]);
 }
@@ -139,8 +140,9 @@ function unknownGuest(event: EventDocument, vmids: ReadonlySet<number>): string 
 }
 
 function missingInCluster(event: EventDocument, scenario: Scenario): string | undefined {
-  const { cephWarning, bootFault } = event;
-  if ((cephWarning !== undefined || bootFault?.osdsDown) && !scenario.ceph) return 'the cluster has no ceph';
+  const { cephWarning, cephError, oldCephKeys, bootFault } = event;
+  const needsCeph = (cephWarning ?? cephError ?? oldCephKeys) !== undefined || bootFault?.osdsDown;
+  if (needsCeph && !scenario.ceph) return 'the cluster has no ceph';
   const bridge = bootFault?.missingBridge;
   if (
     bridge !== undefined &&

@@ -11,6 +11,12 @@ export interface Ceph {
   nameOf(node: Pick<Node, 'name'>): string;
   /** The name of an injected health warning, if any. */
   warning: string | undefined;
+  /** The name of an injected health error, if any. */
+  error: string | undefined;
+  /** Whether Ceph's keys are from before the fix for CVE-2025-30156. */
+  hasOldKeys: boolean;
+  /** The names of the health checks that an admin has muted. */
+  readonly muted: Set<string>;
   osdStateOf(node: Node): 'up' | 'down' | 'out';
   /** Returns the nodes whose OSDs are down while replicas are missing because of that. */
   down(): readonly Node[];
@@ -50,6 +56,9 @@ export function createCeph(
     metadataServers: nodes.filter(({ name }) => metadataServers?.includes(name)),
     nameOf: ({ name }) => name + nameSuffix,
     warning: undefined,
+    error: undefined,
+    hasOldKeys: false,
+    muted: new Set(),
     osdStateOf,
     down,
     isDegraded: () => down().length > 0 || nodes.some(isRecovering),

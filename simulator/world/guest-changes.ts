@@ -7,7 +7,13 @@ import { inheritedMtus } from './network-cards.ts';
 // These functions change a node's load, so each one updates the node's load averages first.
 
 export function moveGuest(cluster: Cluster, guest: Guest, target: string): void {
+  cluster.replication.catchUp(guest.vmid, guest.node);
   cluster.replication.reverse(guest.vmid, guest.node, target);
+  moveConfiguration(cluster, guest, target);
+}
+
+/** Assigns the guest to another node, and leaves its replication jobs as they are. */
+export function moveConfiguration(cluster: Cluster, guest: Guest, target: string): void {
   updateLoadAverage(cluster, cluster.node(guest.node));
   updateLoadAverage(cluster, cluster.node(target));
   if (guest.status !== 'stopped') guest.migratedMtus ??= inheritedMtus(cluster, guest);

@@ -32,24 +32,6 @@ function status(call: Call) {
   ]);
 }
 
-/** GET /cluster/replication: only the jobs of guests that the caller may see. */
-function replication(call: Call) {
-  const jobs = call.cluster.replication
-    .jobs()
-    .filter((job) => call.hasPrivilege(`/vms/${job.guest}`, 'VM.Audit'))
-    .map((job) => ({
-      id: `${job.guest}-${job.number}`,
-      guest: job.guest,
-      jobnum: job.number,
-      type: 'local',
-      target: job.target,
-      schedule: job.schedule,
-      disable: job.disabled ? 1 : undefined,
-      remove_job: job.removing ? 'full' : undefined,
-    }));
-  return call.shuffle(jobs);
-}
-
 /** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */
 function members({ cluster }: Call) {
   // A standalone host has no corosync.conf.
@@ -101,5 +83,4 @@ export const clusterRoutes: readonly Route[] = [
   get('/cluster/config/nodes', members, { permission: AUDIT }),
   get('/cluster/config/qdevice', qdevice, { permission: AUDIT }),
   get('/cluster/status', status, { permission: AUDIT }),
-  get('/cluster/replication', replication),
 ];

@@ -1,3 +1,4 @@
+import { unsupportedIdentity } from '../../guests/identity.ts';
 import { unavailableStorages } from '../../guests/volumes.ts';
 import { startMigration } from '../../ha/start-migration.ts';
 import { type Guest, kindOf } from '../../world/guest.ts';
@@ -46,6 +47,7 @@ function migrate(call: Call, type: GuestType): string {
   if (type === 'qemu') checkRootOnly(call);
   const storage = checkTargetStorage(call, type === 'qemu' ? 'targetstorage' : 'target-storage');
   const guest = guestOf(call, type);
+  checkIdentity(call.node, target);
   if (type === 'qemu') checkVm(call, guest, target, storage);
   else checkContainer(call, guest);
   const options = {
@@ -66,6 +68,14 @@ export function checkQuorum(call: Call): void {
 
 export function checkLock(guest: Guest): void {
   if (guest.lock !== undefined) throw serverError(`${kindOf(guest)} is locked (${guest.lock})`);
+}
+
+function checkIdentity(source: Node, target: Node): void {
+  const versions = unsupportedIdentity(source, target);
+  if (versions === undefined) return;
+  throw serverError(
+    `node '${target.name}' runs Proxmox VE ${versions.version}, keeping the guest identity requires ${versions['required-version']} or newer - upgrade the node first`,
+  );
 }
 
 // Rejects the `ROOT_ONLY` options unless the caller has logged in as root@pam. An API token of root@pam is

@@ -1,4 +1,5 @@
 import { localDevices, missingDevices } from '../../guests/devices.ts';
+import { unsupportedIdentity } from '../../guests/identity.ts';
 import { localDisks, unavailableStorages } from '../../guests/volumes.ts';
 import { checkMove, dependents } from '../../ha/placement.ts';
 import { isHaManaged } from '../../ha/service.ts';
@@ -28,6 +29,7 @@ function vmPreconditions(call: Call) {
       ...(storages.length === 0 ? {} : { unavailable_storages: storages }),
       ...(resources.length === 0 ? {} : { 'unavailable-resources': resources }),
       ...blockedByHa(call, guest, node),
+      ...tooOld(call, node),
     };
     return [node, reason] as const;
   });
@@ -57,7 +59,9 @@ function containerPreconditions(call: Call) {
   checkQuorum(call);
   const guest = guestOf(call, 'lxc');
   checkLock(guest);
-  const reasons = otherNodes(call).map((node) => [node, blockedByHa(call, guest, node)] as const);
+  const reasons = otherNodes(call).map(
+    (node) => [node, { ...blockedByHa(call, guest, node), ...tooOld(call, node) }] as const,
+  );
   const refused = reasons.filter(([, reason]) => Object.keys(reason).length > 0);
   const refusedNodes = refused.map(([node]) => node);
   return {
@@ -77,6 +81,11 @@ function blockedByHa(call: Call, guest: Guest, node: string) {
   if (!call.profile.features.has('haRules') || !isHaManaged(call.cluster, guest)) return {};
   const { blocking } = checkMove(call.cluster, guest, node);
   return blocking.length === 0 ? {} : { 'blocking-ha-resources': blocking };
+}
+
+function tooOld({ cluster, node: source }: Call, node: string) {
+  const versions = unsupportedIdentity(source, cluster.node(node));
+  return versions ? { 'guest-identity-unsupported': versions } : {};
 }
 
 function dependentResources(call: Call, guest: Guest) {

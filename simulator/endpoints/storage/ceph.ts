@@ -10,6 +10,15 @@ interface HealthCheck {
   readonly message: string;
 }
 
+const OLD_KEY_CHECKS: Readonly<Record<string, HealthCheck>> = {
+  AUTH_INSECURE_CLIENT_KEY_TYPE: { severity: 'HEALTH_WARN', message: 'old client keys' },
+  AUTH_INSECURE_KEYS_ALLOWED: { severity: 'HEALTH_WARN', message: 'old keys are allowed' },
+  AUTH_INSECURE_KEYS_CREATABLE: { severity: 'HEALTH_WARN', message: 'old keys can be created' },
+  AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE: { severity: 'HEALTH_WARN', message: 'old rotating keys' },
+  AUTH_INSECURE_SERVICE_KEY_TYPE: { severity: 'HEALTH_ERR', message: 'old daemon keys' },
+  AUTH_INSECURE_SERVICE_TICKETS: { severity: 'HEALTH_ERR', message: 'old service tickets' },
+};
+
 function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
   const down = ceph.down().length;
   const offline = ceph.nodes.filter(({ online }) => !online).length;
@@ -18,6 +27,10 @@ function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
   const severity = 'HEALTH_WARN';
   return {
     ...(ceph.warning === undefined ? {} : { [ceph.warning]: { severity, message: 'simulated warning' } }),
+    ...(ceph.error === undefined
+      ? {}
+      : { [ceph.error]: { severity: 'HEALTH_ERR', message: 'simulated error' } }),
+    ...(ceph.hasOldKeys ? OLD_KEY_CHECKS : {}),
     ...(offline === 0
       ? {}
       : { MON_DOWN: { severity, message: `${offline}/${ceph.nodes.length} mons down` } }),
@@ -42,7 +55,8 @@ function countHosts({ nodes, osdStateOf }: Ceph, state: ReturnType<Ceph['osdStat
 function status(call: Call) {
   const ceph = cephOf(call);
   const checks = Object.entries(healthChecks(ceph));
-  const { down, nodes, pools } = ceph;
+  const { down, nodes, pools, muted } = ceph;
+  const severities = checks.flatMap(([name, { severity }]) => (muted.has(name) ? [] : [severity]));
   const pgs = pools.length * PGS_PER_POOL;
   const blocked = blockedPools(ceph, down().length).length * PGS_PER_POOL;
   const states = {
@@ -54,14 +68,14 @@ function status(call: Call) {
   return {
     fsid: '7c6e3b1a-0f5d-4a2e-9b8c-1d2e3f4a5b6c',
     health: {
-      status: checks.length === 0 ? 'HEALTH_OK' : 'HEALTH_WARN',
+      status: severities.find((each) => each === 'HEALTH_ERR') ?? severities[0] ?? 'HEALTH_OK',
       checks: Object.fromEntries(
         checks.map(([name, { severity, message }]) => [
           name,
-          { severity, summary: { message, count: 1 }, detail: [{ message }], muted: false },
+          { severity, summary: { message, count: 1 }, detail: [{ message }], muted: muted.has(name) },
         ]),
       ),
-      mutes: [],
+      mutes: [...muted].map((code) => ({ code, sticky: false })),
     },
     quorum_names: ceph.monitors.filter(({ online }) => online).map(ceph.nameOf),
     monmap: { epoch: 3, mons: ceph.monitors.map((node, rank) => ({ rank, name: ceph.nameOf(node) })) },

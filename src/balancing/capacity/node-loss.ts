@@ -1,5 +1,6 @@
 import { indexBy } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
+import { failoverReplicaNotes } from '../constraints/replica-notes.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeVerdict } from '../model/failover-verdict.ts';
 import type { BalanceSettings, NodeLoss } from '../model/plan.ts';
@@ -45,7 +46,7 @@ export function evaluateNodeLoss(
   const nodeLoss: NodeLoss = {
     survives: answer,
     cause: worst?.problems[0]?.cause ?? (unchecked > 0 ? 'Search' : undefined),
-    message: present([summarizeFailover(failover), note]).join(' '),
+    message: present([summarizeFailover(failover), ...failoverReplicaNotes(cluster), note]).join(' '),
     isCutShort,
     nodes: nodeVerdicts(failover),
   };

@@ -167,9 +167,11 @@ function bestTarget(guest: Guest, index: ClusterIndex, horizon: Horizon): Mobili
     if (block === undefined) return FREE;
     found.push(mobilityTo(guest, node, block, index));
   }
+  // Proxmox's refusal is named first, because that target has the guest's disks, and may only need an upgrade.
+  const [refused, blocked] = partition(found, ({ block }) => block === 'TargetNotAllowed');
   const nature = excluded.length > 0 ? 'Excluded' : 'Passing';
   return (
-    minBy(found, (each) => PROSPECTS.indexOf(each.nature)) ?? {
+    minBy([...refused, ...blocked], (each) => PROSPECTS.indexOf(each.nature)) ?? {
       nature,
       group: 'NoTarget',
       reason: 'no other node may take it',

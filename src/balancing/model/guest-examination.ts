@@ -47,11 +47,26 @@ export interface ExaminedGuest {
   readonly lacks: readonly UnmetRequirement[];
   /** The guest's dependencies on its node. Absent if there are none. */
   readonly ties?: readonly NodeTie[];
+  /** The guest's replication jobs that are not known to work. Absent if there are none. */
+  readonly replicaDoubts?: readonly ReplicaDoubt[];
   /**
    * The key of a container's first bind mount with `shared=1`. Such a mount migrates, but cannot be cloned.
    */
   readonly sharedMount?: string;
 }
+
+/** A replication job that is not known to work. */
+export type ReplicaDoubt = { readonly target: string } & (
+  | {
+      readonly kind: 'Failing';
+      /** The last run's error. Empty in an anonymised snapshot. */
+      readonly error: string;
+      /** When the job last succeeded, on the Proxmox clock. Undefined if it never has. */
+      readonly syncTime: number | undefined;
+    }
+  | { readonly kind: 'NeverSynced' }
+  | { readonly kind: 'Unread' }
+);
 
 /** The first release of Proxmox VE, such as `9.1`, that knows an option of a container. */
 export interface NeededRelease {

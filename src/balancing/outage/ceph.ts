@@ -7,7 +7,7 @@ type Finding = Omit<OutageFinding, 'subject'>;
 type IsDown = (daemon: CephDaemon) => boolean;
 
 /** The health check that Ceph raises while a file system has no metadata server. */
-const NO_MDS_CHECK = 'MDS_ALL_DOWN';
+export const NO_MDS_CHECK = 'MDS_ALL_DOWN';
 /** The internal pools of the Ceph manager. No guest depends on them. */
 const MANAGER_POOLS = ['.mgr', 'device_health_metrics'];
 

@@ -107,6 +107,7 @@ export function checkReport(check: ExplainedCheck): object {
     answer: check.answer.toLowerCase(),
     message: check.message,
     assumption: check.assumption ?? null,
+    notes: check.notes,
     worst: check.worst?.loss.name ?? null,
     losses: check.verdicts.map(
       ({ loss, answer, guests, unplaced, waiting, problems, restarts, migrations }) => ({

@@ -8,6 +8,7 @@ import {
 import { buildFailoverModel } from '../../balancing/capacity/model/failover-model.ts';
 import { type Loss, policyLosses, wholeDomains } from '../../balancing/capacity/model/loss.ts';
 import { type NewNode, withNode } from '../../balancing/capacity/model/what-if.ts';
+import { failoverReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { findUnmatchedExclusions } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
@@ -78,6 +79,7 @@ export async function explainCheck(
     node.availability === 'Online' ? [] : [`${node.name} takes no guests: ${node.detail}.`],
   );
   const notes = present([
+    ...failoverReplicaNotes(examined),
     ...loaded.unseen(),
     loaded.assumed(),
     ...describeUnmatchedExclusions(cluster, settings),

@@ -70,7 +70,7 @@ export const SETTINGS: Readonly<Record<SettingRemedy, SettingTraits>> = {
     ...settingOf('UseReplicas'),
     needsConsent: false,
     noun: 'guest',
-    cost: 'no downtime for VMs; only the changes since the last replication are sent',
+    cost: 'no downtime for VMs; a replication job that works sends only the latest changes',
     ifUnused: 'no guest moves to a replica',
     affects: ({ via }) => via === 'Replica',
   },

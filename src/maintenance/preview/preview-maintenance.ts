@@ -6,6 +6,7 @@ import type {
 import type { Wait } from '../../api/wait.ts';
 import { diskCopyOf } from '../../balancing/constraints/copy-time.ts';
 import { hiddenNetworkDetails, tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
@@ -195,6 +196,7 @@ async function previewNode(
     brokenTies: broken,
     returnsHome: broken.every(({ vmid }) => returns.get(vmid) === node),
     notes: [
+      ...replicaNotes(drain, leftToHa),
       ...decision.notes,
       ...unknownNetworks(drain),
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
@@ -260,6 +262,12 @@ function disksOf(
   if (isReplicated) return { via: 'Replica' };
   const copy = diskCopyOf([guest], index);
   return { via: 'Copy', ...(copy && { copiedBytes: copy.bytes, copySeconds: copy.seconds }) };
+}
+
+function replicaNotes(drain: LivePlan, leftToHa: readonly Guest[]): readonly string[] {
+  const targets = targetsOf(drain.plan.migrations);
+  const leaving = [...movesOf(drain).map(({ guest }) => guest), ...leftToHa];
+  return migrationReplicaNotes(leaving.map((guest) => ({ guest, target: targets.get(guest.vmid) })));
 }
 
 function unknownNetworks(drain: LivePlan): readonly string[] {

@@ -11,6 +11,8 @@ import {
   type OutageAssessment,
   type OutageFacts,
 } from '../../balancing/outage/assess-outage.ts';
+import { NO_MDS_CHECK } from '../../balancing/outage/ceph.ts';
+import type { OutageFinding } from '../../balancing/outage/outage.ts';
 import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
@@ -111,14 +113,12 @@ const UNTIL_IT_HAS_PASSED = untilEvent(REMEDIES.Wait);
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
 function outageObstacles({ objections }: OutageAssessment, { program, impact }: NodeSurvey): readonly Wait[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
-    // List all failing Ceph health checks, so that a user can add them to `ignoredCephWarnings` in one edit.
-    const checks = unique(findings.map(({ check }) => check));
     const shown = [...indexBy(findings, describeFinding).values()].slice(0, MAX_FINDINGS);
     const { message, remedy } = shown.at(-1) ?? {};
     const earlier = shown.slice(0, -1).map(describeFinding);
     const advice = present([
       remedy && `${remedy}.`,
-      !checks.includes(undefined) && advise(program, 'IgnoreCephWarnings', checks.join(', ')),
+      subject === 'Ceph' && adviseOnCeph(findings, program),
       subject === 'Quorum' && impact.isQDeviceUnknown && advise(program, 'DenyQDevice'),
     ]).join(' ');
     const reason = OUTAGE_REASONS[subject];
@@ -130,6 +130,21 @@ function outageObstacles({ objections }: OutageAssessment, { program, impact }: 
         : { reason, cause, until: UNTIL_IT_HAS_PASSED, advice: advice || undefined };
     return isPermanent ? asStalled(wait) : wait;
   });
+}
+
+/** Says how to get past Ceph's findings. It names all health checks, so that a user can accept them in one step. */
+function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenanceProgram): string | undefined {
+  const checks = unique(findings.flatMap(({ check }) => check ?? []));
+  const hasRemedy = findings.some(({ remedy }) => remedy !== undefined);
+  const repair = hasRemedy
+    ? undefined
+    : 'If Ceph does not recover, `ceph health detail` says what to repair.';
+  if (findings.some(({ check }) => check === undefined)) return repair;
+  const ignore = advise(program, 'IgnoreCephWarnings', checks.join(', '));
+  // The lack of a standby is our own prediction, which Ceph cannot mute.
+  if (ignore !== undefined || checks.includes(NO_MDS_CHECK)) return ignore ?? repair;
+  const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
+  return `To reboot anyway, run \`${commands}\` on a node.`;
 }
 
 function missingPrivileges({ missingPrivileges, seesAllGuests, program }: RebootPreconditions): Found {

@@ -1,6 +1,6 @@
 import { HA_IDLE_STATES } from '../../balancing/model/high-availability.ts';
 import type { GuestReading } from '../../proxmox/guests/guest.ts';
-import { HA_PICKUP_TIMEOUT_MS } from '../../proxmox/responses/upid.ts';
+import { HA_PICKUP_TIMEOUT_MS, parseUpid } from '../../proxmox/responses/upid.ts';
 import type { GuestImpact } from '../../proxmox/tasks/migration-log.ts';
 import { type MigrateTask, succeeded } from '../../proxmox/tasks/tasks.ts';
 import type { MigrationEnd, OutcomeName } from '../record/migration-record.ts';
@@ -46,6 +46,8 @@ export type RequestEnd =
 export interface TaskEnd {
   readonly exitStatus: string | undefined;
   readonly errorText: string | undefined;
+  /** Whether the task had shut its container down before it failed, and then started it on the source node. */
+  readonly restartedOnSource?: boolean;
 }
 
 /**
@@ -117,7 +119,7 @@ const NEVER_ARRIVED: Readonly<Record<GuestLocation, Verdict>> = {
 const INCONCLUSIVE_EXIT_STATUSES = ['migration problems', 'unexpected status'];
 
 function evaluateTask(
-  { exitStatus, errorText }: TaskEnd,
+  { exitStatus, errorText, restartedOnSource }: TaskEnd,
   location: GuestLocation,
   { source, target }: GuestFindings,
 ): Verdict {
@@ -135,6 +137,7 @@ function evaluateTask(
   if (location === 'Neither')
     return ended('Unknown', `The task ended with '${how}' and the guest is on neither node: look for it.`);
   if (exitStatus !== undefined) {
+    if (restartedOnSource && isRunning(source)) return restartedForNothing(exitStatus, errorText);
     const where = INCONCLUSIVE_EXIT_STATUSES.includes(exitStatus)
       ? ` The guest is on its source (${stateOf(source)}).`
       : '';
@@ -143,6 +146,15 @@ function evaluateTask(
   // Keep waiting while the guest is locked: a task that runs for days may have had its log pruned.
   if (source.kind === 'Present' && source.lock === 'migrate') return UNDECIDED;
   return ended('Failed', 'The guest is still on its source; the task log is gone.');
+}
+
+/** The restart comes before the cause, because a long cause is cut off. */
+function restartedForNothing(exitStatus: string, errorText: string | undefined): Ended {
+  return ended('Failed', `The container was restarted on its source: ${withCause(exitStatus, errorText)}`);
+}
+
+function isRunning(reading: GuestReading): boolean {
+  return reading.kind === 'Present' && reading.status === 'running' && reading.lock === undefined;
 }
 
 function withCause(exitStatus: string, errorText: string | undefined): string {
@@ -205,6 +217,16 @@ function evaluateOnSource(
       'Refused',
       'HA dropped the request, because of its rules or the state of the target. The log of the HA manager says which.',
     );
+  // HA shuts a container down before its task begins, and starts it again after a failure.
+  const isContainer = newerTasks.some(({ upid }) => parseUpid(upid)?.type === 'vzmigrate');
+  if (
+    isContainer &&
+    !wasStopped &&
+    exitStatus !== undefined &&
+    source.kind === 'Present' &&
+    source.lock === undefined
+  )
+    return restartedForNothing(exitStatus, errorText);
   const cause = errorText === undefined || errorText === exitStatus ? '' : ` The cause: ${errorText}.`;
   return ended(
     'Failed',

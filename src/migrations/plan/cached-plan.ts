@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withCopyCosts } from '../../balancing/constraints/copy-time.ts';
 import { guestBlock } from '../../balancing/constraints/guest-block.ts';
 import { withTieWarnings } from '../../balancing/constraints/node-ties.ts';
+import { withReplicaNotes } from '../../balancing/constraints/replica-notes.ts';
 import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { isDrained } from '../../balancing/model/exclusions.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
@@ -109,7 +110,7 @@ export async function makeCachedPlan(
       (await reread(decisiveGuests(plan, cluster, settings), minAgeMs, (vmid) => targets.has(vmid)));
     if (hasChanged) continue;
     const examined = withExaminations(cluster, examinations);
-    const warned = withTieWarnings(plan, examined, settings);
+    const warned = withReplicaNotes(withTieWarnings(plan, examined, settings), examined);
     return { plan: withCopyCosts(warned, examined, settings), examinations };
   }
 }

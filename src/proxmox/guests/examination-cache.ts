@@ -85,8 +85,7 @@ export function createExaminationCache(
     if (examination.kind === 'Examined' && reserve(entry, examination, openAccount)) {
       entry.cached = { examination: deduplicate(examination), time, isRoutine };
       entry.nodes = checkedNodes;
-      const isComplete = !examination.ties?.some(({ harm }) => harm === 'Unread');
-      entry.dueTime = time + (isComplete ? REFRESH_INTERVAL_MS : SHORT_TTL_MS);
+      entry.dueTime = time + (maySoonChange(examination) ? SHORT_TTL_MS : REFRESH_INTERVAL_MS);
       entry.failures = 0;
     } else {
       entry.dueTime = time + exponentialBackoff(entry.failures, RETRY_DELAY_MS, REFRESH_INTERVAL_MS);
@@ -170,6 +169,14 @@ export function createExaminationCache(
       return found;
     },
   };
+}
+
+/** Whether the examination rests on a failed read, or names a replication job that may work at its next run. */
+function maySoonChange({ ties, replicaDoubts }: ExaminedGuest): boolean {
+  return (
+    ties?.some(({ harm }) => harm === 'Unread') ||
+    replicaDoubts?.some(({ kind }) => kind !== 'Unread') === true
+  );
 }
 
 function newEntry(guest: Guest, fingerprint: string, nodes: ReadonlySet<string>): Entry {

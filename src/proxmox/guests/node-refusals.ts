@@ -1,4 +1,5 @@
 import type { NodeRejection } from '../../balancing/model/guest-examination.ts';
+import { fieldsOf } from '../../lib/fields.ts';
 import type { VmPrecondition } from '../responses/guest-responses.ts';
 import { ownValue } from '../responses/lenient.ts';
 
@@ -31,7 +32,20 @@ const REASONS: Readonly<Record<string, (items: readonly unknown[]) => readonly s
   unavailable_storages: (items) => [`storage ${namesOf(items)} is not available there`],
   'unavailable-resources': (items) => [`the mapping of ${namesOf(items)} is not available there`],
   'blocking-ha-resources': haReasons,
+  'guest-identity-unsupported': (items) => items.map(upgradeReason),
 };
+
+/** Matches a version of pve-manager, such as `9.2.33`. */
+export const VERSION = /^\d[\d.~+-]{0,19}$/;
+
+/** Says to which version a node needs an upgrade before it can take a guest that has an identity. */
+function upgradeReason(item: unknown): string {
+  const { version, 'required-version': required } = fieldsOf(item);
+  const isVersion = (value: unknown): value is string => typeof value === 'string' && VERSION.test(value);
+  const from = isVersion(version) ? ` from ${version}` : '';
+  const to = isVersion(required) ? `Proxmox VE ${required} or newer` : "the version of the guest's node";
+  return `it is too old for the guest's identity, so upgrade its packages${from} to ${to} first`;
+}
 
 /**
  * Describes the HA resources (HA-managed guests) that block a migration to a node. If the cause is

@@ -7,6 +7,7 @@ import type { OpenAccount } from '../responses/memory-budget.ts';
 import type { ProxmoxReader } from '../responses/reader.ts';
 import { checkNetworks } from './networks/check-networks.ts';
 import { cardsOf } from './networks/network-card.ts';
+import { findReplicaDoubts } from './replication-state.ts';
 import { CLUSTER, createResponseCache, LONG_TTL_MS, SHORT_TTL_MS } from './response-cache.ts';
 import { findTooOldNodes } from './start-requirements.ts';
 import { backupTies } from './ties/backup-jobs.ts';
@@ -16,9 +17,10 @@ import { snippetTies } from './ties/snippets.ts';
 import type { GuestToCheck, TieContext } from './ties/tie-context.ts';
 
 /**
- * How long the list of backup jobs is cached, so that one request serves all guests in a policy evaluation.
+ * How long backup jobs and a node's replication jobs are cached, so that one request serves all guests in a policy
+ * evaluation.
  */
-const MAX_BACKUP_JOBS_AGE_MS = 60_000;
+const MAX_JOBS_AGE_MS = 60_000;
 /**
  * The maximum age of a cached response in the preflight check right before a migration. One second is the
  * resolution of Proxmox's timestamps.
@@ -35,13 +37,14 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
   let nodes: ReadonlyMap<string, string> = new Map();
   let storages: TieContext['storages'] = new Map();
   let zoneStatuses: TieContext['zoneStatuses'] = new Map();
+  let replicationTargets: ReadonlyMap<number, readonly string[]> = new Map();
   let pools: ReadonlyMap<number, string> = new Map();
 
   async function check(
     guest: GuestToCheck,
     { config, machine, proxmoxTime: now }: GuestFacts,
     signal: AbortSignal,
-  ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks'>> {
+  ): Promise<Pick<ExaminedGuest, 'lacks' | 'ties' | 'unverifiedNodes' | 'hiddenNetworks' | 'replicaDoubts'>> {
     const targets = [...nodes.keys()].filter((name) => name !== guest.node);
     // The migration may rest on an older inventory, in which its target was online.
     if (guest.target !== undefined && !nodes.has(guest.target)) targets.push(guest.target);
@@ -73,14 +76,15 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
     }
     const cards = cardsOf(guest.type, config, nodes.get(guest.node) ?? '');
     const readerFor = (maxAgeMs: number) => responses.reader({ now, maxAgeMs: () => maxAgeMs, signal });
-    const [networks, snippets, backups, tooOld] = await Promise.all([
+    const [networks, snippets, backups, tooOld, replicaDoubts] = await Promise.all([
       confirmed(
         (each) => checkNetworks(cards, each),
         ({ lacks, ties }) => [...lacks.map(({ node }) => node), ...ties.flatMap((tie) => tie.nodes)],
       ),
       confirmed(snippetTies, (ties) => (ties.length === 0 ? [] : targets)),
-      backupTies(context(MAX_BACKUP_JOBS_AGE_MS)),
+      backupTies(context(MAX_JOBS_AGE_MS)),
       machine === undefined ? [] : findTooOldNodes(machine, targets, guest.target, readerFor),
+      findReplicaDoubts(guest, replicationTargets.get(guest.vmid) ?? [], readerFor(MAX_JOBS_AGE_MS)),
     ]);
     const { unverifiedNodes, hiddenNetworks } = networks;
     const hasFailed = (target: string) => failedNodes.has(target) || failedNodes.has(guest.node);
@@ -93,6 +97,7 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
       ...(ties.length > 0 && { ties }),
       ...(unverifiedNodes.length > 0 && { unverifiedNodes }),
       ...(hiddenNetworks.length > 0 && { hiddenNetworks }),
+      ...(replicaDoubts.length > 0 && { replicaDoubts }),
     };
   }
 
@@ -110,6 +115,9 @@ export function createTargetChecks(reader: ProxmoxReader, openAccount?: OpenAcco
         ]),
       );
       pools = new Map(cluster.guests.flatMap(({ vmid, pool }) => (pool === undefined ? [] : [[vmid, pool]])));
+      replicationTargets = new Map(
+        cluster.guests.flatMap(({ vmid, replicationTargets: all }) => (all ? [[vmid, all]] : [])),
+      );
       knownOutages.retain(cluster.guests);
     },
     check,

@@ -51,6 +51,8 @@ const DATA_CHECKS = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL
 /** The checks for OSDs that are down, hanging or too full to recover. */
 const DOUBTFUL_CHECKS =
   /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS|MGR_DOWN)$/;
+/** The checks for outdated keys. Some are errors, but they last until an admin renews the keys, and cost no replica. */
+const OLD_KEY_CHECKS = /^AUTH_INSECURE_/;
 /** The checks that report cluster-wide or per-OSD flags. */
 const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
 /** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
@@ -65,7 +67,7 @@ function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined 
   if (check.muted) return undefined;
   const isDoubtful = FLAGS.test(name)
     ? !hasOnlyHarmlessFlags(check)
-    : check.severity === 'HEALTH_ERR' || DOUBTFUL_CHECKS.test(name);
+    : (check.severity === 'HEALTH_ERR' && !OLD_KEY_CHECKS.test(name)) || DOUBTFUL_CHECKS.test(name);
   return { weight: isDoubtful ? 'Doubtful' : 'Harmless', check: name, message };
 }
 

@@ -1,4 +1,6 @@
 import { type cpuModel, DEVICE_MAPPING, DIRECTORY_MAPPING, type vmMachine } from '../guests/examine-vm.ts';
+import { VERSION } from '../guests/node-refusals.ts';
+import type { replicationStates } from '../guests/replication-state.ts';
 import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
 import type { storageContent } from '../guests/ties/snippets.ts';
 import type { containerPrecondition, LocalDisk, VmPrecondition } from '../responses/guest-responses.ts';
@@ -7,6 +9,7 @@ import { networkCard } from './network-scrubbers.ts';
 import {
   byFixedKey,
   byName,
+  dropped,
   keep,
   listOf,
   nameOf,
@@ -127,6 +130,8 @@ const obstacles = listOf((item, rename) =>
   typeof item === 'string' ? rename('mapping', item) : record(keep('sid', 'cause'))(item, rename),
 );
 
+const version = text((value) => (VERSION.test(value) ? value : undefined));
+
 const refusals = byName(
   'node',
   record(
@@ -134,6 +139,7 @@ const refusals = byName(
       unavailable_storages: listOf(nameOf('storage')),
       'unavailable-resources': obstacles,
       'blocking-ha-resources': obstacles,
+      'guest-identity-unsupported': record({ version, 'required-version': version }),
     },
     // A reason that we do not know still refuses the node. Its key is Proxmox's, but its details may name anything.
     [[/^[a-z][a-z_-]*$/, presence]],
@@ -171,6 +177,17 @@ export const GUEST_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [
     /^\/nodes\/[^/]+\/storage\/[^/]+\/content$/,
     listOf(record<Infer<typeof storageContent>>({ volid: snippets })),
+  ],
+  [
+    /^\/nodes\/[^/]+\/replication$/,
+    listOf(
+      record<Infer<typeof replicationStates>>({
+        ...numeric('guest', 'fail_count', 'last_sync'),
+        target: node,
+        // An error names storages, volumes and addresses.
+        error: dropped,
+      }),
+    ),
   ],
   [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/config$/, guestConfig],
   [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/, precondition],

@@ -43,6 +43,11 @@ export function progressOf(lines: readonly string[]): number | undefined {
   return Math.min(isCopied ? 100 : 99, Math.floor(100 * transfer.passes));
 }
 
+/** Whether a migration had shut its container down before it failed, and then started the container on its source. */
+export function restartsOnSource(lines: readonly string[]): boolean {
+  return lines.some((line) => line.endsWith(' start container on source node'));
+}
+
 /** Reads the impact on the guest from the last lines of a migration's log. */
 export function impactOf(lines: readonly string[]): GuestImpact {
   const transfer = lastTransfer(lines);

@@ -6,7 +6,7 @@ import { apiPath, type BoundReader, ifReadable, type Query } from '../responses/
 import { object, oneOf, TIME, text } from '../responses/schema.ts';
 import { isMigrateTask, parseUpid } from '../responses/upid.ts';
 import { failureCause } from './failure-cause.ts';
-import { type Downtime, type GuestImpact, impactOf, progressOf } from './migration-log.ts';
+import { type Downtime, type GuestImpact, impactOf, progressOf, restartsOnSource } from './migration-log.ts';
 import { relocationDowntime } from './relocation-downtime.ts';
 import { readLogTail, targetInLog, timeIfPruned } from './task-log.ts';
 
@@ -85,7 +85,8 @@ export async function readTask(reader: BoundReader, upid: string) {
           )
         : undefined;
     const impact: GuestImpact = { ...logged, ...(downtime && { downtime }) };
-    return { kind: 'Stopped', startTime, exitStatus, errorText, ...impact, proxmoxTime } as const;
+    const end = { exitStatus, errorText, ...(restartsOnSource(lines) && { restartedOnSource: true }) };
+    return { kind: 'Stopped', startTime, ...end, ...impact, proxmoxTime } as const;
   } catch (error) {
     const proxmoxTime = timeIfPruned(error) ?? (await timeIfNodeRemoved(reader, node, error));
     if (proxmoxTime === undefined) throw error;

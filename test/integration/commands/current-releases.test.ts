@@ -1,0 +1,101 @@
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { policyArguments } from '../../support/commands/memory-lab.ts';
+import { runCslb } from '../../support/commands/run-cslb.ts';
+import { hostWorlds, outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { container, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+
+const WITH_CEPH = outdatedCluster([vm(100, 'pve1', 4)], { ceph: {} });
+
+describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
+  const labs = liveLabs();
+
+  async function start(scenario: ScenarioDocument) {
+    const lab = await labs.start(scenario);
+    const boots = () => lab.simulator.cluster.nodes().map((node) => node.boots);
+    return { ...lab, boots, cslb: standaloneCommand(lab.simulator, labs.folder, lab.advance) };
+  }
+
+  it("reboots a node although Ceph reports errors for old keys, and notes Ceph's checks", async () => {
+    const { cslb, simulator, boots } = await start(WITH_CEPH);
+    simulator.control.setOldCephKeys(true);
+
+    const { code, text } = await cslb('reboot pve1 --yes');
+
+    expect([code, boots()], text).to.deep.equal([0, [1, 0, 0]]);
+    expect(text).to.include('Ceph reports AUTH_INSECURE_SERVICE_TICKETS');
+  });
+
+  it('waits for any other error of Ceph, and goes on after the command that it names', async () => {
+    const { cslb, simulator } = await start(WITH_CEPH);
+    simulator.control.setOldCephKeys(true);
+    simulator.control.setCephError('AUTH_BAD_CAPS');
+
+    const blocked = await cslb('reboot pve1 --dry-run');
+    const [, check = ''] = /`ceph health mute (\w+) 1d`/.exec(blocked.text) ?? [];
+    simulator.control.muteCephCheck(check);
+    const muted = await cslb('reboot pve1 --dry-run');
+
+    expect(check, blocked.text).to.equal('AUTH_BAD_CAPS');
+    expect(blocked.text).to.include('waits');
+    expect(muted.text).not.to.match(/AUTH_BAD_CAPS|waits/);
+  });
+
+  it('offers no mute for damaged data, but says where to look', async () => {
+    const { cslb, simulator } = await start(WITH_CEPH);
+    simulator.control.setCephError('PG_DAMAGED');
+
+    const { text } = await cslb('reboot pve1 --dry-run');
+
+    expect(text).to.include('`ceph health detail` says what to repair').and.not.include('mute');
+  });
+
+  describe('with one node upgraded to 9.3', () => {
+    const upgrade = 'so upgrade its packages from 9.2.11 to Proxmox VE 9.2.33 or newer first';
+    const guests = [vm(100, 'pve1', 4), container(101, 'pve1', 1), vm(102, 'pve1', 4, ON_ZFS)];
+    const mixed = outdatedCluster(guests, {
+      nodes: nodes(3, 16, '64Gi').map((node, at) => ({ ...node, version: at === 0 ? '9.3' : '9.2' })),
+      replication: [{ guest: 102, target: 'pve3' }],
+    });
+
+    it('names the version that the targets need, before it proposes a shutdown', async () => {
+      const { cslb } = await start(mixed);
+
+      const { text } = await cslb('reboot pve1 --dry-run');
+
+      expect(text).to.match(
+        new RegExp(`100 vm-100, 101 ct-101: Proxmox does not allow pve2: [^.]+${upgrade}`),
+      );
+      expect(text).to.match(new RegExp(`102 vm-102: Proxmox does not allow pve3: [^.]+${upgrade}`));
+      expect(text.indexOf(upgrade)).to.be.below(text.indexOf('guestsThatCannotMove: Shutdown'));
+    });
+
+    it('keeps the versions in an anonymised snapshot', async () => {
+      const { cslb } = await start(mixed);
+      const file = join(labs.folder, 'anonymous.json');
+      await cslb(['snapshot', file, '--anonymise']);
+      const policy = policyArguments(labs, { placement: { drainNodes: ['node1'] } });
+
+      const { stdout } = await runCslb(['plan', '--snapshot', file, ...policy, '-o', 'json']);
+
+      expect(stdout).to.include(upgrade);
+    });
+  });
+});
+
+describe('a NodeMaintenance on current Ceph', () => {
+  const open = hostWorlds();
+
+  it('reboots the remaining nodes if the errors for old keys appear after the first @extended', async () => {
+    const world = await open(WITH_CEPH);
+
+    await world.pass(3_600_000, () => world.boots('pve1') === 1 || world.boots('pve2') === 1);
+    world.simulator.control.setOldCephKeys(true);
+
+    expect(await world.finish(90), world.ready()?.message).to.equal(true);
+    expect(world.rebooted()).to.have.length(3);
+  });
+});
