@@ -26,7 +26,9 @@ function demand<W extends Size>(amount: FieldType<W, number>) {
       if (typeof written !== 'object') return constantDemand(amount.fill(written));
       const shape = 'steps' in written ? 'steps' : 'ramp';
       const filled = points.fill('steps' in written ? written.steps : written.ramp);
-      return { shape, points: filled.toSorted((left, right) => left.atMs - right.atMs) };
+      // Objects from one literal share their hidden class, which makes a long recorded load much faster to read.
+      const alike = filled.map((point) => ({ atMs: point.atMs, value: point.value }));
+      return { shape, points: alike.sort((left, right) => left.atMs - right.atMs) };
     },
   );
 }

@@ -36,13 +36,12 @@ const CACHE_FRACTION = 0.1;
 
 export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   const elapsed = cluster.elapsedMs();
-  let cores = node.base.cpu;
+  const cores = nodeCores(cluster, node);
   let memory = node.base.memoryBytes;
   let mergeable = 0;
   for (const guest of cluster.guestsOn(node.name)) {
-    cores += demandedCores(guest, elapsed);
     memory += hostMemoryBytes(guest, elapsed);
-    mergeable += mergeableBytes(guest, elapsed);
+    if (node.ksmShare > 0) mergeable += mergeableBytes(guest, elapsed);
   }
   for (const arrival of cluster.arrivals.values()) {
     if (arrival.target === node.name) memory += arrival.arrivedBytes();
@@ -68,6 +67,13 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   };
 }
 
+function nodeCores(cluster: Cluster, node: Node): number {
+  const elapsed = cluster.elapsedMs();
+  let cores = node.base.cpu;
+  for (const guest of cluster.guestsOn(node.name)) cores += demandedCores(guest, elapsed);
+  return cores;
+}
+
 /**
  * Whether the node has memory for the guest. Guests that are migrating to the node count with all their
  * memory.
@@ -90,7 +96,7 @@ const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
 export function updateLoadAverage(cluster: Cluster, node: Node): void {
   const elapsed = cluster.now() - node.loadTime;
   if (elapsed <= 0) return;
-  const target = nodeLoad(cluster, node).demandedCores;
+  const target = nodeCores(cluster, node);
   const [one, five, fifteen] = WINDOWS_MS.map((window, index) => {
     const before = node.loadAverage[index] ?? 0;
     return target + (before - target) * Math.exp(-elapsed / window);

@@ -75,13 +75,15 @@ export function liveStatistics(
   const elapsed = cluster.elapsedMs();
   const uptime = guest.status === 'stopped' ? 0 : uptimeSeconds(guest.startTime, cluster.now());
   const workingSeconds = Math.min(uptime, uptimeSeconds(guest.startTime, guest.haltedSince ?? cluster.now()));
+  const memory = reportedMemory(guest, cluster.node(guest.node), mergedFraction, elapsed);
   return {
     node: guest.node,
     startTime: guest.startTime,
     status: reportedStatus(guest),
     uptimeSeconds: uptime,
     cpu: (demandedCores(guest, elapsed) * granted) / guest.cpus,
-    ...reportedMemory(guest, cluster.node(guest.node), mergedFraction, elapsed),
+    memoryBytes: memory.memoryBytes,
+    hostMemoryBytes: memory.hostMemoryBytes,
     counters: countersOf(guest, workingSeconds),
   };
 }

@@ -94,11 +94,19 @@ function certificates(call: Call) {
   ];
 }
 
+/** The details of each certificate, by its PEM. Every probe asks for them, and parsing is slow. */
+const knownDetails = new Map<string, ReturnType<typeof detailsOf>>();
+
 function describe(filename: string, pem: string) {
+  const details = knownDetails.get(pem) ?? detailsOf(pem);
+  knownDetails.set(pem, details);
+  return { filename, ...details };
+}
+
+function detailsOf(pem: string) {
   const certificate = new X509Certificate(pem);
   const names = certificate.subjectAltName?.split(', ').map((name) => name.replace(/^(DNS|IP Address):/, ''));
   return {
-    filename,
     fingerprint: fingerprintOf(pem),
     issuer: oneLine(certificate.issuer),
     subject: oneLine(certificate.subject),

@@ -47,11 +47,10 @@ export async function readIdentity(
     return { identity: `${name}/${await nodesDigest(reader)}`, identityProven: false };
   }
   const fingerprint = root.fingerprint.toUpperCase();
+  const presented = new Set([...responses, response].map(({ certificate }) => certificate));
   return {
     identity: `${name}/${fingerprint}`,
-    identityProven: [...responses, response].every(({ certificate }) =>
-      isSignedBy(root.pem, fingerprint, certificate),
-    ),
+    identityProven: [...presented].every((certificate) => isSignedBy(root.pem, fingerprint, certificate)),
   };
 }
 
