@@ -1,6 +1,6 @@
 import type { Table } from '../../planner/tables.ts';
 import type { BalancerName } from './balancers.ts';
-import type { Score } from './score.ts';
+import type { Saturation, Score } from './score.ts';
 
 /** The result of one balancer on one trace. */
 export interface Run {
@@ -58,21 +58,40 @@ export function targetLines(runs: readonly Run[]): readonly string[] {
   const rule = runs.filter(({ balancer }) => balancer === 'rule');
   const optimize = runs.filter(({ balancer }) => balancer === 'Optimize');
   if (rule.length === 0 || optimize.length === 0) return [];
-  const isStuck = ({ score }: Run) => longestSaturation([score]) >= TARGET.saturatedHours;
-  const cured = new Set(rule.filter((run) => !isStuck(run)).map(({ trace }) => trace));
-  const uncured = optimize.filter((run) => isStuck(run) && cured.has(run.trace)).map(({ trace }) => trace);
+  const uncured = optimize
+    .filter(({ trace, score }) => rule.some((run) => run.trace === trace && isStuckAlone(score, run.score)))
+    .map(({ trace }) => trace);
   const verdict = (isMet: boolean) => (isMet ? 'Met' : 'Missed');
   const compared = (what: string, figure: Figure, factor: number, digits: number) => {
     const [own, rules] = [figure(scoresOf(optimize)), figure(scoresOf(rule))];
     const limit = `at most ${factor} times the rule's ${rules.toFixed(digits)}`;
     return `${verdict(own <= factor * rules)}: ${what} with Optimize: ${own.toFixed(digits)} (target: ${limit}).`;
   };
-  const saturated = `Saturated for ${TARGET.saturatedHours} hours in a row with Optimize, but not with the rule`;
+  const saturated = `Saturated for ${TARGET.saturatedHours} hours in a row with Optimize, while the rule had cured it`;
   return [
     `${verdict(uncured.length === 0)}: ${saturated}: ${uncured.join(', ') || 'none'}.`,
     compared('CPU hours not served', unservedCpuHours, TARGET.unservedFactor, 1),
     compared('Migrations', migrations, TARGET.migrationFactor, 0),
   ];
+}
+
+/** Whether a node is saturated for too long, even without the time in which the rule has that failure too. */
+function isStuckAlone(own: Score, rule: Score): boolean {
+  const isLong = ({ hours }: Saturation) => hours >= TARGET.saturatedHours;
+  const pieces = rule.saturations
+    .filter(isLong)
+    .reduce((left, excused) => left.flatMap((period) => without(period, excused)), own.saturations);
+  return pieces.some(isLong);
+}
+
+/** Returns the parts of a period before and after another period. */
+function without(period: Saturation, other: Saturation): readonly Saturation[] {
+  const end = period.hour + period.hours;
+  const resumed = Math.max(period.hour, other.hour + other.hours);
+  return [
+    { ...period, hours: Math.min(end, other.hour) - period.hour },
+    { ...period, hour: resumed, hours: end - resumed },
+  ].filter(({ hours }) => hours > 0);
 }
 
 function scoresOf(runs: readonly Run[]): readonly Score[] {

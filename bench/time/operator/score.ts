@@ -9,12 +9,18 @@ export interface Score {
   readonly fullMemoryHours: number;
   /** The CPU time that guests wanted beyond what their nodes have. */
   readonly unservedCpuHours: number;
-  /** The periods in which a node's guests wanted all of its CPUs, or more. */
-  readonly saturations: readonly { readonly node: string; readonly hour: number; readonly hours: number }[];
+  readonly saturations: readonly Saturation[];
   /** Every migration that was started, whatever its outcome. */
   readonly moves: readonly Move[];
   /** The simulator's violated invariants, such as a node out of memory, and the balancer's errors. */
   readonly faults: readonly string[];
+}
+
+/** A period in which a node's guests wanted all of its CPUs, or more. */
+export interface Saturation {
+  readonly node: string;
+  readonly hour: number;
+  readonly hours: number;
 }
 
 interface Move {

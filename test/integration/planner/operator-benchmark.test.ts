@@ -1,0 +1,161 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { BALANCERS, type BalancerName } from '../../../bench/time/operator/balancers.ts';
+import { compareBalancers } from '../../../bench/time/operator/compare-balancers.ts';
+import { type Run, scoreTable, targetLines } from '../../../bench/time/operator/report.ts';
+import { runTrace } from '../../../bench/time/operator/run-trace.ts';
+import type { Trace } from '../../../bench/time/trace.ts';
+import { chosenTraces } from '../../../bench/time/trace-options.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import { DAY, during, steady, times, traceOf } from '../../support/balancing/made-up-trace.ts';
+
+describe('the benchmark of the whole operator', () => {
+  let folder = '';
+  let file = '';
+  // From step 1, the guests of pve1 want 26 of its 20 CPUs.
+  const overloaded = traceOf(7, [
+    ...times(2, [0, during(1, 99, 10), 27]),
+    [0, during(1, 99, 6), 1],
+    [1, steady(9), 42],
+    [2, steady(0), 42],
+  ]);
+  const unbalanced = (trace: Trace) => runTrace(trace, BALANCERS.none());
+
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'trace-'));
+    file = join(folder, 'one.json');
+    writeFileSync(file, JSON.stringify(overloaded));
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  describe('on a node that runs out of CPU', () => {
+    const progress: string[] = [];
+    let runs: readonly Run[] = [];
+    const scoreOf = (name: BalancerName) => runs.find(({ balancer }) => balancer === name)?.score;
+
+    before(async () => {
+      runs = await compareBalancers([file], { moves: join(folder, 'moves.json') }, (line) =>
+        progress.push(line),
+      );
+    });
+
+    it('counts the hot hours, the CPU hours not served and the longest saturation of no balancing', () => {
+      expect(scoreTable(runs).rows[0]).to.deep.equal(['one', 'none', '0.5', '0', '3.0', '0.5', '0.0']);
+    });
+
+    it('keeps the node saturated until the migration of the simple rule has ended', () => {
+      const minutesOf = (name: BalancerName) => scoreOf(name)?.saturations.map(({ hours }) => 60 * hours);
+
+      // 27 GiB take half a minute.
+      expect(minutesOf('rule')).to.deep.equal([5.5]);
+      expect(minutesOf('early-rule')).to.deep.equal([3]);
+    });
+
+    for (const strategy of ['Cslb', 'Optimize'] as const) {
+      it(`lets the operator relieve the node with ${strategy}, without an error`, () => {
+        expect(scoreOf(strategy)?.moves[0]).to.include({ source: 'pve1', target: 'pve3' });
+        expect(scoreOf(strategy)?.unservedCpuHours).to.be.within(0.01, 2);
+        expect(scoreOf(strategy)?.faults).to.deep.equal([]);
+      });
+    }
+
+    it('shows its progress, and writes every run with --moves', () => {
+      expect(progress.slice(0, 2)).to.deep.equal([
+        '[1/5] one, none: day 1 of 1 ...',
+        '[1/5] one, none: 0.5 / 0 / 3.0 / 0.5 / 0.0',
+      ]);
+      expect(JSON.parse(readFileSync(join(folder, 'moves.json'), 'utf8'))).to.deep.equal(runs);
+    });
+  });
+
+  it("counts QEMU's own memory, for the score and for the simple rule", async () => {
+    const hot = await unbalanced(traceOf(12, times(2, [0, steady(0), 43.75])));
+    const ruled = await runTrace(traceOf(2, times(2, [0, steady(0), 41.25])), BALANCERS.rule());
+
+    expect(hot.hotHours).to.be.closeTo(1, 0.001);
+    expect(ruled.moves).to.have.length(1);
+  });
+
+  it('counts a guest only while it exists', async () => {
+    const trace = traceOf(12, times(3, [0, steady(8)]));
+    const guests = trace.guests.map((guest) => ({ ...guest, firstStep: DAY + 3, endStep: DAY + 9 }));
+
+    expect((await unbalanced({ ...trace, guests })).saturations).to.deep.equal([
+      { node: 'pve1', hour: 0.25, hours: 0.5 },
+    ]);
+  });
+
+  it('empties a node for a reboot, and lets the simple rule fill it only after it is back', async () => {
+    const trace = traceOf(
+      12,
+      [0, 1, 2].flatMap((node) => times(2, [node, steady(7)])),
+    );
+    const reboots = [{ node: 0, step: DAY + 2, steps: 3 }];
+    const { moves, saturations } = await runTrace({ ...trace, reboots }, BALANCERS['early-rule']());
+
+    expect(saturations.map(({ hour }) => hour)).to.deep.equal([0.25, 0.25]);
+    expect(moves.map(({ target }) => target)).to.deep.equal(['pve1', 'pve1']);
+    expect(moves[0]?.hour).to.be.above(0.5);
+  });
+
+  it('takes a list of mixes and ranges', () => {
+    const names = chosenTraces([file], { mixes: '7,311-312' }).map(({ name }) => name);
+
+    expect(names).to.deep.equal(['mix 7', 'mix 311', 'mix 312']);
+  });
+
+  it('rejects an unknown balancer, and a strategy in --spec', async () => {
+    const errorOf = (options: object) => compareBalancers([file], options, () => undefined).catch(messageOf);
+
+    expect(await errorOf({ balancers: 'rule,best' })).to.include("'best' is no balancer");
+    expect(await errorOf({ spec: '{strategy: Cslb}' })).to.include('Choose the strategy with --balancers');
+  });
+});
+
+describe('the report of the benchmark of the whole operator', () => {
+  const MOVE = { hour: 0, vmid: 100, source: 'pve1', target: 'pve2' };
+  const runOf = (
+    trace: string,
+    balancer: BalancerName,
+    { migrations = 0, unservedCpuHours = 0, hour = 0, hours = 0 },
+  ): Run => ({
+    trace,
+    balancer,
+    score: {
+      ...{ hotHours: hours, fullMemoryHours: 0, unservedCpuHours, faults: [] },
+      moves: Array.from({ length: migrations }, () => MOVE),
+      saturations: [{ node: 'pve1', hour, hours }],
+    },
+  });
+
+  it('adds up several traces, but shows the longest saturation', () => {
+    const runs = [2, 3].map((hours) => runOf(`mix ${hours}`, 'rule', { hours, migrations: 4 }));
+
+    expect(scoreTable(runs).rows.at(-1)).to.deep.equal(['all', 'rule', '5.0', '8', '0.0', '3.0', '0.0']);
+  });
+
+  it('says which parts of the target Optimize meets', () => {
+    const lines = targetLines([
+      runOf('mix 1', 'rule', { migrations: 10, unservedCpuHours: 4 }),
+      runOf('mix 1', 'Optimize', { migrations: 7, unservedCpuHours: 5, hours: 1.9 }),
+    ]);
+
+    expect(lines).to.deep.equal([
+      'Met: Saturated for 2 hours in a row with Optimize, while the rule had cured it: none.',
+      "Met: CPU hours not served with Optimize: 5.0 (target: at most 1.25 times the rule's 4.0).",
+      "Missed: Migrations with Optimize: 7 (target: at most 0.6 times the rule's 10).",
+    ]);
+  });
+
+  it('excuses a long saturation of Optimize only for the time in which the rule has a long one too', () => {
+    const periods = { same: [10, 4], longer: [10, 5], earlier: [5, 2] };
+    const runs = Object.entries(periods).flatMap(([trace, [hour, hours]]) => [
+      runOf(trace, 'rule', { hour: 10, hours: 3 }),
+      runOf(trace, 'Optimize', { hour, hours }),
+    ]);
+
+    expect(targetLines(runs)[0]).to.match(/^Missed: .*: longer, earlier\.$/);
+  });
+});
