@@ -2,7 +2,7 @@ import { isGateAhead } from '../api/gates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import type { StatusUpdate } from '../api/status-store.ts';
 import { describeObstacle, describeWait, untilEvent, type Wait } from '../api/wait.ts';
-import { abbreviateList } from '../lib/text/listing.ts';
+import { abbreviateList, present } from '../lib/text/listing.ts';
 import { followMigrations } from '../migrations/follow-migrations.ts';
 import { dropRun, isBusy } from '../migrations/run/run.ts';
 import { followHarm } from '../migrations/watch/follow-harm.ts';
@@ -12,7 +12,7 @@ import { type Decision, decide } from './decide-step.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
-import { countDepartures, whyNotEvicted, whyStuck } from './drain/stuck-drain.ts';
+import { countDepartures, whyIdle, whyNotEvicted } from './drain/stuck-drain.ts';
 import { followGate, reachGate } from './gates/follow-gate.ts';
 import { hasPassExpired, withoutGate } from './gates/gate-outcome.ts';
 import { needsHold } from './hold/hold.ts';
@@ -31,6 +31,7 @@ import { whyHarmed } from './state/harm.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
+  pollDelayUntil,
   REBOOT_POLL_MS,
   timeoutOf,
   WAITING_POLL_MS,
@@ -205,20 +206,15 @@ async function awaitMigrations(
     return await failNode(context, node, { ...late, message });
   }
   // After a restart, the last count stands until the next plan.
-  const { leaving: guests } = context.memory;
-  const notes = node.reason === undefined && node.message !== undefined ? [node.message] : [];
+  const { leaving: guests, drainNotes } = context.memory;
+  const notes = drainNotes ?? present([node.reason === undefined && node.message]);
+  const wait = migrations.length === 0 ? context.migrations.memory.run?.wait : undefined;
+  const why: Wait | undefined = wait && { ...wait, reason: 'Maintaining' };
   const entry = {
-    ...inState(draining, 'Draining', now, { ...(guests && { guests }), notes }),
+    ...inState(draining, 'Draining', now, { ...(guests && { guests }), why, notes }),
     ...(!guests && guestsOf(node)),
   };
-  // A drain that stands still for ten minutes would look stuck.
-  const trial = migrations.length === 0 ? context.migrations.memory.run?.trialWait : undefined;
-  const why: Wait | undefined = trial && {
-    ...trial,
-    reason: 'Maintaining',
-    cause: `${node.name} is being drained. ${trial.cause}`,
-  };
-  return await report(context, { node: node.name, why, entry, requeueMs });
+  return await report(context, { node: node.name, entry, requeueMs });
 }
 
 /** Starts the maintenance of the first waiting node that is not blocked. */
@@ -313,18 +309,20 @@ async function takeNodeStep(
       const { drainTime: _, ...reset } = node;
       // The drain timer is cleared during a backup, because guests cannot migrate then.
       const timed = withDrainTime(starts ? reset : node, !facts.isBackupRunning, now);
-      const entry = inState(timed, 'Draining', now, { guests, notes });
+      const why = whyIdle(context, name, facts, inventory);
+      const entry = inState(timed, 'Draining', now, { why, guests, notes });
       context.memory.leaving = guests;
+      context.memory.drainNotes = notes;
       const message = `${name} is being drained, guests left: ${guests.length}.`;
       const requeueMs = await report(context, {
         node: name,
-        why: whyStuck(context, name, guests),
+        // A backup may take hours, and must not stall the drain.
+        why: facts.isBackupRunning && !why?.stalled ? undefined : why,
         entry,
         change: ({ reboot: __, ...status }) =>
           withLeavingGuests({ ...record.object, status }, node, facts, now),
         event: starts ? [message, ...notes].join(' ') : undefined,
-        // Poll less often during a backup, which may take hours.
-        requeueMs: facts.isBackupRunning ? WAITING_POLL_MS : REBOOT_POLL_MS,
+        requeueMs: why || facts.isBackupRunning ? pollDelayUntil(why?.until?.time, now) : REBOOT_POLL_MS,
       });
       if (facts.drain) await startMigrations(context, inventory, facts.drain);
       return isBusy(migrations) ? await awaitMigrations(context, entry) : requeueMs;

@@ -11,6 +11,8 @@ import type { GuestMove } from './record/companions.ts';
  * timers start over. Safety must therefore never depend on this state.
  */
 export interface MigrationMemory {
+  /** Why a migration of the latest run was dropped, as a phrase. */
+  dropReason?: string | undefined;
   run: Run | undefined;
   /** The in-flight entries last seen in the status, kept in case a user removes the status. */
   inFlight: readonly MigrationEntry[];
@@ -76,8 +78,6 @@ export interface Run {
   readonly ended: readonly EndedMove[];
   /** Which migration is waiting, and why. It is not set for one that waits only for the concurrency limits. */
   readonly wait?: Explanation | undefined;
-  /** Like `wait`, for a migration that waits until a guest has passed its whole watch on a suspect node. */
-  readonly trialWait?: Explanation | undefined;
   /** If other migrations are blocking this run, the monotonic time at which to check again. */
   readonly waitsUntil?: number | undefined;
   /** The VMIDs of the guests that have to prove a target. The wait ends early once one of them has. */

@@ -127,13 +127,15 @@ function noteOf(maintenance: StoredMaintenance): string {
 
 /** Returns the current text for each subject. */
 function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, string])[] {
-  const { nodes = [], node } = maintenance.status ?? {};
+  const { nodes = [], node, conditions } = maintenance.status ?? {};
   const isStarted = (name: string) => nodes.some((each) => each.name === name && each.state !== 'Waiting');
   const position = describePosition(maintenance);
   const wait = waitOf(maintenance);
   const started = viewMaintenance(maintenance).nodes.filter(({ name }) => isStarted(name));
-  const lineOf = ({ name, state, message, isFailed }: (typeof started)[number]) =>
-    [`node ${name}`, present([`${name} ${state}.`, !isFailed && message]).join(' ')] as const;
+  const lineOf = ({ name, state, message, isFailed, isMessageQuoted }: (typeof started)[number]) => {
+    const isSaid = isFailed || (isMessageQuoted && findCondition(conditions, 'Ready')?.status === 'False');
+    return [`node ${name}`, present([`${name} ${state}.`, !isSaid && message]).join(' ')] as const;
+  };
   // The node in progress comes last, because the one before it has finished first.
   return [
     ...started.filter(({ name }) => name !== node).map(lineOf),

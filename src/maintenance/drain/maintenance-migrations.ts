@@ -1,5 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
@@ -9,16 +10,16 @@ import { statisticsDelayMs } from '../../migrations/outcome/settled-statistics.t
 import { type LivePlan, operatorPlanning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
 import { historyOf, type PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { liveCooldowns, MAX_COOLDOWNS } from '../../migrations/record/cooldowns.ts';
-import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
-import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
+import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-flight.ts';
 import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
-import { planId, startRun } from '../../migrations/run/run.ts';
+import { isBusy, planId, startRun } from '../../migrations/run/run.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
 import type {
   BaseMaintenanceContext,
@@ -28,6 +29,7 @@ import type {
 import { withDefects } from '../state/node-defects.ts';
 import { activeNode } from '../state/node-entries.ts';
 import { movesAsMany, repeatedTargets, withClosedNodes } from './failed-targets.ts';
+import { whyBackingOff, withoutForgiven } from './failure-wait.ts';
 import {
   drainSettings,
   inheritedSpec,
@@ -77,7 +79,7 @@ export function createMaintenanceContext(
         stabilization: { ...POLICY_DEFAULTS.stabilization, guestCooldown: '0s' },
         historyLimit: HISTORY_LIMIT,
       }),
-    others: peers.migrations,
+    others: () => withoutForgiven(peers.migrations(), base.memory),
     stopReason(run) {
       const specDigest = settingsDigest(context);
       return runStopReason(record.object, run, { identity, specDigest }, clock.now());
@@ -177,10 +179,11 @@ export async function startMigrations(
   if ((await statisticsDelayMs(migrations, inventory.proxmoxTime)) > 0) return false;
   if (await adoptUntrackedMigrations(migrations, inventory)) return false;
   const isNew = record.object.status?.lastEvaluationTime === undefined;
-  const starts = plan.migrations.length > 0 && !isBlocked(migrations, inventory);
+  const starts = plan.migrations.length > 0 && !whyNoneMayStart(context, inventory);
   const time = formatTime(clock.now());
   if (isNew || starts) await record.store((status) => ({ ...status, lastEvaluationTime: time }));
   memory.ended.clear();
+  context.memory.hasStartedNothing = false;
   if (!starts) return true;
   const { uid, generation = 0 } = record.object.metadata;
   announce.unhonouredTags(plan);
@@ -191,20 +194,26 @@ export async function startMigrations(
     specDigest: settingsDigest(context),
   });
   await continueRun(migrations, inventory);
+  context.memory.hasStartedNothing = !isBusy(migrations) && memory.dropReason !== undefined;
   return true;
 }
 
 /**
- * Whether new migrations must wait. They wait during the backoff after failures, while the list of cooldowns
- * is full, and while migrations that no status lists are running.
+ * Returns why new migrations must wait, if they must: during the backoff after failures, while the list of
+ * cooldowns is full, and while migrations that no status lists are running.
  */
-function isBlocked(
-  { record, memory, clock, proxmox, others }: MigrationContext,
+export function whyNoneMayStart(
+  context: MaintenanceContext,
   { proxmoxTime, runningMigrations }: Inventory,
-): boolean {
-  return (
-    failureBackoff(record.status, proxmoxTime) !== undefined ||
-    liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS ||
-    untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended).length > 0
-  );
+): Wait | undefined {
+  const { record, memory, clock, proxmox, others } = context.migrations;
+  const { terms } = context.host;
+  const backoff = whyBackingOff(context, proxmoxTime);
+  if (backoff) return backoff;
+  if (liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS) {
+    const cause = `The migrations of ${MAX_COOLDOWNS} guests have failed, so nothing migrates.`;
+    return { reason: 'CooldownsFull', cause, advice: advise(terms.program, 'RetryNow', retryPhrase(terms)) };
+  }
+  const untracked = untrackedMigrations(others().entries, runningMigrations, proxmox.user, memory.ended);
+  return untracked.length === 0 ? undefined : untrackedWait(untracked, proxmox.user, 'maintenance');
 }

@@ -31,6 +31,7 @@ import type { PreRebootFacts } from '../state/next-step.ts';
 import { whyDefective } from '../state/node-defects.ts';
 import type { NodeSurvey } from '../state/obstacles.ts';
 import { type DrainDecision, decideDrain } from './decide-drain.ts';
+import { whyAwaitingAttempt } from './failure-wait.ts';
 import { planFor, settingsFor } from './maintenance-migrations.ts';
 import { mayShutDown, mayStartGuests } from './shutdown-consent.ts';
 
@@ -248,6 +249,7 @@ async function evaluateNode(context: MaintenanceContext, entry: MaintainedNode, 
   return {
     ...decision,
     obstacle: decision.obstacles[0],
+    nextAttempt: whyAwaitingAttempt(context, node, decision, inventory.proxmoxTime),
     networkNotes: describeNetworkChanges(node, survey.fitness),
     // Ignore backup tasks older than a day, because a backup that has lost its storage hangs forever.
     isBackupRunning: impact.tasks.some(

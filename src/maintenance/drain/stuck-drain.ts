@@ -1,9 +1,13 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import type { Wait } from '../../api/wait.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
+import { describeNothingStarted } from '../../migrations/run/run.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
-import { failureAfter, type LeavingGuest, type NodeFailure, stuckGuests } from '../state/next-step.ts';
+import { failureAfter, type LeavingGuest, type NodeFailure, whyGuestsStay } from '../state/next-step.ts';
+import { whyNoneMayStart } from './maintenance-migrations.ts';
+import type { NodeReading } from './node-facts.ts';
 
 /** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */
 
@@ -48,18 +52,27 @@ export function whyUndone(
 /** How long the statistics may still show the effects of a finished migration. */
 const SETTLE_MS = 120_000;
 
-/** Returns the reason if no remaining guest can leave, and only a user can change that. */
-export function whyStuck(
+/** Returns why the drain starts no migration now. Undefined if it starts one, or only awaits fresh statistics. */
+export function whyIdle(
   context: MaintenanceContext,
   node: string,
-  guests: readonly LeavingGuest[],
+  facts: NodeReading,
+  inventory: Inventory,
 ): Wait | undefined {
-  const hasJustMigrated = context.memory.departures.some(
-    ({ at }) => context.clock.monotonic() - at < SETTLE_MS,
-  );
-  if (hasJustMigrated || guests.some(({ why }) => why === undefined)) return undefined;
-  const why = stuckGuests(node, guests, context.host.terms.program);
-  return why?.stalled ? why : undefined;
+  const { memory, migrations, clock, record } = context;
+  if (facts.drain?.plan.migrations.length) {
+    // Before its first plan, a maintenance adopts the migrations that no status lists.
+    if (record.status.lastEvaluationTime === undefined) return undefined;
+    const until = untilEvent('The maintenance plans again every minute.');
+    const cause = describeNothingStarted(migrations.memory);
+    const unstarted: Wait | undefined = memory.hasStartedNothing
+      ? { reason: 'GuestsLeft', cause, until }
+      : undefined;
+    return whyNoneMayStart(context, inventory) ?? unstarted;
+  }
+  if (facts.guests.some(({ why }) => why === undefined)) return undefined;
+  const hasJustMigrated = memory.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
+  return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);
 }
 
 /**

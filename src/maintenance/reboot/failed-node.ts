@@ -8,6 +8,7 @@ import { formatTime } from '../../lib/timestamp.ts';
 import { withReopenedNodes } from '../../migrations/record/node-trust.ts';
 import { windowState } from '../../policy/windows.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { forgiveFailures } from '../drain/failure-wait.ts';
 import { readPreRebootFacts, whyPaused } from '../drain/node-facts.ts';
 import { RETRIED_GATE, withGateRetried } from '../gates/gate-outcome.ts';
 import { withoutCordons } from '../hold/hold-parts.ts';
@@ -95,14 +96,16 @@ function isRetryDue({ record, clock }: MaintenanceContext, { since }: Maintained
   return now >= (window.kind === 'Closed' ? window.opens : (window.closes ?? then + DAY_MS));
 }
 
-/** Retries the failed node if a user has set the retry annotation. */
-export async function retryIfRequested({ record, clock, migrations }: MaintenanceContext): Promise<void> {
+/** Retries the failed node and the failed migrations if a user has set the retry annotation. */
+export async function retryIfRequested(context: MaintenanceContext): Promise<void> {
+  const { record, clock, migrations } = context;
   const lastHandledRetry = requestAnnotation(record.object.metadata, RETRY_NODES);
   if (lastHandledRetry === undefined || lastHandledRetry === record.status.lastHandledRetry) return;
   const now = clock.now();
   // The retry of a gate accepts no defect, because the user has only been told of the gate.
   const retried = withGateRetried(record.status, now);
   if (retried) return await record.storeConditions(RETRIED_GATE, () => ({ ...retried, lastHandledRetry }));
+  forgiveFailures(context);
   await migrations.watch.store(withReopenedNodes);
   await record.store((status) => {
     const failed = nodeIn(status, 'Failed');
@@ -112,6 +115,7 @@ export async function retryIfRequested({ record, clock, migrations }: Maintenanc
       ...(activeNode(status) || status.reboot ? status : withoutCordons(status)),
       lastHandledRetry,
       failingTargets: [],
+      ...(status.cooldowns && { cooldowns: [] }),
       ...(status.nodes && { nodes: status.nodes.map(withoutKernels).map(withoutDefect) }),
     };
     if (!failed) return handled;

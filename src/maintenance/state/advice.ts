@@ -19,6 +19,10 @@ function remedyPhrases(remedy: Remedy, flags: string): Phrases {
 
 /** All advice that names a field or a flag. */
 const ADVICE = {
+  RetryNow: {
+    manifest: (command) => `To retry now: ${command}.`,
+    flags: (command) => `To retry now, press Ctrl-C and run ${command}.`,
+  },
   RestartContainers: remedyPhrases('RestartContainers', `${START_AGAIN} with --restart-containers.`),
   UseReplicas: remedyPhrases('UseReplicas', `${START_AGAIN}, so that it uses the replicas.`),
   CopyLocalDisks: remedyPhrases('CopyLocalDisks', `${START_AGAIN} with --copy-local-disks.`),

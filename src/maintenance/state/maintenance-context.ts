@@ -118,3 +118,8 @@ export function timeoutOf({ timeouts }: NodeMaintenanceSpec, phase: 'drain' | 'r
 export const IMMEDIATE_REQUEUE_MS = 1_000;
 export const REBOOT_POLL_MS = 10_000;
 export const WAITING_POLL_MS = 60_000;
+
+/** Returns when a waiting maintenance looks again: in a minute, or at `time` if its wait ends before that. */
+export function pollDelayUntil(time: number | undefined, now: number): number {
+  return Math.min(WAITING_POLL_MS, Math.max(REBOOT_POLL_MS, (time ?? Number.POSITIVE_INFINITY) - now));
+}

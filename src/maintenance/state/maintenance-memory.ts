@@ -1,3 +1,4 @@
+import type { MigrationRestrictions } from '../../migrations/record/migration-record.ts';
 import type { NodeKernels } from '../../proxmox/nodes/reboot.ts';
 import type { LeavingGuest } from './next-step.ts';
 
@@ -37,6 +38,12 @@ export interface MaintenanceMemory {
   timedOutNode?: string | undefined;
   /** The guests that have yet to leave the node that is being drained. The status lists only a few. */
   leaving?: readonly LeavingGuest[];
+  /** The notes about the node that is being drained, which its entry shows unless it waits. */
+  drainNotes?: readonly string[];
+  /** Whether none of the latest plan's migrations could be requested. */
+  hasStartedNothing?: boolean;
+  /** The failures that were known at the last retry. `ids` are those of the maintenance's own history. */
+  retried?: Pick<MigrationRestrictions, 'cooldowns' | 'failingTargets'> & { readonly ids: readonly string[] };
   /** The recent migrations off the node that is being drained. */
   departures: readonly { readonly vmid: number; readonly at: number }[];
   /** The names that the bridges of the drained node may have, until a node boots. */

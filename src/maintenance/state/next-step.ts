@@ -85,6 +85,8 @@ export interface PreRebootFacts {
   readonly unreadable: Wait | undefined;
   /** Why the node must not go down now. */
   readonly obstacle: Wait | undefined;
+  /** Set if guests stay until the delay after failed migrations is over. */
+  readonly nextAttempt?: Wait | undefined;
   /** Messages that are worth reporting but block nothing. */
   readonly notes: readonly string[];
   /** Whether a backup runs on the node. The wait for it does not count towards the drain timeout. */
@@ -153,7 +155,7 @@ export function nextStep(node: MaintainedNode, facts: PreRebootFacts, now: numbe
   }
   if (node.state === 'Draining') return continueDrain(node, facts, now);
   if (node.state === 'Waiting') {
-    const why = unreadable ?? obstacle ?? stuckGuests(node.name, guests, facts.program);
+    const why = unreadable ?? obstacle ?? whyGuestsStay(node.name, facts);
     return why ? { kind: 'Wait', why } : { kind: 'Drain' };
   }
   if (guests.length > 0) return { kind: 'Drain' };
@@ -235,6 +237,15 @@ export function checkDrainTimeout(
   if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
   const left = guestsLeft === undefined ? '' : `, ${guestsLeft} guests are left`;
   return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
+}
+
+/** Like `stuckGuests`, but says when failed migrations are tried again, unless a guest needs a person. */
+export function whyGuestsStay(
+  node: string,
+  { guests, program, nextAttempt }: PreRebootFacts,
+): Wait | undefined {
+  const stuck = stuckGuests(node, guests, program);
+  return stuck?.stalled ? stuck : (nextAttempt ?? stuck);
 }
 
 /** Returns what keeps guests on the node, or undefined if all can leave. */

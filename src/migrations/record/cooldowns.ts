@@ -4,6 +4,7 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { exponentialBackoff } from '../../lib/backoff.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationRecord, OutcomeName } from './migration-record.ts';
+import { isFailure } from './migration-record.ts';
 
 /**
  * Maintains `status.cooldowns`, which lists the guests that may not migrate for a while. The list is stored
@@ -81,8 +82,7 @@ export function withCooldown<S extends MigrationRecord>(
   if (outcome === 'NotStarted') return { ...status, cooldowns: live };
   const others = live.filter((entry) => entry.vmid !== vmid);
   const failedBefore = live.find((entry) => entry.vmid === vmid)?.failures ?? 0;
-  const isFailure = ['Failed', 'Refused', 'Unknown'].includes(outcome);
-  const failures = isFailure ? Math.min(failedBefore + 1, POLICY_LIMITS['cooldowns[].failures']) : 0;
+  const failures = isFailure(outcome) ? Math.min(failedBefore + 1, POLICY_LIMITS['cooldowns[].failures']) : 0;
   const durationMs = cooldownDurationMs(failures, cooldownMs);
   const entry: CooldownEntry = { vmid, type, until: formatTime(now + durationMs), failures };
   const cooldowns = durationMs > 0 ? [entry, ...others].slice(0, MAX_COOLDOWNS) : others;

@@ -84,11 +84,25 @@ export function describeFailingTargets({ nodes }: Pick<Cluster, 'nodes'>): reado
  * Returns why the node is avoided, as a phrase to follow the node's name: "receives no guests until ...".
  * Returns undefined if the node may receive guests.
  */
-function avoidanceReason({ since, failures }: FailingTarget, proxmoxTime: number): string | undefined {
-  if (!isFailingRepeatedly({ failures })) return undefined;
-  const backoffMs = exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS);
-  const end = Date.parse(since) + backoffMs;
-  return end > proxmoxTime
-    ? `receives no guests until ${formatTime(end)}, because the last ${failures} migrations to it failed`
-    : undefined;
+function avoidanceReason(target: FailingTarget, proxmoxTime: number): string | undefined {
+  const end = avoidedUntil([target], target.node, proxmoxTime);
+  return end === undefined
+    ? undefined
+    : `receives no guests until ${formatTime(end)}, because the last ${target.failures} migrations to it failed`;
+}
+
+/** Returns when the node may receive guests again, or undefined if it may now. */
+export function avoidedUntil(
+  targets: readonly FailingTarget[],
+  node: string,
+  proxmoxTime: number,
+): number | undefined {
+  const ends = stillFailing(targets, proxmoxTime)
+    .filter((target) => target.node === node && isFailingRepeatedly(target))
+    .map(
+      ({ since, failures }) =>
+        Date.parse(since) + exponentialBackoff(failures - FAILURE_THRESHOLD, BACKOFF_BASE_MS, MAX_BACKOFF_MS),
+    );
+  const end = Math.max(...ends);
+  return end > proxmoxTime ? end : undefined;
 }

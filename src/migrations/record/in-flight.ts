@@ -1,6 +1,8 @@
 import type { BalancePolicySpec, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { guestMovesOf, movedGuests } from './companions.ts';
 
@@ -97,4 +99,19 @@ export function fitsConcurrencyLimits(
 function countOn(node: string, inFlight: readonly MigratingGuest[]): number {
   return inFlight.filter(({ source, target }) => source === node || target === node || target === undefined)
     .length;
+}
+
+/** Returns the wait for the result of `untrackedMigrations`. */
+export function untrackedWait(
+  untracked: readonly Pick<RunningMigration, 'vmid' | 'upid'>[],
+  user: string,
+  owner: 'policy' | 'maintenance',
+): Wait {
+  const tasks = untracked.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
+  return {
+    reason: 'ForeignMigrations',
+    cause: `Another client is migrating guests as ${user}: ${abbreviateList(tasks, 3)}.`,
+    until: untilEvent(`The ${owner} waits until these migrations have ended.`),
+    advice: 'If another operator started them, give each operator a token of its own.',
+  };
 }

@@ -224,3 +224,8 @@ export function latestPastTime(times: readonly number[], proxmoxTime: number): n
 
 /** Why an owner migrates guests. Balancing goes on after one guest that may have stopped itself, and a maintenance does not. */
 export type MigrationPurpose = 'Balancing' | 'Maintenance';
+
+/** Whether an outcome counts as a failed attempt, which delays the next one. */
+export function isFailure(outcome: string): boolean {
+  return ['Failed', 'Refused', 'Unknown'].includes(outcome);
+}

@@ -23,17 +23,30 @@ export function startRun(
   },
 ): void {
   const { migrations, ...plan } = run;
+  memory.dropReason = undefined;
   memory.run = { ...plan, identity, planned: migrations, remaining: migrations, ended: [] };
 }
 
 /** Ends the run and reports the migrations that were not started. */
-export function dropRun(
+export function dropRun(context: Pick<MigrationContext, 'memory' | 'announce'>, reason: string): void {
+  const count = context.memory.run?.remaining.length ?? 0;
+  if (count > 0) reportDropped(context, count, reason);
+  context.memory.run = undefined;
+}
+
+export function reportDropped(
   { memory, announce }: Pick<MigrationContext, 'memory' | 'announce'>,
+  count: number,
   reason: string,
 ): void {
-  const count = memory.run?.remaining.length ?? 0;
-  if (count > 0) announce.dropped(count, reason);
-  memory.run = undefined;
+  memory.dropReason = reason;
+  announce.dropped(count, reason);
+}
+
+/** Says why the latest run has ended without a migration. */
+export function describeNothingStarted({ dropReason }: Pick<MigrationMemory, 'dropReason'>): string {
+  const why = dropReason === undefined ? '; the Events and `status.history` say why' : ` (${dropReason})`;
+  return `None of the planned migrations could start${why}.`;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { HarmedGuest } from '../../../../src/api/generated/pve-cluster.ts';
+import { describeWait } from '../../../../src/api/wait.ts';
 import { createRunWatch } from '../../../../src/commands/balance/run-watch.ts';
 import { whyHarmed, whyNotFinished, whyNotProven } from '../../../../src/maintenance/state/harm.ts';
 import type { MaintenanceContext } from '../../../../src/maintenance/state/maintenance-context.ts';
@@ -33,7 +34,8 @@ function contextWith(lists: WatchRecord, status: object = {}) {
   const watch = {
     lists: () => lists,
     sightingOf: () => undefined,
-    describeHarm: () => lists.harmedGuests && 'Harm.',
+    harmWait: () =>
+      lists.harmedGuests && { reason: 'GuestHarmed', cause: 'Harm.', advice: 'Act.', stalled: true },
   };
   const record = { status };
   return {
@@ -76,13 +78,15 @@ describe('whyHarmed', () => {
     [
       "names the kernels of the guest's node",
       { name: 'pve2', kernelAfter: '6.17' },
-      'Harm. The kernel of pve2 was 6.8 before its reboot, and 6.17 after it.',
+      'Harm. Act. The kernel of pve2 was 6.8 before its reboot, and 6.17 after it.',
     ],
-    ['names no kernel before the reboot', { name: 'pve2' }, 'Harm.'],
-    ['names no kernel of another node', { name: 'pve1', kernelAfter: '6.17' }, 'Harm.'],
+    ['names no kernel before the reboot', { name: 'pve2' }, 'Harm. Act.'],
+    ['names no kernel of another node', { name: 'pve1', kernelAfter: '6.17' }, 'Harm. Act.'],
   ] as const)
     it(title, () => {
       const context = contextWith({ harmedGuests: [HARMED] }, { nodes: [{ kernelBefore: '6.8', ...node }] });
-      expect(whyHarmed(context)).to.deep.equal({ reason: 'GuestHarmed', message, stalled: true });
+      const wait = whyHarmed(context);
+      expect(wait).to.include({ reason: 'GuestHarmed', stalled: true });
+      expect(wait && describeWait(wait)).to.equal(message);
     });
 });

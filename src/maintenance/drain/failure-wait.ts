@@ -1,0 +1,114 @@
+import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { untilTime, type Wait } from '../../api/wait.ts';
+import { isAboutTarget } from '../../balancing/model/block.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { descending } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
+import type { OtherMigrations } from '../../migrations/migration-context.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
+import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
+import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
+import { isFailure } from '../../migrations/record/migration-record.ts';
+import { advise } from '../state/advice.ts';
+import { retryPhrase } from '../state/maintenance.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import type { MaintenanceMemory } from '../state/maintenance-memory.ts';
+import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
+
+/** Says how long failed migrations delay a maintenance, and lets a retry end that delay. */
+
+/** Returns the wait while so many migrations have failed in a row that none may start. */
+export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number): Wait | undefined {
+  const { record, memory } = context;
+  const history = (record.status.history ?? []).filter(({ id }) => !memory.retried?.ids.includes(id));
+  const backoff = failureBackoff({ history }, proxmoxTime);
+  const last = lastFailure(history);
+  if (!backoff || !last) return undefined;
+  const cause = `The last ${backoff.failures} migrations have failed. ${describeFailure(last)}`;
+  return waitForAttempt(context, cause, backoff.until);
+}
+
+/** Returns the wait if guests stay on the node because they, or the nodes that could take them, have failed. */
+export function whyAwaitingAttempt(
+  context: MaintenanceContext,
+  node: string,
+  { guests, drain }: { readonly guests: readonly LeavingGuest[]; readonly drain: LivePlan },
+  proxmoxTime: number,
+): Wait | undefined {
+  const { migrations, clock, host } = context;
+  const [own, others] = [migrations.record.status, migrations.others()];
+  const cooldowns = [...(own.cooldowns ?? []), ...others.cooldowns].filter(({ failures }) => failures > 0);
+  const cooldownEnds = cooldownEndTimes(cooldowns, clock.now());
+  const failing = [...(own.failingTargets ?? []), ...others.failingTargets];
+  const reopenings = onlineNodes(drain.cluster)
+    .filter(({ name }) => name !== node)
+    .map(({ name }) => avoidedUntil(failing, name, proxmoxTime));
+  const closed = reopenings.filter((time) => time !== undefined);
+  const firstReopening = closed.length === 0 ? undefined : Math.min(...closed);
+
+  function attemptOf({ vmid, why }: LeavingGuest): number | undefined {
+    if (!why || why.stalled) return undefined;
+    const cooldownEnd = cooldownEnds.get(vmid);
+    if (cooldownEnd !== undefined)
+      return reopenings.includes(undefined) ? cooldownEnd : Math.max(cooldownEnd, firstReopening ?? 0);
+    const skipped = drain.plan.skipped.find((guest) => guest.vmid === vmid);
+    return skipped && isAboutTarget(skipped.block) ? firstReopening : undefined;
+  }
+
+  const attempts = guests.flatMap((guest) => attemptOf(guest) ?? []);
+  if (attempts.length === 0) return undefined;
+  const last = lastFailure([...(own.history ?? []), ...others.history]);
+  const backoff = whyBackingOff(context, proxmoxTime);
+  const time = Math.max(Math.min(...attempts), backoff?.until?.time ?? 0);
+  const cause = backoff?.cause ?? (last ? describeFailure(last) : 'Earlier migrations have failed.');
+  const otherwiseStuck = guests.filter((guest) => attemptOf(guest) === undefined);
+  const details = stuckGuests(node, otherwiseStuck, host.terms.program)?.cause;
+  return { ...waitForAttempt(context, cause, time), details };
+}
+
+function waitForAttempt({ host: { terms } }: MaintenanceContext, cause: string, time: number): Wait {
+  return {
+    reason: 'GuestsLeft',
+    cause,
+    until: untilTime(time, (at) => `The next attempt is at ${at}.`),
+    advice: advise(terms.program, 'RetryNow', retryPhrase(terms)),
+  };
+}
+
+function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | undefined {
+  return history
+    .filter(({ outcome }) => isFailure(outcome))
+    .toSorted(descending(({ endTime }) => Date.parse(endTime)))
+    .at(0);
+}
+
+function describeFailure({ vmid, name, target, message }: HistoryEntry): string {
+  return asSentence(
+    present([`The migration of ${vmid} ${name} to ${target} has failed`, message]).join(': '),
+  );
+}
+
+/**
+ * Notes the failures that a retry cannot delete, so that they no longer delay this maintenance: its own history,
+ * and the cooldowns and failing targets of policies and other maintenances.
+ */
+export function forgiveFailures({ record, memory, peers }: MaintenanceContext): void {
+  const { cooldowns, failingTargets } = peers.migrations();
+  memory.retried = { ids: (record.status.history ?? []).map(({ id }) => id), cooldowns, failingTargets };
+}
+
+/** Returns the other owners' migrations without the failures that a retry has forgiven. */
+export function withoutForgiven(others: OtherMigrations, { retried }: MaintenanceMemory): OtherMigrations {
+  if (!retried) return others;
+  return {
+    ...others,
+    cooldowns: others.cooldowns.filter(
+      ({ vmid, until }) => !retried.cooldowns.some((each) => each.vmid === vmid && each.until === until),
+    ),
+    failingTargets: others.failingTargets.filter(
+      ({ node, since }) => !retried.failingTargets.some((each) => each.node === node && each.since === since),
+    ),
+  };
+}

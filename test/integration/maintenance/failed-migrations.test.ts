@@ -1,0 +1,82 @@
+import { expect } from 'chai';
+import { liveLabs } from '../../support/commands/live-lab.ts';
+import { type HostWorld, hostWorlds, MINUTE_MS } from '../../support/maintenance/host-world.ts';
+import { container, ON_ZFS, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
+import { startDirectSimulator } from '../../support/simulator/direct-reads.ts';
+import { createVirtualClock } from '../../support/virtual-time/virtual-clock.ts';
+
+const NEXT_ATTEMPT = /The next attempt is at (\S+Z)\./;
+
+describe('cslb drain after a failed migration', () => {
+  const labs = liveLabs();
+
+  it('says why it waits and until when, and migrates at once with the retry that it names', async () => {
+    const clock = createVirtualClock();
+    const scenario = ordinaryCluster([container(102, 'pve1', 8, ON_ZFS)], {
+      replication: [{ guest: 102, target: 'pve2' }],
+    });
+    const simulator = await startDirectSimulator({ scenario, clock });
+    try {
+      simulator.control.failNextMigration(102, 'migration aborted', 'No common base snapshot');
+      await clock.advance(MINUTE_MS);
+      const cslb = standaloneCommand(simulator, labs.folder, (ms) => clock.advance(ms));
+      const forMinutes = (minutes: number) => {
+        const end = clock.now() + minutes * MINUTE_MS;
+        return { stopsWhen: () => clock.now() > end };
+      };
+      const { text } = await cslb('drain pve1 --yes --restart-containers', forMinutes(3));
+      expect(text)
+        .to.match(/Waiting: The migration of 102 ct-102 to pve2 has failed/)
+        .and.match(NEXT_ATTEMPT);
+      const [, retry = ''] =
+        /To retry now, press Ctrl-C and run `cslb (drain pve1 --retry)`/.exec(text) ?? [];
+
+      const retried = await cslb(retry, forMinutes(4));
+      expect(retried.text).to.include('102 ct-102 has moved to pve2');
+    } finally {
+      await simulator.stop();
+    }
+  });
+});
+
+describe('a NodeMaintenance whose targets refuse every start', () => {
+  const open = hostWorlds();
+  const attempts = (world: HostWorld) => world.status().history?.length ?? 0;
+
+  async function refusedDrain(guests: number): Promise<HostWorld> {
+    const vms = Array.from({ length: guests }, (_, at) => vm(101 + at, 'pve1', 4));
+    const world = await open(ordinaryCluster(vms), { action: 'Drain', nodes: ['pve1'] });
+    for (const node of ['pve2', 'pve3']) world.simulator.control.failStarts(node);
+    await world.pass(5 * MINUTE_MS);
+    return world;
+  }
+
+  it('is not Ready, says why, reads the cluster once a minute, and tries again when it has said', async () => {
+    const world = await refusedDrain(4);
+    const { status, message = '' } = world.ready() ?? {};
+    expect(status, message).to.equal('False');
+    expect(message)
+      .to.match(/^The last \d migrations have failed.*QEMU exited/)
+      .and.include('retry-nodes');
+
+    const [before, requests] = [attempts(world), world.simulator.requests().length];
+    await world.pass(2 * MINUTE_MS);
+    expect(world.simulator.requests().length - requests).to.be.below(120);
+
+    const due = Date.parse(NEXT_ATTEMPT.exec(message)?.[1] ?? '');
+    await world.pass(due - world.clock.now() - 10_000);
+    expect(attempts(world)).to.equal(before);
+    await world.pass(MINUTE_MS);
+    expect(attempts(world)).to.be.above(before);
+  });
+
+  it('migrates at once after a retry, although every guest and target has failed', async () => {
+    const world = await refusedDrain(4);
+    for (const node of ['pve2', 'pve3']) world.simulator.control.repairNode(node);
+    world.retry();
+    await world.pass(15_000, () => world.status().migrations?.length === 1);
+    expect(world.status().migrations).to.not.be.empty;
+    expect(world.ready()?.status).to.equal('True');
+  });
+});
