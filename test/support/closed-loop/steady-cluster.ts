@@ -1,0 +1,70 @@
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { createRandom } from '../../../src/lib/random.ts';
+import { container, HA, ON_ZFS, ordinaryCluster, vm } from '../maintenance/ordinary-clusters.ts';
+import { createDice } from '../soak/dice.ts';
+
+export interface SteadyCluster {
+  /** What kind of cluster it is, for a test's title. */
+  readonly title: string;
+  readonly scenario: ScenarioDocument;
+  /** The guests that a default policy may not move: containers, and VMs with local disks. */
+  readonly fixedVmids: readonly number[];
+  /** Whether Proxmox reports what a VM needs on a target. Version 8 does not, and no version does with KSM. */
+  readonly reportsVmMemory: boolean;
+}
+
+/** The guests' sizes in GiB, and those of the nodes that have them. */
+const GUESTS = {
+  equal: { sizes: [8], nodes: [32, 64, 96] },
+  mixed: { sizes: [1, 2, 4, 4, 8], nodes: [32, 64] },
+  large: { sizes: [4, 8, 12], nodes: [32, 48] },
+} as const;
+const FULLEST = 0.88;
+const HOST_GIB = 2;
+
+/** Returns a random small cluster whose load never changes. Consecutive seeds go through all kinds of cluster. */
+export function steadyCluster(seed: number): SteadyCluster {
+  const random = createRandom(seed);
+  const { pick, between } = createDice(random);
+  const version = seed % 2 === 0 ? '8.4' : '9.2';
+  const kind = (['equal', 'mixed', 'large'] as const)[seed % 3] ?? 'equal';
+  const isFull = Math.floor(seed / 6) % 2 === 1;
+  const hasHa = random() < 0.4;
+  const ksmShare = random() < 0.15 ? 0.2 : 0;
+  const [count, cpus, nodeGib] = [pick([3, 3, 3, 4]), pick([8, 16]), pick(GUESTS[kind].nodes)];
+  const busyCount = pick(isFull ? [2, 2, 3] : [0, 0, 1, 2]);
+  const equalUse = between(0.6, 0.95);
+  const guests: GuestDocument[] = [];
+  const fixedVmids: number[] = [];
+  const names = Array.from({ length: count }, (_, at) => `pve${at + 1}`);
+  for (const node of names) {
+    let leftGib = nodeGib * (isFull ? FULLEST : between(0.25, FULLEST)) - HOST_GIB;
+    for (let misses = 0; misses < 4; ) {
+      const gib = pick(GUESTS[kind].sizes);
+      const usedGib = gib * (kind === 'equal' ? equalUse : between(0.5, 0.95));
+      // QEMU adds up to a quarter of a GiB.
+      if (usedGib + 0.25 > leftGib) {
+        misses += 1;
+        continue;
+      }
+      leftGib -= usedGib + 0.25;
+      const vmid = 100 + guests.length;
+      const isBusy = node === 'pve1' && guests.length < busyCount;
+      const cores = isBusy ? cpus * between(0.45, 0.6) : kind === 'equal' ? 0.15 : between(0.02, 0.3);
+      const own = { cpus: isBusy ? cpus : 2, demand: { cpu: cores, memory: `${Math.round(usedGib * 1024)}Mi` } };
+      const isFixed = kind === 'mixed' && !isBusy && random() < 0.35;
+      if (isFixed) fixedVmids.push(vmid);
+      if (isFixed) guests.push(pick([vm, container])(vmid, node, gib, { ...own, ...ON_ZFS }));
+      else guests.push(vm(vmid, node, gib, { ...own, ...(hasHa && HA) }));
+    }
+  }
+  const nodes = names.map((name) => ({ name, cpus, memory: `${nodeGib}Gi`, ksmShare }));
+  const traits = [isFull && 'full', hasHa && 'HA', ksmShare > 0 && 'KSM', busyCount > 0 && `${busyCount} busy`];
+  return {
+    title: [`PVE ${version}`, `${count} × ${nodeGib} GiB`, `${kind} guests`, ...traits.filter(Boolean)].join(', '),
+    scenario: ordinaryCluster(guests, { cluster: { name: 'lab', version }, nodes, taskRetention: 1_000 }),
+    fixedVmids,
+    reportsVmMemory: version !== '8.4' && ksmShare === 0,
+  };
+}
