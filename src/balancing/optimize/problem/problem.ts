@@ -51,8 +51,13 @@ export interface Problem {
   readonly capacity: Float64Array;
   /** The total usage by node and resource. */
   readonly used: Float64Array;
-  /** The usage by unit and resource. */
+  /** The usage by unit and resource that limits count with (see `demandOn`). */
   readonly demand: Float64Array;
+  /**
+   * Like `used` and `demand`, for the spread. A unit has the same size on every node here, so that a move neither
+   * adds nor removes load (docs/development/decisions/memory-account.md).
+   */
+  readonly rated: { readonly used: Float64Array; readonly size: Float64Array };
   /**
    * The usage threshold by node and resource, or Infinity if there is none. Guests are moved off a node above
    * its threshold even if the cluster is balanced.
@@ -170,6 +175,7 @@ export function buildProblem(
     countedFractions(load, isCounted).every((share) => share < settings.ignoreBelow),
   );
   const pressures = loads.map(({ name }) => nodes.map((node) => excessPressure(node, name, settings)));
+  const used = interleaved(loads.map((load) => load.used));
   const rules = findRules(units, names, index);
   const { guestCommittedBytes, nodeCommittedBytes, limitBytes, guestCommittedCpus, remainingCpus, isStrict } =
     measureOvercommitment(index, isStrictMode);
@@ -211,8 +217,9 @@ export function buildProblem(
       targetSpread: Math.max(goal.wanted, reachableSpread(load, isCounted, mayReceive, origin)),
     })),
     capacity: interleaved(loads.map(({ capacity }) => capacity)),
-    used: interleaved(loads.map(({ used }) => used)),
+    used,
     demand: interleaved(loads.map(({ demand }) => demand)),
+    rated: { used, size: interleaved(loads.map(({ size }) => size)) },
     threshold: interleaved(
       loads.map((load, resource) => reliefThresholds(load, isCounted, settings, pressures[resource] ?? [])),
     ),

@@ -28,13 +28,13 @@ const SLACK = 0.005;
  * The other parameters are fields of `Problem`.
  */
 export function reachableSpread(
-  { capacity, used, demand }: Pick<ResourceLoad, 'capacity' | 'used' | 'demand'>,
+  { capacity, used, size }: Pick<ResourceLoad, 'capacity' | 'used' | 'size'>,
   isCounted: readonly boolean[],
   mayReceive: readonly boolean[],
   origin: Int16Array,
 ): number {
   const movable = new Float64Array(capacity.length);
-  demand.forEach((amount, unit) => {
+  size.forEach((amount, unit) => {
     const node = at(origin, unit);
     movable[node] = at(movable, node) + amount;
   });
@@ -47,7 +47,7 @@ export function reachableSpread(
     const highest = mayReceive[node] === true ? Number.POSITIVE_INFINITY : here;
     bounds.push({ capacity: capacity[node] ?? 1, lowest: Math.max(0, here - leaving), highest });
   });
-  const largest = demand.toSorted().slice(-INDIVISIBLE_UNITS);
+  const largest = size.toSorted().slice(-INDIVISIBLE_UNITS);
   const divisible = spreadAt(bounds, total);
   return largest.reduce((known, amount) => spreadWith(bounds, total, amount, known), divisible) + SLACK;
 }

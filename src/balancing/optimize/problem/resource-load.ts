@@ -1,6 +1,6 @@
 import { sumBy } from '../../../lib/collections.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
-import { comparedLoad, comparedNodeLoad } from '../../load/load.ts';
+import { comparedLoad, comparedNodeLoad, heldLoad } from '../../load/load.ts';
 import type { ExcessPressure } from '../../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
 import { relieves } from '../../model/goals.ts';
@@ -20,8 +20,10 @@ export interface ResourceLoad {
   readonly capacity: Float64Array;
   /** The total usage of each node. */
   readonly used: Float64Array;
-  /** The usage of each unit. */
+  /** The usage of each unit on a target. */
   readonly demand: Float64Array;
+  /** The usage of each unit on its own node. It is less than `demand` if that is a cautious estimate. */
+  readonly size: Float64Array;
 }
 
 export function cpuSpeedOf(node: string, { cpuSpeeds = [] }: Pick<BalanceSettings, 'cpuSpeeds'>): number {
@@ -37,12 +39,14 @@ export function resourceLoads(
   const { weights } = settings;
   const total = weights.cpu + weights.memory;
   const speedOf = (node: string) => cpuSpeedOf(node, settings);
+  const busyCpus = sumsOf(units, (guest) => comparedLoad(guest).busyCpus * speedOf(guest.node));
   const cpu: ResourceLoad = {
     name: 'cpu',
     share: weights.cpu / total,
     capacity: Float64Array.from(nodes, ({ name, stats }) => stats.cpuThreads * speedOf(name)),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).busyCpus * speedOf(node.name)),
-    demand: sumsOf(units, (guest) => comparedLoad(guest).busyCpus * speedOf(guest.node)),
+    demand: busyCpus,
+    size: busyCpus,
   };
   const memory: ResourceLoad = {
     name: 'memory',
@@ -50,6 +54,7 @@ export function resourceLoads(
     capacity: Float64Array.from(nodes, ({ stats }) => stats.memoryTotalBytes),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).memoryBytes),
     demand: sumsOf(units, (guest) => comparedLoad(guest).memoryBytes),
+    size: sumsOf(units, (guest) => heldLoad(guest, comparedLoad(guest)).memoryBytes),
   };
   return [cpu, memory].filter(({ share }) => share > 0);
 }

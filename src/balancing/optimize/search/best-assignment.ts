@@ -117,7 +117,7 @@ function joinRounds(
 /** Returns the problem with the given assignment as its starting point. */
 function startingFrom(
   problem: Problem,
-  { place, used, free, uncommittedBytes, uncommittedCpus }: Assignment,
+  { place, used, rated, free, uncommittedBytes, uncommittedCpus }: Assignment,
 ): Problem {
   return {
     ...problem,
@@ -133,6 +133,7 @@ function startingFrom(
     committedMemory: { ...problem.committedMemory, left: Float64Array.from(uncommittedBytes) },
     committedCpus: { ...problem.committedCpus, left: Float64Array.from(uncommittedCpus) },
     used: Float64Array.from(used),
+    rated: { ...problem.rated, used: Float64Array.from(rated) },
   };
 }
 
@@ -141,15 +142,15 @@ function startingFrom(
  * since those guests may be unable to leave. Returns the same object if nothing changes.
  */
 function withoutUndrained(problem: Problem): Problem {
-  const { capacity, used, demand, resources, isCounted, mayReceive, origin } = problem;
+  const { capacity, rated, resources, isCounted, mayReceive, origin } = problem;
   const isUndrained = (unit: number) => isOnDrainedNode(problem, unit);
   if (!problem.units.some((_, unit) => isUndrained(unit))) return problem;
   const stricter = resources.map((resource, position) => {
     const column = (values: Float64Array) => values.filter((_, slot) => slot % resources.length === position);
     const load = {
       capacity: column(capacity),
-      used: column(used),
-      demand: column(demand).map((amount, unit) => (isUndrained(unit) ? 0 : amount)),
+      used: column(rated.used),
+      size: column(rated.size).map((amount, unit) => (isUndrained(unit) ? 0 : amount)),
     };
     const targetSpread = Math.max(resource.wanted, reachableSpread(load, isCounted, mayReceive, origin));
     return { ...resource, targetSpread };

@@ -94,20 +94,22 @@ function worsensScore(reached: Assignment, score: Score, { unit, target, other }
  * lowest if all nodes are equally full.
  */
 function unevennessChange(
-  { problem: { demand, capacity }, place, used }: Assignment,
+  { problem, place, rated }: Assignment,
   weight: Float64Array,
   { unit, target, other }: Change,
 ): number {
+  const { capacity } = problem;
+  const { size } = problem.rated;
   const source = at(place, unit);
   if (source === target) return 0;
   const count = weight.length;
   let sum = 0;
   for (let resource = 0; resource < count; resource += 1) {
-    const returned = other === undefined ? 0 : at(demand, other * count + resource);
-    const amount = at(demand, unit * count + resource) - returned;
+    const returned = other === undefined ? 0 : at(size, other * count + resource);
+    const amount = at(size, unit * count + resource) - returned;
     const [from, to] = [source * count + resource, target * count + resource];
-    const ofSource = (-amount * (2 * at(used, from) - amount)) / at(capacity, from);
-    const ofTarget = (amount * (2 * at(used, to) + amount)) / at(capacity, to);
+    const ofSource = (-amount * (2 * at(rated, from) - amount)) / at(capacity, from);
+    const ofTarget = (amount * (2 * at(rated, to) + amount)) / at(capacity, to);
     sum += at(weight, resource) * (ofSource + ofTarget);
   }
   return sum;

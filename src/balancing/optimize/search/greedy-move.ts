@@ -88,14 +88,14 @@ function bestMoveAt(state: GreedyState, penalties: Float64Array, node: number): 
 
 /** Whether any resource of the node is above (direction 1) or below (direction -1) its bound. */
 function isBeyond(
-  { problem, used }: Assignment,
+  { problem, rated }: Assignment,
   bounds: Float64Array,
   node: number,
   direction: 1 | -1,
 ): boolean {
   const count = problem.resources.length;
   for (let slot = node * count; slot < (node + 1) * count; slot += 1) {
-    if ((at(used, slot) - at(bounds, slot)) * direction > 0) return true;
+    if ((at(rated, slot) - at(bounds, slot)) * direction > 0) return true;
   }
   return false;
 }

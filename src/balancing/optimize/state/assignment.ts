@@ -21,6 +21,8 @@ export interface Assignment {
   readonly place: Int16Array;
   /** The usage by node and resource, laid out like `Problem.used`. */
   readonly used: Float64Array;
+  /** The usage by which the spread is rated, like `Problem.rated`. */
+  readonly rated: Float64Array;
   /** The memory available to guests on each node, like `MemoryBudget.free`. */
   readonly free: Float64Array;
   /** The memory that each node may still commit to guests. */
@@ -47,6 +49,7 @@ export function currentAssignment(problem: Problem): Assignment {
     problem,
     place: origin.slice(),
     used: problem.used.slice(),
+    rated: problem.rated.used.slice(),
     free: memoryBudget.free.slice(),
     uncommittedBytes: committedMemory.left.slice(),
     uncommittedCpus: committedCpus.left.slice(),
@@ -63,6 +66,7 @@ export function currentAssignment(problem: Problem): Assignment {
 export function copyAssignment(source: Assignment, target: Assignment): void {
   target.place.set(source.place);
   target.used.set(source.used);
+  target.rated.set(source.rated);
   target.free.set(source.free);
   target.uncommittedBytes.set(source.uncommittedBytes);
   target.uncommittedCpus.set(source.uncommittedCpus);
@@ -86,7 +90,7 @@ export function cloneAssignment(source: Assignment): Assignment {
 }
 
 export function moveUnit(assignment: Assignment, unit: number, target: number): void {
-  const { problem, place, used, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
+  const { problem, place, used, rated, free, uncommittedBytes, uncommittedCpus, rules } = assignment;
   const source = at(place, unit);
   if (source === target) return;
   assignment.unmet += unmetChange(assignment, unit, target);
@@ -95,6 +99,8 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   for (let resource = 0; resource < count; resource += 1) {
     add(used, target * count + resource, demandOn(problem, unit, resource, target));
     add(used, source * count + resource, -demandOn(problem, unit, resource, source));
+    const size = at(problem.rated.size, unit * count + resource);
+    shift(rated, size, target * count + resource, source * count + resource);
   }
   add(free, source, takenOn(problem, unit, source));
   add(free, target, -takenOn(problem, unit, target));

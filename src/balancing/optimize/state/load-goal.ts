@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/collections.ts';
-import { demandOn, type Problem, slotOf } from '../problem/problem.ts';
+import { type Problem, slotOf } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import { type Assignment, isOnDrainedNode } from './assignment.ts';
 
@@ -70,9 +70,9 @@ const BISECTIONS = 40;
  * range lack.
  */
 function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
-  const { used, capacity } = problem;
+  const { rated, capacity } = problem;
   const leaving = leavingDemand(problem, resource);
-  const average = (countedSum(problem, used, resource) + leaving) / countedSum(problem, capacity, resource);
+  const average = (countedSum(problem, rated.used, resource) + leaving) / countedSum(problem, capacity, resource);
   // Only try ranges that contain the average utilisation, because no other range can hold all nodes.
   let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
   for (let round = 0; round < BISECTIONS; round += 1) {
@@ -85,10 +85,10 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
 }
 
 /** Returns the surplus load of the nodes above their range, minus the shortfall of those below it. */
-function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoal, resource: number): number {
+function surplus({ isCounted, resources, rated }: Problem, { low, high }: LoadGoal, resource: number): number {
   let sum = 0;
   for (let slot = resource; slot < isCounted.length * resources.length; slot += resources.length) {
-    const amount = at(used, slot);
+    const amount = at(rated.used, slot);
     sum += Math.max(0, amount - at(high, slot)) - Math.max(0, at(low, slot) - amount);
   }
   return sum;
@@ -97,7 +97,7 @@ function surplus({ isCounted, resources, used }: Problem, { low, high }: LoadGoa
 /** Returns the load that must move from drained nodes to the others. */
 function leavingDemand(problem: Problem, resource: number): number {
   const leaving = [...problem.units.keys()].filter((unit) => isOnDrainedNode(problem, unit));
-  return sumBy(leaving, (unit) => at(problem.demand, slotOf(problem, unit, resource)));
+  return sumBy(leaving, (unit) => at(problem.rated.size, slotOf(problem, unit, resource)));
 }
 
 function countedSum(problem: Problem, values: Float64Array, resource: number): number {
@@ -117,13 +117,13 @@ export interface BalancingState {
 
 /** Returns the node's penalty: how far its load is outside the desired range, summed over all resources. */
 export function penaltyOf(
-  { assignment: { used }, goal: { low, high, weight } }: BalancingState,
+  { assignment: { rated }, goal: { low, high, weight } }: BalancingState,
   node: number,
 ): number {
   let sum = 0;
   for (let resource = 0; resource < weight.length; resource += 1) {
     const here = node * weight.length + resource;
-    sum += outside(at(used, here), at(low, here), at(high, here)) * at(weight, resource);
+    sum += outside(at(rated, here), at(low, here), at(high, here)) * at(weight, resource);
   }
   return sum;
 }
@@ -141,7 +141,7 @@ export function totalPenalty(balancing: BalancingState): number {
  * -1 for a departure.
  */
 export function penaltyWith(
-  { assignment: { problem, used }, goal: { low, high, weight } }: BalancingState,
+  { assignment: { problem, rated }, goal: { low, high, weight } }: BalancingState,
   node: number,
   unit: number,
   times: number,
@@ -150,7 +150,7 @@ export function penaltyWith(
   let sum = 0;
   for (let resource = 0; resource < count; resource += 1) {
     const here = node * count + resource;
-    const amount = at(used, here) + times * demandOn(problem, unit, resource, node);
+    const amount = at(rated, here) + times * at(problem.rated.size, unit * count + resource);
     sum += outside(amount, at(low, here), at(high, here)) * at(weight, resource);
   }
   return sum;
@@ -169,10 +169,10 @@ export function reliefOf(balancing: BalancingState, unit: number, target: number
 
 /** Returns an upper bound for how much the unit's arrival or departure can lower one node's penalty. */
 export function maxReliefOf({ assignment, goal: { weight } }: BalancingState, unit: number): number {
-  const { demand } = assignment.problem;
+  const { size } = assignment.problem.rated;
   let sum = 0;
   for (let resource = 0; resource < weight.length; resource += 1) {
-    sum += at(demand, unit * weight.length + resource) * at(weight, resource);
+    sum += at(size, unit * weight.length + resource) * at(weight, resource);
   }
   return sum;
 }

@@ -7,14 +7,14 @@ import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from './assignment.ts';
 
 /** Returns the spread of a resource. Drained nodes are ignored. */
-export function spreadOf({ problem, used }: Assignment, resource: number): number {
+export function spreadOf({ problem, rated }: Assignment, resource: number): number {
   const { capacity, isCounted, resources } = problem;
   let highest = Number.NEGATIVE_INFINITY;
   let lowest = Number.POSITIVE_INFINITY;
   for (let node = 0; node < isCounted.length; node += 1) {
     if (isCounted[node] !== true) continue;
     const slot = node * resources.length + resource;
-    const fraction = at(used, slot) / at(capacity, slot);
+    const fraction = at(rated, slot) / at(capacity, slot);
     if (fraction > highest) highest = fraction;
     if (fraction < lowest) lowest = fraction;
   }
@@ -114,6 +114,6 @@ export function wasWellWithinTolerance(
       name === 'cpu' ? busyCpus * cpuSpeedOf(node.name, settings) : memoryBytes,
     );
   });
-  const earlier = searchedImbalance({ ...present, used: Float64Array.from(used) });
+  const earlier = searchedImbalance({ ...present, rated: Float64Array.from(used) });
   return isWithinTolerance({ ...earlier, tolerance: WELL_WITHIN_FRACTION * tolerance });
 }
