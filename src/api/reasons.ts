@@ -12,7 +12,7 @@ export const REASONS = {
     'The imbalance is within the tolerance. With Optimize, required rules are also met, and drained nodes are empty.',
   Burst: 'Only a short-lived CPU spread exceeds the tolerance. `Balanced` is True.',
   UnevenCpu:
-    'Only the CPU spread exceeds the tolerance, and has for hours, but no node is short of CPU or no migration pays off. `Balanced` is True.',
+    'Only the CPU spread exceeds the tolerance, and it lasts, but no node is short of CPU or no migration pays off. `Balanced` is True.',
   Imbalanced: 'The cluster is not balanced, and a plan has not started yet. `Ready` says why.',
   StrategyExhausted: 'The cluster is not balanced, and no allowed migration helps.',
   Drained: 'The drained nodes are empty.',

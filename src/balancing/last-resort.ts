@@ -11,15 +11,21 @@ type PlanFor = (settings: BalanceSettings) => Plan;
  * the first plan leaves a rule broken or a drain unfinished, or does nothing about a lack of memory. The second
  * plan serves only those needs. A lack of CPU is not among them, because it only slows guests down, whereas a
  * long pause breaks their connections. The guests that are hard to migrate are tried last.
+ *
+ * A node that an unfinished exchange has left too full is relieved before anything is balanced. If there is no other
+ * way, the exchange is undone, although that takes a node back above its CPU threshold.
  */
 export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',
+    ...(settings.undoesExchange && { relieveAbove: { ...settings.relieveAbove, cpu: 1 } }),
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
-  const first = planFor(settings);
-  const plan = nodesOfSparedStarts(cluster, first).length === 0 ? first : ifItHelps(first, urgent, planFor);
+  const relief = settings.undoesExchange ? planFor(onlyUrgent(settings)) : undefined;
+  const first = relief !== undefined && relief.migrations.length > 0 ? relief : planFor(settings);
+  const hasMoreOptions = settings.undoesExchange || nodesOfSparedStarts(cluster, first).length > 0;
+  const plan = hasMoreOptions ? ifItHelps(first, urgent, planFor) : first;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
   return sparesHardGuests ? ifItHelps(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
 }

@@ -70,6 +70,8 @@ export interface Run {
   readonly countsTowardsDailyLimit?: boolean | undefined;
   /** The migrations that begin an exchange, each with the last time to start it, on the operator's clock. */
   readonly exchangeDeadlines?: ReadonlyMap<PlannedMigration, number>;
+  /** The migrations that overfill their target halfway through an exchange, each with the most bytes that it may use. */
+  readonly halfwayLimits?: ReadonlyMap<PlannedMigration, number>;
   /** All migrations of the plan. */
   readonly planned: readonly PlannedMigration[];
   /** The migrations that have not been requested yet, in plan order. */

@@ -23,6 +23,8 @@ export interface ObjectMemory extends PolicyMemory {
   refreshAfter?: number | undefined;
   /** The monotonic time at which a stalled policy last read the loads. Undefined if they are outdated. */
   loadsReadAt?: number | undefined;
+  /** The nodes that were above `relieveAbove.memory` then. */
+  fullNodes?: readonly string[] | undefined;
 }
 
 export type ObjectMemories = ReturnType<typeof createObjectMemories>;

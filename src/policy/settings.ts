@@ -24,6 +24,8 @@ const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
  * only if `relieveAbove.cpu` is unset.
  */
 const CONTENTION_THRESHOLD = 0.85;
+/** See `BalanceSettings.halfwayMemory`. It applies only if `relieveAbove.memory` is unset. */
+const HALFWAY_MEMORY = 0.96;
 
 /**
  * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
@@ -85,7 +87,8 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
     },
     ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),
     ...(relievesEarly('cpu') && { contentionThreshold: CONTENTION_THRESHOLD }),
-    ...(relievesEarly('memory') && memory > 0 && { relievesTightMemory: true }),
+    ...(relievesEarly('memory') &&
+      memory > 0 && { relievesTightMemory: true, halfwayMemory: HALFWAY_MEMORY }),
     ...(Object.keys(pressureAbove).length > 0 && { pressureAbove }),
     ...(load?.window && { pressureWindowMs: specDuration(load.window, 'spec.load.window') }),
     ignoreBelow: fractionOf(spec.ignoreBelow ?? '0%', 'ignoreBelow'),

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { BalancePolicySpec } from '../api/generated/balance-policy.ts';
+import type { Cluster } from '../balancing/model/cluster.ts';
 import { isRecord } from '../lib/fields.ts';
 import { DEFAULT_WEIGHTS } from './settings.ts';
 
@@ -33,4 +34,11 @@ export function digestOf(value: object): string {
 
 function sortKeys(_key: string, value: unknown): unknown {
   return isRecord(value) ? Object.fromEntries(Object.entries(value).sort()) : value;
+}
+
+/** Returns a digest of which nodes are there, and of each guest's node, status and tags. */
+export function placementDigest({ nodes, guests }: Cluster): string {
+  const nodeLines = nodes.map(({ name, availability }) => `${name} ${availability}`);
+  const guestLines = guests.map(({ vmid, node, status, tags }) => `${vmid} ${node} ${status} ${tags}`);
+  return digestOf([...nodeLines, ...guestLines].sort());
 }

@@ -1,6 +1,6 @@
 import { findCondition } from '../api/condition-updates.ts';
 import { isSuspended } from '../api/suspension.ts';
-import type { StrategyFault } from '../balancing/model/plan.ts';
+import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { countOf } from '../lib/text/listing.ts';
 import type { StoredMaintenance } from '../resources/kinds.ts';
 import type { ClusterFacts, PolicyFacts } from './cluster-facts.ts';

@@ -1,4 +1,4 @@
-import type { StrategyFault } from '../balancing/model/plan.ts';
+import type { StrategyFault } from '../balancing/model/strategy-advice.ts';
 import { isManagedByTool, manifestEdit } from '../resources/deployment-tools.ts';
 import type { PolicyFacts } from './cluster-facts.ts';
 

@@ -18,6 +18,7 @@ const KINDS = [
       'evaluation.violations',
       'failingTargets',
       'failingTargets[].failures',
+      'halfwayGuests',
       'hardToMigrate',
       'harmCopy',
       'history[].companions[].name',

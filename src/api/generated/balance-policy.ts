@@ -63,7 +63,7 @@ export interface BalancePolicySpec {
    */
   readonly relieveAbove?: {
     /**
-     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%.
+     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. A value that you set is a hard limit.
      */
     readonly memory?: string;
     /**
@@ -605,6 +605,21 @@ export interface BalancePolicyStatus {
      * The UID of the NodeMaintenance, which may be deleted.
      */
     readonly maintenanceUid: string;
+  }[];
+  /**
+   * The guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the node stays that full, they may leave it despite their cooldown.
+   *
+   * Items: A guest of an exchange.
+   */
+  readonly halfwayGuests?: {
+    /**
+     * The guest's VMID.
+     */
+    readonly vmid: number;
+    /**
+     * The node that the guest fills.
+     */
+    readonly node: string;
   }[];
   /**
    * Guests that do not move for balance because a migration did not converge, paused them for over a second, or may have harmed them. The newest are kept, and come first.

@@ -11,6 +11,7 @@ export const POLICY_LIMITS = {
   'evaluation.violations': 1024,
   'failingTargets': 16,
   'failingTargets[].failures': 1000,
+  'halfwayGuests': 16,
   'hardToMigrate': 128,
   'harmCopy': 6144,
   'history[].companions[].name': 20,

@@ -10,6 +10,7 @@ import {
   type LoadSample,
   type Loads,
   packLoads,
+  peakMemoryBytes,
   type SampledPlacement,
   samplePlacement,
   splitLoads,
@@ -21,6 +22,8 @@ import {
 export const LASTING_FRACTION = 1 / 3;
 /** How much load history must exist before load balancing migrates any guest. */
 const MIN_HISTORY_MS = 300_000;
+/** For how long a peak in a guest's memory counts as recent. */
+const PEAK_WINDOW_MS = 3_600_000;
 
 /**
  * Adds average loads to the guests and nodes. A node's average is computed from its current guests, so a
@@ -44,11 +47,14 @@ export function withAverageLoads(
   const averageOf = averager([...samplesUntil(now), { ...present, placement }], placement);
   const earlierOf = averager(samplesUntil(now - LASTING_FRACTION * milliseconds), placement);
   const guestAverage = (guest: Guest) => averageOf(guest.vmid, guest.node, currentHeldLoad(guest));
+  const peaks = peakMemoryBytes(history.filter(({ time }) => time > now - PEAK_WINDOW_MS));
   const guests = cluster.guests.map((guest) => {
     const held = guestAverage(guest);
     if (held === undefined) return guest;
     const average = { ...held, memoryBytes: held.memoryBytes + retainedMemoryBytes(guest) };
-    return { ...guest, average: rounded(average) };
+    const belowPeakBytes = (peaks.get(guest.vmid) ?? 0) - currentHeldLoad(guest).memoryBytes;
+    const peak = belowPeakBytes > MEMORY_PRECISION_BYTES && { memoryBelowPeakBytes: belowPeakBytes };
+    return { ...guest, average: rounded(average), ...peak };
   });
   const byNode = Map.groupBy(cluster.guests.filter(isActive), ({ node }) => node);
   const nodes = cluster.nodes.map((node) => {

@@ -73,6 +73,17 @@ export function averageLoads(samples: readonly LoadSample[]): Loads {
   );
 }
 
+/** Returns the most memory of each key in any of the samples. */
+export function peakMemoryBytes(samples: readonly LoadSample[]): ReadonlyMap<LoadKey, number> {
+  const peaks = new Map<LoadKey, number>();
+  for (const { keys, values } of samples) {
+    keys.forEach((key, position) => {
+      peaks.set(key, Math.max(peaks.get(key) ?? 0, values[2 * position + 1] ?? 0));
+    });
+  }
+  return peaks;
+}
+
 /** A guest that runs on a node. */
 export interface GuestWithLoad {
   readonly vmid: number;

@@ -169,6 +169,8 @@ export interface Guest {
   /** The most that the VM can need on a target, if it is unknown how many of the merged pages are its own. */
   readonly memoryCeilingBytes?: number;
   readonly memoryMaxBytes: number;
+  /** How much more memory the guest has used at some time in the last hour. It is set only with `average`. */
+  readonly memoryBelowPeakBytes?: number;
   /** The average load, which Optimize balances. Capacity checks use the current stats instead. */
   readonly average?: Load;
   readonly uptimeSeconds: number;

@@ -5,8 +5,10 @@ import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-ve
 import type { Goal, ReliefScope } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
+import type { LoadFindings } from './plan-findings.ts';
 import type { PlanResult } from './plan-result.ts';
 import type { HasTerms } from './setting-terms.ts';
+import type { StrategyAdvice } from './strategy-advice.ts';
 
 export type StrategyName = 'Cslb' | 'Optimize';
 
@@ -68,6 +70,12 @@ export interface BalanceSettings extends HasTerms {
   readonly contentionThreshold?: number;
   /** Whether a node that is nearly out of memory is relieved below `relieveAbove` too, if that pays off. */
   readonly relievesTightMemory?: boolean;
+  /** The fraction of its memory that a node may use halfway through an exchange (see `halfway-memory.ts`). */
+  readonly halfwayMemory?: number;
+  /** Whether an unfinished exchange has left a node above `relieveAbove.memory` (see `last-resort.ts`). */
+  readonly undoesExchange?: boolean;
+  /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
+  readonly acceptedCpuSpread?: number | undefined;
   /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */
   readonly usesLastResort?: boolean;
   /** The nodes that guests may leave for the plan's goals although they have started recently. */
@@ -293,7 +301,7 @@ export interface NodeLoss {
  */
 export type AcceptedCpuSpread = 'Burst' | 'Harmless' | 'NotWorthwhile' | 'Unknown';
 
-export interface Plan {
+export interface Plan extends LoadFindings {
   readonly strategy: StrategyName;
   readonly result: PlanResult;
   readonly imbalance: Imbalance;
@@ -309,6 +317,8 @@ export interface Plan {
   /** Whether the load was well within the tolerance a few minutes ago, so the imbalance may be transient. */
   readonly imbalanceIsNew: boolean;
   readonly cpuSpread?: AcceptedCpuSpread;
+  /** Set if `cpuSpread` is accepted because a search has found no migration, now or for `acceptedCpuSpread`. */
+  readonly cpuSearch?: 'Fruitless' | 'Reused';
   /** The nodes above `contentionThreshold` from which the plan moves no guest. */
   readonly unrelievedNodes?: readonly string[];
   /**
@@ -369,22 +379,4 @@ export function withoutMigrations(plan: Plan): Plan {
     evensOut: 'No',
     unmet: { ...plan.unmet, after: plan.unmet.before },
   };
-}
-
-/**
- * How the strategy Cslb lets a cluster down where Optimize would not.
- * - `Stuck`: it finds no migration, despite uneven load, a broken rule or an unfinished drain.
- * - `Lopsided`: its score is even, but memory is not.
- * - `MovesBack`: it keeps moving guests back to nodes that they have just left.
- */
-export type StrategyFault = 'Stuck' | 'Lopsided' | 'MovesBack';
-
-/** What a user of the strategy Cslb should know about Optimize. */
-export interface StrategyAdvice {
-  /** Whole sentences. They say how to choose Optimize if that would help. */
-  readonly message: string;
-  /** `message` without its counts of guests, if it has any, for a view that lists the guests itself. */
-  readonly finding?: string;
-  /** Set if Optimize would help. Its message leaves it to the view to say how to switch. */
-  readonly fault?: { readonly kind: StrategyFault; readonly message: string };
 }

@@ -8,11 +8,15 @@ import type { Cluster, Guest, OnlineNode } from '../model/cluster.ts';
 import { onlyRepairs, pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
 import type { BalanceSettings, FullNode, Plan, SkippedGuest } from '../model/plan.ts';
+import type { LoadFindings } from '../model/plan-findings.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
+import { findUnevenCpu, repeatsSearch } from './cpu/uneven-cpu.ts';
+import { findDominantGuest } from './explain/dominant-guest.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
+import { findMissingMemory } from './explain/missing-memory.ts';
 import { overfillProblems } from './explain/overfilled-nodes.ts';
 import { explainStayingGuests } from './explain/staying-guests.ts';
 import { involvedGuests, needsOtherGuests } from './involved-guests.ts';
@@ -96,6 +100,8 @@ interface SearchOutcome {
   /** Why the cluster cannot be evaluated, if it cannot. */
   readonly undecided: string | undefined;
   readonly cpu: CpuAssessment | undefined;
+  /** Whether the search was left out, because a recent one has found nothing for the same CPU spread. */
+  readonly isRepeated: boolean;
   /** Why the load is not balanced yet, if the plan has that goal. */
   readonly unsettledLoad: string | undefined;
 }
@@ -135,16 +141,19 @@ function searchAmong(
     relaxed ??= problemIn(false);
     return relaxed;
   };
+  const present = currentAssignment(strict);
+  const isRepeated = repeatsSearch(present, settings, cpu);
+  const hasBusyGuest = cpu !== undefined && findDominantGuest(cluster, present)?.resource === 'cpu';
   const solution: Solution =
-    undecided === undefined
-      ? solve({ createProblem, settings, cpu, isTimeUp })
+    undecided === undefined && !isRepeated
+      ? solve({ createProblem, settings, cpu, hasBusyGuest, isTimeUp })
       : { problem: strict, found: undefined };
-  return { solution, blocked, undecided, cpu, unsettledLoad };
+  return { solution, blocked, undecided, cpu, isRepeated, unsettledLoad };
 }
 
 function describePlan(
   index: ClusterIndex,
-  { solution, blocked, undecided, cpu, unsettledLoad }: SearchOutcome,
+  { solution, blocked, undecided, cpu, isRepeated, unsettledLoad }: SearchOutcome,
   { wasUp }: TimeoutTracker,
 ): Plan {
   const { cluster, settings } = index;
@@ -170,6 +179,7 @@ function describePlan(
   const staying =
     undecided !== undefined || end.isAcceptable ? [] : explainStayingGuests(index, end.assignment);
   const skipped = [...blocked, ...staying].sort((left, right) => left.vmid - right.vmid);
+  const cpuSpread = isCpuIgnored && cpu ? whyCpuIsAccepted(cpu.timeline, settings) : undefined;
   const plan = {
     strategy: 'Optimize',
     imbalance: now.imbalance,
@@ -187,7 +197,7 @@ function describePlan(
     ...(evensOut && { evenedResources: uneven }),
     imbalanceIsNew:
       !cpu?.isLasting && !isWithinTolerance(now.lasting) && wasWellWithinTolerance(now.assignment, settings),
-    ...(isCpuIgnored && cpu && { cpuSpread: whyCpuIsAccepted(cpu.timeline, settings) }),
+    ...(cpuSpread && { cpuSpread }),
     ...(contended.length > 0 && migrations.length === 0 && { unrelievedNodes: contended }),
     fullNodes: fullOrRelieved(now.assignment, relieved),
     idleBelow: problem.evensOutLoad && now.ignoresSpreads ? settings.ignoreBelow : undefined,
@@ -206,14 +216,33 @@ function describePlan(
     // Do not report the cluster as balanced if a drain is impossible. A user may take that as the signal to
     // power off the node.
     const reason = whyDrainImpossible(plan.problems);
-    if (reason === undefined) return { ...plan, result: { kind: 'Balanced' } };
-    return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
+    if (reason !== undefined)
+      return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
+    const lasts = cpuSpread === 'Harmless' || cpuSpread === 'NotWorthwhile';
+    return { ...plan, ...(lasts && loadFindings(cluster, now)), result: { kind: 'Balanced' } };
+  }
+  const explained = { ...plan, ...loadFindings(cluster, now) };
+  const isComplete = !plan.cutShort && now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
+  const unevenCpu = isComplete ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
+  if (unevenCpu !== undefined) {
+    return {
+      ...explained,
+      cpuSpread: unevenCpu.isHarmless ? 'Harmless' : 'NotWorthwhile',
+      cpuSearch: isRepeated ? 'Reused' : 'Fruitless',
+      result: { kind: 'Balanced' },
+    };
   }
   // `minimumGain` applies only to balance, so it does not explain a full node or a broken rule.
   if (slightGain !== undefined && plan.fullNodes.length + now.unmet === 0)
-    return { ...plan, result: { kind: 'Exhausted', reason: slightGain } };
+    return { ...explained, result: { kind: 'Exhausted', reason: slightGain } };
   const situation = { ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads };
-  return { ...plan, result: describeExhaustion(situation, skipped) };
+  return { ...explained, result: describeExhaustion(situation, skipped) };
+}
+
+function loadFindings(cluster: Cluster, now: ReturnType<typeof assess>): LoadFindings {
+  const dominantGuest = now.ignoresSpreads ? undefined : findDominantGuest(cluster, now.assignment);
+  const missingMemory = findMissingMemory(now.assignment);
+  return { ...(dominantGuest && { dominantGuest }), ...(missingMemory.length > 0 && { missingMemory }) };
 }
 
 function fullOrRelieved(now: Assignment, relieved: readonly FullNode[]): readonly FullNode[] {

@@ -1,5 +1,6 @@
 import { describeSlightGain, isBelowMinimumGain } from '../load/minimum-gain.ts';
 import type { BalanceSettings, FullNode } from '../model/plan.ts';
+import { HARMLESS_LOAD } from './cpu/contention.ts';
 import { type CpuAssessment, withPeaks } from './cpu/cpu-assessment.ts';
 import { MIN_NARROWING_FRACTION } from './cpu/lasting-gaps.ts';
 import { narrowLastingGaps } from './cpu/narrowing.ts';
@@ -18,7 +19,7 @@ import { currentAssignment } from './state/assignment.ts';
 import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { isOverfilledInSum, leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { ignoresSpreads, pursuedImbalance } from './state/spread.ts';
+import { busiestCpuShare, ignoresSpreads, pursuedImbalance } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {
@@ -38,6 +39,8 @@ export interface SolveOptions {
   readonly createProblem: (isStrictMode: boolean) => Problem;
   readonly settings: BalanceSettings;
   readonly cpu: CpuAssessment | undefined;
+  /** Whether a single guest makes the CPU spread. */
+  readonly hasBusyGuest: boolean;
   readonly isTimeUp: TimeCheck;
 }
 
@@ -66,7 +69,7 @@ export function solve(options: SolveOptions): Solution {
     return found && { problem, found, relieved };
   };
   const narrow = (): Solution | undefined => {
-    if (isSteady || !isLasting || ignoresSpreads(present)) return undefined;
+    if (!isLasting || ignoresSpreads(present)) return undefined;
     const problem = createProblem(false);
     const found = narrowLastingGaps({ problem, timeline, settings, isTimeUp });
     return found && { problem, found };
@@ -79,14 +82,18 @@ export function solve(options: SolveOptions): Solution {
     if (isSatisfied(scoreOf(remaining))) return { problem: present.problem, found: undefined };
     const searched = isSteady || isUrgent ? search(others) : searchWithBurstyLoad(others, timeline);
     const problem = { ...searched.problem, threshold: present.problem.threshold };
-    return { ...searched, problem, ...(hardlyNarrowsCpu(searched) && { found: undefined }) };
+    return { ...searched, problem };
   };
   const relievesFirst = !isSteady && !isUrgent;
   const relief = relievesFirst ? relieve() : undefined;
   if (relief) return relief;
   const searched = searchOthers();
-  if (searched.found) return searched;
-  return (relievesFirst ? undefined : relieve()) ?? narrow() ?? searched;
+  const isSlight = hardlyNarrowsCpu(searched, options);
+  if (searched.found && !isSlight) return searched;
+  // A part of a plan that gains too little may still be worth its migrations.
+  const narrows = !isSteady || isSlight;
+  const other = (relievesFirst ? undefined : relieve()) ?? (narrows ? narrow() : undefined);
+  return other ?? { ...searched, found: undefined };
 }
 
 /** Returns the options with a change to the problem, in both modes. */
@@ -94,16 +101,22 @@ function adjusted(options: SolveOptions, change: (problem: Problem) => Problem):
   return { ...options, createProblem: (isStrictMode) => change(options.createProblem(isStrictMode)) };
 }
 
-/** Whether all that a plan achieves is to take a few points off a CPU spread that stays above the tolerance. */
-function hardlyNarrowsCpu(solution: Solution): boolean {
+/**
+ * Whether all that a plan achieves is to take a few points off a CPU spread that stays above the tolerance. If one guest
+ * makes that spread and no node is short of CPU, each migration has to gain those points, as it must under bursty load.
+ */
+function hardlyNarrowsCpu(solution: Solution, { hasBusyGuest }: SolveOptions): boolean {
   const gain = gainInBalance(solution);
-  if (gain === undefined) return false;
+  if (gain === undefined || solution.found === undefined) return false;
+  const { problem, place } = solution.found.whole;
+  const isHarmless = hasBusyGuest && busiestCpuShare(currentAssignment(problem)) <= HARMLESS_LOAD;
+  const count = isHarmless ? place.filter((node, unit) => node !== at(problem.origin, unit)).length : 1;
   const { value: before = 0, resources, tolerance } = gain.before;
   const { value: after = 0 } = gain.after;
   return (
     resources.every(({ name, spread }) => name === 'cpu' || spread <= tolerance) &&
     after > tolerance &&
-    before - after < MIN_NARROWING_FRACTION * tolerance
+    before - after < Math.max(1, count) * MIN_NARROWING_FRACTION * tolerance
   );
 }
 

@@ -4,6 +4,7 @@ import { assessMovability, type Movability } from '../../balancing/diagnostics/m
 import { type PermissionRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import type { PlacementProblem, Plan } from '../../balancing/model/plan.ts';
+import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
@@ -198,6 +199,7 @@ function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
     result.kind === 'Exhausted' && !areAllBound && `${result.finding ?? result.reason}.`,
+    ...describeLoadFindings(plan),
     !areAllBound && (advice?.finding ?? advice?.message),
   ]);
 }

@@ -70,7 +70,7 @@ export async function refreshWhileStalled(context: PolicyContext): Promise<void>
   if (!isRequested && !isOutdated) return;
   try {
     if ((await statisticsDelayMs(context)) > 0) return;
-    await refreshLoads(context);
+    memory.fullNodes = await refreshLoads(context);
     memory.reportedSituation = situation;
     memory.loadsReadAt = clock.monotonic();
   } catch (error) {
@@ -84,6 +84,7 @@ export function markCurrent({ memory }: PolicyContext, situation: Situation): vo
   memory.reportedSituation = situation;
   memory.refreshAfter = undefined;
   memory.loadsReadAt = undefined;
+  memory.fullNodes = undefined;
 }
 
 /** Returns what a status that another process wrote says. It does not say how far a maintenance had come. */

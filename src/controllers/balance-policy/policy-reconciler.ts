@@ -1,7 +1,7 @@
 import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
 import { outcomeOfError } from '../../api/error-outcomes.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { describeWait, type Wait } from '../../api/wait.ts';
+import type { Wait } from '../../api/wait.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
 import type { ReconcileContext, ReconcileResult } from '../../kubernetes/runtime/controller.ts';
 import { isOperatorError, messageOf, OperatorError } from '../../lib/errors.ts';
@@ -20,6 +20,7 @@ import { evaluationDelayMs } from '../../policy/evaluation/schedule.ts';
 import { isRetryRequested, type Policy } from '../../policy/policy.ts';
 import { createPolicyAnnouncer } from '../../policy/policy-announcer.ts';
 import { withDrained } from '../../policy/status/drained-condition.ts';
+import { describeHarmStall } from '../../policy/status/harm-stall.ts';
 import { withUnknownNodeLoss } from '../../policy/status/node-loss-condition.ts';
 import {
   migratingConditions,
@@ -111,9 +112,13 @@ async function stallForHarm(
   context: PolicyContext,
   harm: Wait,
 ): Promise<ReconcileResult> {
-  const result = await fail(reconcile, new OperatorError('GuestHarmed', describeWait(harm)));
+  const describe = () => describeHarmStall(harm, context.memory.fullNodes ?? []);
+  const message = describe();
+  const result = await fail(reconcile, new OperatorError('GuestHarmed', message));
   await refreshWhileStalled(context);
-  return result;
+  return describe() === message
+    ? result
+    : await fail(reconcile, new OperatorError('GuestHarmed', describe()));
 }
 
 /** Like the steps below, returns the milliseconds until the next reconcile. */

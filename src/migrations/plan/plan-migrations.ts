@@ -105,7 +105,7 @@ export async function planMigrations(
     Math.max(cooldownEnds.get(vmid) ?? 0, startCooldownEnds.get(vmid) ?? 0);
   const hasCooldowns = cluster.guests.some(({ vmid }) => cooldownEndOf(vmid) > 0);
   const coolingUntil =
-    plan.result.kind === 'Exhausted' && hasCooldowns
+    (plan.result.kind === 'Exhausted' || plan.cpuSearch === 'Fruitless') && hasCooldowns
       ? earliestCooldownEnd(await makePlan(examined), cooldownEndOf)
       : undefined;
   return {

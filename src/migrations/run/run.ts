@@ -18,7 +18,10 @@ export function isBusy({ record, memory }: Pick<MigrationContext, 'record' | 'me
 /** Creates the run for a plan. `continueRun` then requests its migrations in order. */
 export function startRun(
   { memory, identity }: MigrationContext,
-  run: Pick<Run, 'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit' | 'exchangeDeadlines'> & {
+  run: Pick<
+    Run,
+    'planId' | 'settings' | 'specDigest' | 'countsTowardsDailyLimit' | 'exchangeDeadlines' | 'halfwayLimits'
+  > & {
     readonly migrations: readonly PlannedMigration[];
   },
 ): void {

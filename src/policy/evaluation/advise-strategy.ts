@@ -1,7 +1,7 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
-import type { Plan, StrategyAdvice, StrategyFault } from '../../balancing/model/plan.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
+import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
 import {
   describeLopsided,
   describeOptimizePlan,
@@ -17,7 +17,7 @@ import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.t
 import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { countReturns } from '../../migrations/record/returns.ts';
 import type { Policy } from '../policy.ts';
-import { digestOf, specDigest } from '../spec-digest.ts';
+import { placementDigest, specDigest } from '../spec-digest.ts';
 
 /** How long a comparison is cached if no guest moves. */
 const MAX_AGE_MS = 3_600_000;
@@ -142,10 +142,4 @@ function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {
 function maxAgeMsOf({ result, cpuSpread }: Plan): number {
   if (result.kind === 'Undecided') return UNDECIDED_RETRY_MS;
   return cpuSpread === 'Unknown' ? MIN_AGE_MS : MAX_AGE_MS;
-}
-
-function placementDigest({ nodes, guests }: Cluster): string {
-  const nodeLines = nodes.map(({ name, availability }) => `${name} ${availability}`);
-  const guestLines = guests.map(({ vmid, node, status, tags }) => `${vmid} ${node} ${status} ${tags}`);
-  return digestOf([...nodeLines, ...guestLines].sort());
 }

@@ -16,6 +16,7 @@ import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
+import { halfwayLimits, stillHalfway, withHalfwayMigrations } from './halfway-guests.ts';
 import { propose } from './propose.ts';
 import { nextEvaluation } from './schedule.ts';
 
@@ -72,6 +73,7 @@ function startProposedRun(
     settings: live.settings,
     specDigest: specDigest(spec),
     countsTowardsDailyLimit: statusFields.plan?.countsTowardsDailyLimit,
+    halfwayLimits: halfwayLimits(live, migrations),
     exchangeDeadlines: exchangeDeadlines(spec, live, migrations, context.clock.now()),
   });
 }
@@ -91,11 +93,17 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
   const {
     balancingSince = formatTime(now),
     balancingResources: earlier,
+    halfwayGuests: unfinished,
     ...status
   } = withFindings(before, findings, context, now);
   const balancingResources = live.plan.evenedResources ?? earlier;
+  const halfwayGuests = withHalfwayMigrations(
+    stillHalfway(unfinished, cluster, live.settings),
+    acts ? halfwayLimits(live, proposal.migrations).keys() : [],
+  );
   await record.store(() => ({
     ...status,
+    ...(halfwayGuests.length > 0 && { halfwayGuests }),
     observedGeneration: generation,
     ...handledRequests(record.policy),
     // Mark the approval as used in the same status write that starts the run. An approval is valid for one

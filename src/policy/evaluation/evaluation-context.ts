@@ -5,6 +5,7 @@ import type { MigrationMemory } from '../../migrations/migration-memory.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
+import type { SpreadCache } from './accepted-spread.ts';
 import type { AdviceCache } from './advise-strategy.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
@@ -42,7 +43,7 @@ export interface PolicyHost {
 }
 
 /** The in-memory state of a policy between evaluations. It may be lost at any moment. */
-export interface PolicyMemory extends MigrationMemory, AdviceCache {
+export interface PolicyMemory extends MigrationMemory, AdviceCache, SpreadCache {
   /** The ID of the approved plan that the last evaluation saw, whether or not that plan could start. */
   knownApproval?: string | undefined;
 }

@@ -3,14 +3,15 @@ import { migrationSpeed } from '../../balancing/constraints/copy-time.ts';
 import { copiedBytes } from '../../balancing/constraints/volumes.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { sum, sumBy } from '../../lib/collections.ts';
+import { descending, sum, sumBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedBytes, movedGuests } from '../../migrations/record/companions.ts';
 import { migrationLimits } from '../settings.ts';
 import { nextGap } from '../windows.ts';
+import { halfwayLimits } from './halfway-guests.ts';
 
 /**
- * An exchange may first bring a guest to a busy node, to make room for one that leaves it. If the window closed
+ * An exchange may first bring a guest to a busy node, to make room for one that leaves it, or overfill a node. If the window closed
  * in between, the node would stay worse off until the next one (docs/development/decisions/exchanges.md).
  */
 
@@ -25,18 +26,31 @@ const OVERHEAD_MS = 60_000;
  */
 export function exchangeDeadlines(
   spec: BalancePolicySpec,
-  { plan, cluster, settings }: LivePlan,
+  live: LivePlan,
   migrations: readonly PlannedMigration[],
   now: number,
 ): ReadonlyMap<PlannedMigration, number> {
-  const exchanges = findExchanges(migrations, plan);
+  const { plan, cluster, settings } = live;
+  const exchanges = [...findExchanges(migrations, plan), ...findOverfills(migrations, live)];
   const gap = exchanges.length === 0 ? undefined : nextGap(spec.windows, now);
   if (gap === undefined) return new Map();
   const index = indexCluster(cluster, settings);
   const speed = migrationSpeed(migrationLimits(spec));
   const durationMs = (migration: PlannedMigration) =>
     OVERHEAD_MS + (1_000 * bytesToCopy(migration, index)) / speed;
-  return new Map(exchanges.map((each) => [each.first, gap.closes - sumBy(each.migrations, durationMs)]));
+  const deadlines = exchanges.map(
+    (each) => [each.first, gap.closes - sumBy(each.migrations, durationMs)] as const,
+  );
+  // If a migration begins two exchanges, the earlier deadline counts.
+  return new Map(deadlines.sort(descending(([, deadline]) => deadline)));
+}
+
+/** Like `findExchanges`, for each migration that takes its target above `relieveAbove.memory` for a while. */
+function findOverfills(migrations: readonly PlannedMigration[], live: LivePlan) {
+  return [...halfwayLimits(live, migrations).keys()].map((first) => {
+    const last = migrations.findLastIndex(({ source }) => source === first.target);
+    return { first, migrations: migrations.slice(migrations.indexOf(first), last) };
+  });
 }
 
 /**

@@ -11,7 +11,9 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
 import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
+import { recallSpread, rememberSpread, type SpreadCache } from './accepted-spread.ts';
 import { type AdviceCache, adviseStrategy } from './advise-strategy.ts';
+import { stillHalfway, withoutHalfwayCooldowns } from './halfway-guests.ts';
 
 export interface PolicyRequest {
   readonly inventory: Inventory;
@@ -26,13 +28,24 @@ export interface PolicyRequest {
 export async function planPolicy(
   planning: Planning & HasTerms,
   request: PolicyRequest,
-  cache: AdviceCache,
+  cache: AdviceCache & SpreadCache,
 ): Promise<LivePlan> {
   const { inventory, status, others, isRequested } = request;
-  const history = historyOf(status, others);
-  const planFor = (spec: BalancePolicySpec, using: Planning) =>
-    planMigrations(using, { inventory, history, isRequested, settings: settingsOf(spec, status, planning) });
-  const live = await planFor(request.spec, planning);
+  const { cluster } = inventory;
+  const halfway = stillHalfway(status.halfwayGuests, cluster, balanceSettings(request.spec));
+  const known = historyOf(status, others);
+  const history = { ...known, cooldowns: withoutHalfwayCooldowns(known.cooldowns, halfway) };
+  const planFor = (spec: BalancePolicySpec, using: Planning, acceptedCpuSpread?: number) => {
+    const settings = {
+      ...settingsOf(spec, status, planning),
+      ...(halfway.length > 0 && { undoesExchange: true }),
+      ...(acceptedCpuSpread !== undefined && { acceptedCpuSpread }),
+    };
+    return planMigrations(using, { inventory, history, isRequested, settings });
+  };
+  const subject = { spec: request.spec, cluster, monotonicTime: planning.clock.monotonic() };
+  const live = await planFor(request.spec, planning, isRequested ? undefined : recallSpread(cache, subject));
+  rememberSpread(cache, subject, live);
   const advice = inventory.quorate && (await adviseStrategy(live, { planning, request, cache, planFor }));
   return advice ? { ...live, plan: { ...live.plan, advice } } : live;
 }

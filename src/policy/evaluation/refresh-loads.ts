@@ -11,13 +11,15 @@ import { propose } from './propose.ts';
 /**
  * Brings the loads of a policy that a harmed guest has stalled up to date. It leaves the conditions alone, and
  * stores no plan, because none could run.
+ *
+ * @returns The nodes that are short of memory.
  */
-export async function refreshLoads(context: EvaluationContext): Promise<void> {
+export async function refreshLoads(context: EvaluationContext): Promise<readonly string[]> {
   const { record, clock, host } = context;
   const inventory = await readQuorateInventory(context);
   // Only a policy without `lastEvaluationTime` adopts migrations, so this is its last chance.
   const hasAdopted = await acquireClusterAndAdopt(context, inventory);
-  if (hasAdopted) return;
+  if (hasAdopted) return [];
   host?.releaseCluster();
   const { policy } = record;
   const live = await measurePolicy(context.planning, {
@@ -39,6 +41,9 @@ export async function refreshLoads(context: EvaluationContext): Promise<void> {
     }),
   );
   host?.reportGuests(live, live.plan);
+  return live.plan.fullNodes
+    .filter(({ resource, isContended }) => resource === 'memory' && !isContended)
+    .map(({ name }) => name);
 }
 
 /** Removes the plan, and the loads that it predicts. */

@@ -18,6 +18,8 @@ export function evaluationDelayMs(
   const { status, generation } = policy;
   if (status.nextEvaluationTime === undefined) return 0;
   if (status.observedGeneration !== generation || isEvaluationRequested(policy)) return 0;
+  // An exchange that has not finished leaves a node too full, which must not last for an interval.
+  if (status.activity === 'Settling' && status.halfwayGuests !== undefined) return 0;
   const { plan } = status;
   // Only a new approval triggers an evaluation. If the last evaluation already saw the approval, the plan is
   // waiting for something else, such as a migration window to open.

@@ -5,6 +5,7 @@ import { describeWait } from '../../api/wait.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
+import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { formatPercent } from '../../lib/percent.ts';
@@ -276,7 +277,12 @@ export function summarize(plan: Plan, omitted: readonly Finding[] = []): string 
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
   const found = isLoadFine ? [...others, load] : [load, ...others];
-  return [...found, ...describeUnrelieved(plan), ...describePlanningTimeout(plan)].join(' ');
+  return [
+    ...found,
+    ...describeLoadFindings(plan),
+    ...describeUnrelieved(plan),
+    ...describePlanningTimeout(plan),
+  ].join(' ');
 }
 
 function describeUnrelieved({ unrelievedNodes, result }: Plan): readonly string[] {

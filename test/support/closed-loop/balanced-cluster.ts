@@ -1,14 +1,12 @@
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
-import { API_VERSION } from '../../../src/api/resource.ts';
 import { createRandom } from '../../../src/lib/random.ts';
-import { formatTime } from '../../../src/lib/timestamp.ts';
+import { blockingPlanner } from '../../../src/plan-worker/planner.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
 import { policySpec } from '../policies/policy-spec.ts';
-import { startSiteOperator } from '../soak/sites/site-operator.ts';
+import { putSiteObjects, startSiteOperator } from '../soak/sites/site-operator.ts';
 import { startSocketlessCluster } from '../soak/sites/socketless-cluster.ts';
-import { NAMESPACE, putConnection } from '../soak/soak-objects.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { type TrueNode, trueNodes } from './true-loads.ts';
 
@@ -18,12 +16,15 @@ export const HOUR_MS = 60 * MINUTE_MS;
 export const HISTORY_MS = 4 * HOUR_MS;
 const START = Date.UTC(2026, 0, 5);
 const LOOK_MS = 10_000;
+const AVERAGED_MS = 15 * MINUTE_MS;
 
 /** A plan whose migrations have ended, with the true loads around it. */
 export interface FinishedPlan {
   readonly id: string;
   /** By how much the status said that the imbalance would fall, from 0 to 1. */
   readonly predictedGain: number;
+  /** By how much the guests of a node have wanted more CPU than it has, at most, in the period that the plan averaged. */
+  readonly hiddenCpu: number;
   readonly before: readonly TrueNode[];
   readonly after: readonly TrueNode[];
 }
@@ -37,13 +38,17 @@ export async function startBalancedCluster(scenario: ScenarioDocument, spec: obj
   await clock.advance(HISTORY_MS);
   proxmox.settle();
   const api = createFakeApiClient();
-  const creationTimestamp = formatTime(START);
-  const endpoint = { url: proxmox.urls[0] ?? '', caCertificate: proxmox.caCertificate };
-  putConnection(api, endpoint, creationTimestamp, '1m');
-  const fullSpec = (own: object) => policySpec({ clusterRef: { name: 'soak' }, strategy: 'Optimize', ...own });
-  const metadata = { name: 'lab', namespace: NAMESPACE, generation: 1, creationTimestamp };
-  api.put({ apiVersion: API_VERSION, kind: 'BalancePolicy', metadata, ...{ spec: fullSpec(spec) } });
-  const operator = startSiteOperator(api, proxmox, clock, createRandom(1));
+  const fullSpec = (own: object) =>
+    policySpec({ clusterRef: { name: 'soak' }, strategy: 'Optimize', ...own });
+  putSiteObjects(api, proxmox, fullSpec(spec), START);
+  let fruitlessSearches = 0;
+  const operator = startSiteOperator(api, proxmox, clock, createRandom(1), {
+    async makePlan(...request) {
+      const plan = await blockingPlanner.makePlan(...request);
+      if (plan.cpuSearch === 'Fruitless') fruitlessSearches += 1;
+      return plan;
+    },
+  });
 
   const policy = () => api.all<StoredPolicy>('BalancePolicy')[0] as StoredPolicy;
   const status = () => policy().status ?? {};
@@ -51,33 +56,48 @@ export async function startBalancedCluster(scenario: ScenarioDocument, spec: obj
   let nodes = trueNodes(proxmox.cluster);
   let running: Omit<FinishedPlan, 'after'> | undefined;
   let fullestMemory = 0;
+  const hiddenCpuOf = () => Math.max(0, ...nodes.map(({ cpu }) => cpu - 1));
+  let hiddenCpus = [hiddenCpuOf()];
+
+  proxmox.cluster.tasks.onStart(({ migration }) => {
+    const { plan, imbalance } = status();
+    if (migration === undefined || plan === undefined) return;
+    const points =
+      Number.parseFloat(imbalance?.value ?? '') - Number.parseFloat(plan.predictedImbalance ?? '');
+    running ??= {
+      id: plan.id,
+      predictedGain: points / 100,
+      hiddenCpu: Math.max(...hiddenCpus),
+      before: trueNodes(proxmox.cluster),
+    };
+  });
 
   function look(): void {
     proxmox.settle();
-    const before = nodes;
     nodes = trueNodes(proxmox.cluster);
     fullestMemory = Math.max(fullestMemory, ...nodes.map(({ memory }) => memory));
-    const { activity, plan, imbalance } = status();
-    if (running && activity !== 'Migrating') plans.push({ ...running, after: nodes });
-    if (activity !== 'Migrating' || plan === undefined) running = undefined;
-    else {
-      const points = Number.parseFloat(imbalance?.value ?? '') - Number.parseFloat(plan.predictedImbalance ?? '');
-      running ??= { id: plan.id, predictedGain: points / 100, before };
-    }
+    hiddenCpus = [...hiddenCpus.slice(-AVERAGED_MS / LOOK_MS), hiddenCpuOf()];
     api.calls.length = 0;
+    if (running === undefined || status().activity === 'Migrating') return;
+    plans.push({ ...running, after: nodes });
+    running = undefined;
   }
 
   return {
     ...{ clock, proxmox, api, operator, policy, status, plans },
     nodes: () => nodes,
+    /** How often the planner has searched in vain for a more even CPU load. */
+    fruitlessSearches: () => fruitlessSearches,
     /** The highest memory use that any node has had so far. */
     fullestMemory: () => fullestMemory,
     condition: (type: 'Ready' | 'Balanced' | 'Stalled') => findCondition(status().conditions, type),
     /** The migration tasks that Proxmox has run, oldest first. */
     migrations: () =>
-      proxmox.cluster.tasks.all().flatMap(({ id, migration, startedAt, endedAt, exitStatus }) =>
-        migration ? [{ vmid: Number(id), ...migration, startedAt, endedAt, exitStatus }] : [],
-      ),
+      proxmox.cluster.tasks
+        .all()
+        .flatMap(({ type, migration, startedAt, endedAt, exitStatus }) =>
+          migration && type !== 'hamigrate' ? [{ ...migration, startedAt, endedAt, exitStatus }] : [],
+        ),
     /** Changes the policy's annotations and spec, as a user would. */
     edit({ annotations, spec: own }: { annotations?: Record<string, string>; spec?: object }): void {
       const stored = policy();

@@ -28,18 +28,24 @@ function strainOf(nodes: readonly TrueNode[], resource: Resource): number {
 const points = (fraction: number) => (100 * fraction).toFixed(1);
 
 /** Returns what is wrong with a plan's result: it must bring a real gain, close to the predicted one. */
-export function faultsOfPlan({ id, predictedGain, before, after }: FinishedPlan): readonly string[] {
+export function faultsOfPlan({
+  id,
+  predictedGain,
+  hiddenCpu,
+  before,
+  after,
+}: FinishedPlan): readonly string[] {
   const gains = (['cpu', 'memory'] as const).flatMap((resource) => [
     spreadOf(before, resource) - spreadOf(after, resource),
     strainOf(before, resource) - strainOf(after, resource),
   ]);
   if (Math.max(...gains) < LEAST_GAIN)
     return [`plan ${id} gained nothing, and predicted ${points(predictedGain)} points`];
-  const imbalanceOf = (nodes: readonly TrueNode[]) => Math.max(spreadOf(nodes, 'cpu'), spreadOf(nodes, 'memory'));
+  const imbalanceOf = (nodes: readonly TrueNode[]) =>
+    Math.max(spreadOf(nodes, 'cpu'), spreadOf(nodes, 'memory'));
   const gain = imbalanceOf(before) - imbalanceOf(after);
   // A saturated node hides how much its guests want, so nobody can predict their load elsewhere any better.
-  const hidden = Math.max(0, ...before.map(({ cpu }) => cpu - 1));
-  const isClose = Math.abs(gain - predictedGain) <= 0.01 + 0.2 * Math.abs(predictedGain) + hidden;
+  const isClose = Math.abs(gain - predictedGain) <= 0.01 + 0.2 * Math.abs(predictedGain) + hiddenCpu;
   return isClose ? [] : [`plan ${id} gained ${points(gain)} points, and predicted ${points(predictedGain)}`];
 }
 
@@ -55,7 +61,9 @@ export function missedCures(nodes: readonly TrueNode[], cluster: SteadyCluster):
           movable(source).flatMap((leaving) =>
             [undefined, ...movable(target)]
               .filter((arriving) => isSafeCure({ source, target, leaving, arriving }, cluster))
-              .map((arriving) => `${leaving.vmid} to ${target.name}${arriving ? ` for ${arriving.vmid}` : ''}`),
+              .map(
+                (arriving) => `${leaving.vmid} to ${target.name}${arriving ? ` for ${arriving.vmid}` : ''}`,
+              ),
           ),
         );
       const loads = `${points(source.cpu)}% CPU and ${points(source.memory)}% memory`;
@@ -72,7 +80,10 @@ interface Cure {
 }
 
 /** Whether both nodes end without strain, and one order of the migrations overfills neither on the way. */
-function isSafeCure({ source, target, leaving, arriving }: Cure, { reportsVmMemory }: SteadyCluster): boolean {
+function isSafeCure(
+  { source, target, leaving, arriving }: Cure,
+  { reportsVmMemory }: SteadyCluster,
+): boolean {
   // If Proxmox does not say what a VM needs, a move is only safe if the VM may have touched all of its memory.
   const neededBytes = (guest: TrueGuest) =>
     reportsVmMemory ? guest.hostBytes : Math.max(guest.hostBytes, 1.01 * guest.configuredBytes + 2 ** 27);
@@ -84,6 +95,9 @@ function isSafeCure({ source, target, leaving, arriving }: Cure, { reportsVmMemo
     ({ cpu, memory }) => cpu <= STRAINED.cpu - MARGIN && memory <= STRAINED.memory - MARGIN,
   );
   if (!endsWell || arriving === undefined) return endsWell;
-  const halfway = Math.min(loadOf(target, leaving, undefined).memory, loadOf(source, arriving, undefined).memory);
+  const halfway = Math.min(
+    loadOf(target, leaving, undefined).memory,
+    loadOf(source, arriving, undefined).memory,
+  );
   return halfway <= (source.cpu > EXHAUSTED.cpu ? HALFWAY_MEMORY : EXHAUSTED.memory) - MARGIN;
 }

@@ -22,6 +22,7 @@ const GUESTS = {
 } as const;
 const FULLEST = 0.88;
 const HOST_GIB = 2;
+const QEMU_GIB = 1 / 16;
 
 /** Returns a random small cluster whose load never changes. Consecutive seeds go through all kinds of cluster. */
 export function steadyCluster(seed: number): SteadyCluster {
@@ -31,38 +32,50 @@ export function steadyCluster(seed: number): SteadyCluster {
   const kind = (['equal', 'mixed', 'large'] as const)[seed % 3] ?? 'equal';
   const isFull = Math.floor(seed / 6) % 2 === 1;
   const hasHa = random() < 0.4;
-  const ksmShare = random() < 0.15 ? 0.2 : 0;
+  const ksmShare = !isFull && random() < 0.25 ? 0.2 : 0;
   const [count, cpus, nodeGib] = [pick([3, 3, 3, 4]), pick([8, 16]), pick(GUESTS[kind].nodes)];
   const busyCount = pick(isFull ? [2, 2, 3] : [0, 0, 1, 2]);
   const equalUse = between(0.6, 0.95);
   const guests: GuestDocument[] = [];
   const fixedVmids: number[] = [];
   const names = Array.from({ length: count }, (_, at) => `pve${at + 1}`);
-  for (const node of names) {
-    let leftGib = nodeGib * (isFull ? FULLEST : between(0.25, FULLEST)) - HOST_GIB;
+  const nodes = names.map((node) => {
+    let leftGib = nodeGib * (isFull ? between(FULLEST - 0.02, FULLEST) : between(0.25, FULLEST)) - HOST_GIB;
     for (let misses = 0; misses < 4; ) {
       const gib = pick(GUESTS[kind].sizes);
       const usedGib = gib * (kind === 'equal' ? equalUse : between(0.5, 0.95));
-      // QEMU adds up to a quarter of a GiB.
-      if (usedGib + 0.25 > leftGib) {
+      const hostGib = usedGib + QEMU_GIB + 0.01 * gib;
+      if (hostGib > leftGib) {
         misses += 1;
         continue;
       }
-      leftGib -= usedGib + 0.25;
+      leftGib -= hostGib;
       const vmid = 100 + guests.length;
       const isBusy = node === 'pve1' && guests.length < busyCount;
       const cores = isBusy ? cpus * between(0.45, 0.6) : kind === 'equal' ? 0.15 : between(0.02, 0.3);
-      const own = { cpus: isBusy ? cpus : 2, demand: { cpu: cores, memory: `${Math.round(usedGib * 1024)}Mi` } };
+      const own = {
+        cpus: isBusy ? cpus : 2,
+        demand: { cpu: cores, memory: `${Math.round(usedGib * 1024)}Mi` },
+      };
       const isFixed = kind === 'mixed' && !isBusy && random() < 0.35;
       if (isFixed) fixedVmids.push(vmid);
       if (isFixed) guests.push(pick([vm, container])(vmid, node, gib, { ...own, ...ON_ZFS }));
       else guests.push(vm(vmid, node, gib, { ...own, ...(hasHa && HA) }));
     }
-  }
-  const nodes = names.map((name) => ({ name, cpus, memory: `${nodeGib}Gi`, ksmShare }));
-  const traits = [isFull && 'full', hasHa && 'HA', ksmShare > 0 && 'KSM', busyCount > 0 && `${busyCount} busy`];
+    // On a full node, Proxmox and its storage use what no further guest fits into.
+    const base = { memory: `${Math.round(1024 * (HOST_GIB + (isFull ? leftGib : 0)))}Mi` };
+    return { name: node, cpus, memory: `${nodeGib}Gi`, base, ksmShare };
+  });
+  const traits = [
+    isFull && 'full',
+    hasHa && 'HA',
+    ksmShare > 0 && 'KSM',
+    busyCount > 0 && `${busyCount} busy`,
+  ];
   return {
-    title: [`PVE ${version}`, `${count} × ${nodeGib} GiB`, `${kind} guests`, ...traits.filter(Boolean)].join(', '),
+    title: [`PVE ${version}`, `${count} × ${nodeGib} GiB`, `${kind} guests`, ...traits.filter(Boolean)].join(
+      ', ',
+    ),
     scenario: ordinaryCluster(guests, { cluster: { name: 'lab', version }, nodes, taskRetention: 1_000 }),
     fixedVmids,
     reportsVmMemory: version !== '8.4' && ksmShare === 0,

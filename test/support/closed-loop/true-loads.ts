@@ -22,7 +22,8 @@ export function trueNodes(cluster: Cluster) {
         configuredBytes: guest.memoryBytes,
         hostBytes: hostMemoryBytes(guest, elapsedMs),
         /** What the node gets back if the guest leaves, which KSM makes less than `hostBytes`. */
-        freedBytes: hostMemoryBytes(guest, elapsedMs) * (1 - (guest.type === 'qemu' ? load.mergedFraction : 0)),
+        freedBytes:
+          hostMemoryBytes(guest, elapsedMs) * (1 - (guest.type === 'qemu' ? load.mergedFraction : 0)),
       })),
     };
   });

@@ -178,7 +178,9 @@ spec:
                   type: object
                   properties:
                     memory:
-                      description: The memory usage threshold, from 0% to 100% (off). Defaults to 92%.
+                      description: >-
+                        The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed
+                        halfway through an exchange. A value that you set is a hard limit.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -1679,6 +1681,27 @@ spec:
                         description: The UID of the NodeMaintenance, which may be deleted.
                         type: string
                         maxLength: 36
+                halfwayGuests:
+                  description: >-
+                    The guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If
+                    the node stays that full, they may leave it despite their cooldown.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A guest of an exchange.
+                    type: object
+                    required: [vmid, node]
+                    properties:
+                      vmid:
+                        description: The guest's VMID.
+                        type: integer
+                        minimum: 1
+                        maximum: 999999999
+                      node:
+                        description: The node that the guest fills.
+                        type: string
+                        maxLength: 63
                 hardToMigrate:
                   description: >-
                     Guests that do not move for balance because a migration did not converge, paused them for

@@ -6,7 +6,7 @@ import { at } from '../problem/typed-arrays.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import { type Assignment, currentAssignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
 import type { TimeCheck } from '../state/deadlines.ts';
-import { leavesHeadroom } from '../state/full-nodes.ts';
+import { halfwayRoomBytes, leavesHeadroom } from '../state/full-nodes.ts';
 import { mayMigrate } from '../state/may-move.ts';
 import { spreadOf } from '../state/spread.ts';
 import { FOLLOW_UP_PRICE } from './contention.ts';
@@ -90,7 +90,7 @@ export function withMove(
   );
 }
 
-/** Moves in a possible order. `surcharge` is the price of evening out the memory again after them. */
+/** Moves in a possible order. `surcharge` is the price of the migrations that they may make necessary. */
 export interface Sequence {
   readonly moves: readonly Move[];
   readonly surcharge: number;
@@ -99,8 +99,14 @@ export interface Sequence {
 /**
  * Orders the moves so that each is possible in its turn. Returns undefined if there is no such order, or if
  * they leave a target too full. Halfway through, memory may rise up to `relieveAbove`.
+ *
+ * @param overfill Lets memory rise up to `Problem.halfway` instead, if no other order is possible.
  */
-export function sequenceOf(assignment: Assignment, moves: readonly Move[]): Sequence | undefined {
+export function sequenceOf(
+  assignment: Assignment,
+  moves: readonly Move[],
+  overfill?: Overfill,
+): Sequence | undefined {
   const { problem, free } = assignment;
   const memory = resourceIndex(problem, 'memory');
   const memorySpread = () => (memory === -1 ? 0 : spreadOf(assignment, memory));
@@ -111,8 +117,32 @@ export function sequenceOf(assignment: Assignment, moves: readonly Move[]): Sequ
   );
   const surcharge = memorySpread() > Math.max(problem.tolerance, before) ? FOLLOW_UP_PRICE : 0;
   for (const { unit, source } of moves) moveUnit(assignment, unit, source);
-  const ordered = isAcceptable ? possibleOrder(assignment, moves) : undefined;
-  return ordered && { moves: ordered, surcharge };
+  if (!isAcceptable) return undefined;
+  const usual = possibleOrder(assignment, moves);
+  if (usual !== undefined || overfill === undefined || moves.length === 1)
+    return usual && { moves: usual, surcharge };
+  const overfilling = possibleOrder(assignment, moves, overfill);
+  // If the exchange fails halfway, another migration has to relieve the overfilled node.
+  return overfilling && { moves: overfilling, surcharge: surcharge + FOLLOW_UP_PRICE };
+}
+
+/** Whether a move that exceeds its target's memory threshold is possible as a step of an exchange. */
+type Overfill = (move: Move) => boolean;
+
+/** Returns the check for the exchanges that start from the assignment's present state, and change it in place. */
+export function createOverfill(assignment: Assignment): Overfill | undefined {
+  const { problem, place, free } = assignment;
+  if (problem.halfway === undefined) return undefined;
+  const lenient = { ...assignment, problem: { ...problem, allowsMemoryExcess: true } };
+  const hasArrivedOn = (node: number, unit: number) =>
+    at(place, unit) === node && at(problem.origin, unit) !== node;
+  return ({ unit, target }) =>
+    halfwayRoomBytes(problem, target, at(free, target), [unit]) >= 0 &&
+    mayMigrate(lenient, unit, target) &&
+    halfwayRoomBytes(problem, target, at(free, target), [
+      ...[...place.keys()].filter((other) => hasArrivedOn(target, other)),
+      unit,
+    ]) >= 0;
 }
 
 /** Whether the plan takes the node above a threshold, or further above it. */
@@ -123,13 +153,18 @@ function isTooFull({ problem, used }: Assignment, node: number): boolean {
   });
 }
 
-function possibleOrder(assignment: Assignment, moves: readonly Move[]): readonly Move[] | undefined {
+function possibleOrder(
+  assignment: Assignment,
+  moves: readonly Move[],
+  overfill?: Overfill,
+): readonly Move[] | undefined {
   if (moves.length === 0) return moves;
   for (const [position, move] of moves.entries()) {
     const { unit, source, target } = move;
-    if (!mayMigrate(assignment, unit, target) || unpreferredChange(assignment, unit, target) > 0) continue;
+    const isPossible = mayMigrate(assignment, unit, target) || overfill?.(move) === true;
+    if (!isPossible || unpreferredChange(assignment, unit, target) > 0) continue;
     moveUnit(assignment, unit, target);
-    const rest = possibleOrder(assignment, moves.toSpliced(position, 1));
+    const rest = possibleOrder(assignment, moves.toSpliced(position, 1), overfill);
     moveUnit(assignment, unit, source);
     if (rest !== undefined) return [move, ...rest];
   }

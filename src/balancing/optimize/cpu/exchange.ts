@@ -6,7 +6,14 @@ import { MIN_RELIEF } from '../search/relaxed-problem.ts';
 import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
 import { BASE_PRICE, contentionChange, HARMLESS_LOAD, migrationPrice, shortageChange } from './contention.ts';
-import { type Candidate, type CpuState, type Move, sequenceOf, withMove } from './cpu-moves.ts';
+import {
+  type Candidate,
+  type CpuState,
+  createOverfill,
+  type Move,
+  sequenceOf,
+  withMove,
+} from './cpu-moves.ts';
 import { latestLoad, type NodeTimeline } from './timeline.ts';
 
 /**
@@ -68,9 +75,10 @@ export function bestExchange(
     .map(({ node }) => node);
   let best: readonly Move[] | undefined;
   let bestCost = 0;
+  const overfill = strained.resource === 'cpu' ? createOverfill(assignment) : undefined;
   const possibleSequence = (moves: readonly Move[]) =>
     relievesEnough(moves) && shiftsNoOverload(nodes, source, moves)
-      ? sequenceOf(assignment, moves)
+      ? sequenceOf(assignment, moves, overfill)
       : undefined;
   // A low price must not let another node's container restart, or its idle guest move, for a little comfort.
   const isNeedless = (move: Move, position: number, moves: readonly Move[]) =>

@@ -14,6 +14,7 @@ import { latestLoad, type NodeTimeline } from './timeline.ts';
 /**
  * Returns the nodes whose CPU utilisation exceeded `contentionThreshold` in the last five-minute interval, and
  * those that are nearly out of memory both now and on average, busiest first. A node can be listed twice.
+ * Without a `contentionThreshold`, a node has to be above `relieveAbove.cpu` instead, now and on average.
  * With a `reliefScope`, the resource must also be above `relieveAbove`.
  */
 export function strainedNodes(
@@ -23,7 +24,7 @@ export function strainedNodes(
 ): readonly StrainedNode[] {
   if (!pursues(settings, 'Relief')) return [];
   const { problem, free } = assignment;
-  const { contentionThreshold = Number.POSITIVE_INFINITY, relievesTightMemory } = settings;
+  const { relievesTightMemory } = settings;
   const strained = timelines.flatMap((timeline): readonly StrainedNode[] => {
     const online = problem.nodes[timeline.node];
     if (online === undefined) return [];
@@ -32,6 +33,11 @@ export function strainedNodes(
     const usedShare = memoryShare(problem, timeline.node, at(free, timeline.node));
     const average = comparedNodeLoad(online).memoryBytes / online.stats.memoryTotalBytes;
     const isTight = relievesTightMemory && Math.min(usedShare, average) > problem.tightMemory;
+    const contentionThreshold =
+      settings.contentionThreshold ??
+      fullResources(assignment, timeline.node).find((full) => full.resource === 'cpu' && !full.pressure)
+        ?.relieveAbove ??
+      Number.POSITIVE_INFINITY;
     const found: StrainedNode[] = [];
     if (cpu > contentionThreshold) {
       found.push({

@@ -1,5 +1,6 @@
 import { measureOvercommitment } from '../../constraints/overcommitment.ts';
 import { availableMemoryBytes, whyNotATarget } from '../../constraints/target-block.ts';
+import { expectedGrowthBytes, halfwayLimit } from '../../load/halfway-memory.ts';
 import { memoryDemandBytes, requiredFreeBytes, retainedMemoryBytes } from '../../load/load.ts';
 import { type ExcessPressure, excessPressure } from '../../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
@@ -43,6 +44,8 @@ export interface Problem {
   readonly memoryBudget: MemoryBudget;
   /** A node whose memory is fuller than this is nearly out of it: its guests can hardly grow any more. */
   readonly tightMemory: number;
+  /** How full a node may be halfway through an exchange. It is absent if the thresholds apply then too. */
+  readonly halfway: Halfway | undefined;
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
@@ -102,10 +105,19 @@ export interface Problem {
   readonly keepsHeadroom?: boolean;
   /** Whether a node may exceed its CPU threshold halfway through an exchange of guests. */
   readonly allowsCpuExcess?: boolean;
+  /** Whether it may also exceed its memory threshold then. The caller has to check `halfwayRoomBytes`. */
+  readonly allowsMemoryExcess?: boolean;
   /** Whether the search is a quick first attempt, which leaves out simulated annealing. */
   readonly isFirstAttempt?: boolean;
   /** Whether annealing in a large cluster ends once all goals are met, or cannot be. A maintenance makes many plans. */
   readonly annealsBriefly?: boolean;
+}
+
+/** The limit of `halfway-memory.ts`, with the `expectedGrowthBytes` of each node's initial guests and of each unit. */
+interface Halfway {
+  readonly limit: number;
+  readonly nodeGrowth: Float64Array;
+  readonly unitGrowth: Float64Array;
 }
 
 /** A resource whose weight is not 0. */
@@ -201,6 +213,7 @@ export function buildProblem(
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
     },
     tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
+    halfway: halfwayOf(cluster, nodes, units, settings),
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
     committedMemory: {
       left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),
@@ -239,6 +252,22 @@ export function buildProblem(
       const names = unitGuests(unit).flatMap((guest) => guest.leftNodes ?? []);
       return names.flatMap((name) => nodeOf.get(name) ?? []);
     }),
+  };
+}
+
+function halfwayOf(
+  cluster: Cluster,
+  nodes: readonly OnlineNode[],
+  units: readonly Unit[],
+  settings: BalanceSettings,
+): Halfway | undefined {
+  const limit = halfwayLimit(cluster, settings);
+  if (limit === undefined || !pursues(settings, 'Relief')) return undefined;
+  const byNode = Map.groupBy(cluster.guests, ({ node }) => node);
+  return {
+    limit,
+    nodeGrowth: Float64Array.from(nodes, ({ name }) => expectedGrowthBytes(byNode.get(name) ?? [])),
+    unitGrowth: sumsOf(units, (guest) => expectedGrowthBytes([guest])),
   };
 }
 

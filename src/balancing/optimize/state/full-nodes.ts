@@ -100,7 +100,7 @@ export function staysWithinThresholds({ problem, used }: Assignment, unit: numbe
     const amount = at(demand, unit * count + resource);
     const slot = target * count + resource;
     if (pressure[slot] !== undefined) return false;
-    if (problem.allowsCpuExcess && resources[resource]?.name === 'cpu') continue;
+    if (resources[resource]?.name === 'cpu' ? problem.allowsCpuExcess : problem.allowsMemoryExcess) continue;
     if (amount > 0 && at(used, slot) + amount > at(threshold, slot)) return false;
   }
   return true;
@@ -118,6 +118,23 @@ export function isFromFullNode(
 /** Returns how full the node's memory is if `freeBytes` are available to guests (see `MemoryBudget.free`). */
 export function memoryShare({ nodes, memoryBudget }: Problem, node: number, freeBytes: number): number {
   return 1 - (freeBytes + at(memoryBudget.reserved, node)) / (nodes[node]?.stats.memoryTotalBytes ?? 1);
+}
+
+/**
+ * Returns how far a node with `freeBytes` stays below `Problem.halfway` once the last of the units has arrived, if all
+ * its guests grow as they may. The other units have arrived before. The result is negative if the unit does not fit.
+ */
+export function halfwayRoomBytes(
+  problem: Problem,
+  node: number,
+  freeBytes: number,
+  arrivals: readonly number[],
+): number {
+  const { halfway, memoryBudget, nodes } = problem;
+  if (halfway === undefined) return Number.NEGATIVE_INFINITY;
+  const growthBytes = at(halfway.nodeGrowth, node) + sumBy(arrivals, (unit) => at(halfway.unitGrowth, unit));
+  const leftBytes = freeBytes - at(memoryBudget.demand, arrivals.at(-1) ?? 0) - growthBytes;
+  return (halfway.limit - memoryShare(problem, node, leftBytes)) * (nodes[node]?.stats.memoryTotalBytes ?? 0);
 }
 
 /**

@@ -72,7 +72,8 @@ const BISECTIONS = 40;
 function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
   const { rated, capacity } = problem;
   const leaving = leavingDemand(problem, resource);
-  const average = (countedSum(problem, rated.used, resource) + leaving) / countedSum(problem, capacity, resource);
+  const average =
+    (countedSum(problem, rated.used, resource) + leaving) / countedSum(problem, capacity, resource);
   // Only try ranges that contain the average utilisation, because no other range can hold all nodes.
   let [lower, upper] = [average - targetSpreadOf(problem, resource), average];
   for (let round = 0; round < BISECTIONS; round += 1) {
@@ -85,7 +86,11 @@ function findLevel(problem: Problem, goal: LoadGoal, resource: number): void {
 }
 
 /** Returns the surplus load of the nodes above their range, minus the shortfall of those below it. */
-function surplus({ isCounted, resources, rated }: Problem, { low, high }: LoadGoal, resource: number): number {
+function surplus(
+  { isCounted, resources, rated }: Problem,
+  { low, high }: LoadGoal,
+  resource: number,
+): number {
   let sum = 0;
   for (let slot = resource; slot < isCounted.length * resources.length; slot += resources.length) {
     const amount = at(rated.used, slot);

@@ -53,6 +53,14 @@ export function usedSharesOf(assignment: Assignment, node: number): Utilization 
   };
 }
 
+/** Returns the highest CPU utilisation of any node, or 0 if the weight of CPU is 0. */
+export function busiestCpuShare(assignment: Assignment): number {
+  return Math.max(
+    0,
+    ...assignment.problem.nodes.map((_, node) => usedSharesOf(assignment, node).cpuUsedShare ?? 0),
+  );
+}
+
 /** Returns the imbalance as Optimize measures it: the largest spread of any weighted resource. */
 export function spreadImbalance(assignment: Assignment): Imbalance {
   const { problem } = assignment;

@@ -45,6 +45,7 @@ describe('the whole operator under steady load, judged by the true state of the 
         ...later.map(({ vmid, target }) => `${vmid} moved to ${target} after the ban on returns`),
         ...world.proxmox.cluster.violations,
       ]).to.deep.equal([]);
+      expect(world.fullestMemory(), 'the fullest node').to.be.at.most(0.96);
       expect(world.plans.length > 0, 'a plan was judged').to.equal(made > 0);
     });
   }

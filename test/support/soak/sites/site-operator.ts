@@ -47,6 +47,7 @@ export function startSiteOperator(
   { transport, urls }: SocketlessCluster,
   trueClock: Clock,
   random: () => number,
+  planner = blockingPlanner,
 ) {
   const clock = createPausableClock(trueClock);
   const link = createApiLink(trueClock, random);
@@ -75,7 +76,7 @@ export function startSiteOperator(
         return createProxmoxCluster(client);
       },
       openKubernetes: noOtherCluster,
-      planner: blockingPlanner,
+      planner,
       instance: 'operator',
       namespaces: [NAMESPACE],
       signal: AbortSignal.any([stopping.signal, killed.signal]),

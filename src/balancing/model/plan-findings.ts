@@ -1,0 +1,57 @@
+import { formatBytes } from '../../lib/bytes.ts';
+import { formatPercent } from '../../lib/percent.ts';
+import type { Guest } from './cluster.ts';
+
+/** What Optimize has found out about a load that it leaves as it is. */
+
+type NamedGuest = Pick<Guest, 'vmid' | 'name'>;
+
+/** A guest whose load alone makes a spread above the tolerance. */
+export interface DominantGuest extends NamedGuest {
+  readonly node: string;
+  readonly resource: 'cpu' | 'memory';
+  /** The fraction of its node that the guest uses. */
+  readonly usedShare: number;
+}
+
+/** The memory that is missing to relieve a node that is out of CPU. */
+export interface MissingMemory {
+  readonly node: string;
+  /** The guest that would leave the node, and the one that would come back in an exchange. */
+  readonly guests: readonly NamedGuest[];
+  readonly lacks: readonly { readonly node: string; readonly bytes: number }[];
+}
+
+export interface LoadFindings {
+  readonly dominantGuest?: DominantGuest;
+  readonly missingMemory?: readonly MissingMemory[];
+}
+
+/** Returns the findings as sentences, for the status and for a command's plan. */
+export function describeLoadFindings({ dominantGuest, missingMemory = [] }: LoadFindings): readonly string[] {
+  return [
+    ...missingMemory.map(describeMissingMemory),
+    ...(dominantGuest ? [describeDominant(dominantGuest)] : []),
+  ];
+}
+
+/** A lack is rounded up to this step, so that freeing the stated amount is enough. */
+const LACK_STEP_BYTES = 2 ** 30 / 10;
+
+function describeMissingMemory({ node, guests, lacks }: MissingMemory): string {
+  const cure = `${guests.length === 1 ? 'moving' : 'exchanging'} ${guests.map(nameOf).join(' for ')}`;
+  const amounts = lacks.map(
+    (lack) => `${formatBytes(Math.ceil(lack.bytes / LACK_STEP_BYTES) * LACK_STEP_BYTES)} on ${lack.node}`,
+  );
+  return `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that: free ${amounts.join(' and ')}.`;
+}
+
+function describeDominant(guest: DominantGuest): string {
+  const { node, resource, usedShare } = guest;
+  const used = `${formatPercent(usedShare)} of the ${resource === 'cpu' ? 'CPU' : 'memory'} of ${node}`;
+  return `Guest ${nameOf(guest)} alone uses ${used}, which is more than the tolerance.`;
+}
+
+function nameOf({ vmid, name }: NamedGuest): string {
+  return `${vmid} '${name}'`;
+}

@@ -1,0 +1,17 @@
+/**
+ * How the strategy Cslb lets a cluster down where Optimize would not.
+ * - `Stuck`: it finds no migration, despite uneven load, a broken rule or an unfinished drain.
+ * - `Lopsided`: its score is even, but memory is not.
+ * - `MovesBack`: it keeps moving guests back to nodes that they have just left.
+ */
+export type StrategyFault = 'Stuck' | 'Lopsided' | 'MovesBack';
+
+/** What a user of the strategy Cslb should know about Optimize. */
+export interface StrategyAdvice {
+  /** Whole sentences. They say how to choose Optimize if that would help. */
+  readonly message: string;
+  /** `message` without its counts of guests, if it has any, for a view that lists the guests itself. */
+  readonly finding?: string;
+  /** Set if Optimize would help. Its message leaves it to the view to say how to switch. */
+  readonly fault?: { readonly kind: StrategyFault; readonly message: string };
+}

@@ -1,0 +1,92 @@
+import type { BalancePolicyStatus, CooldownEntry } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { expectedGrowthBytes, halfwayLimit } from '../../balancing/load/halfway-memory.ts';
+import { memoryChanges } from '../../balancing/load/load.ts';
+import { accountMemory } from '../../balancing/load/memory-account.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
+import type { BalanceSettings, PlannedMigration } from '../../balancing/model/plan.ts';
+import { addTo, indexBy } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { movedGuests } from '../../migrations/record/companions.ts';
+
+/**
+ * Follows the guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the exchange
+ * does not finish, they may leave again at once (docs/development/decisions/halfway-memory.md).
+ */
+
+export type HalfwayGuests = NonNullable<BalancePolicyStatus['halfwayGuests']>;
+
+/**
+ * Returns the migrations that overfill their target until a later one leaves it, each with the most bytes that the
+ * target may then use.
+ *
+ * @param migrations The proposed migrations, which may be those of an earlier plan that a user has approved.
+ */
+export function halfwayLimits(
+  { plan, clusterWithCooldowns, settings }: LivePlan,
+  migrations: readonly PlannedMigration[],
+): ReadonlyMap<PlannedMigration, number> {
+  const limits = new Map<PlannedMigration, number>();
+  // A migration for a rule or a drain may fill its target further, and is not undone.
+  const repairs = plan.unmet.after < plan.unmet.before;
+  if (settings.halfwayMemory === undefined || migrations.length < 2 || repairs) return limits;
+  const cluster = accountMemory(clusterWithCooldowns, settings);
+  const limit = halfwayLimit(cluster, settings) ?? settings.relieveAbove.memory;
+  const nodes = indexBy(onlineNodes(cluster), ({ name }) => name);
+  const addedBytes = new Map<string, number>();
+  for (const [position, migration] of migrations.entries()) {
+    const { target } = migration;
+    const vmids = movedGuests(migration).map(({ vmid }) => vmid);
+    const moved = cluster.guests.filter(({ vmid }) => vmids.includes(vmid));
+    for (const [node, bytes] of memoryChanges(moved.map((guest) => ({ guest, target }))))
+      addTo(addedBytes, node, bytes);
+    const stats = nodes.get(target)?.stats;
+    if (stats === undefined || !migrations.slice(position).some(({ source }) => source === target)) continue;
+    const usualBytes = settings.relieveAbove.memory * stats.memoryTotalBytes;
+    if (stats.memoryUsedBytes + (addedBytes.get(target) ?? 0) <= usualBytes) continue;
+    const growthBytes = expectedGrowthBytes([
+      ...cluster.guests.filter(({ node }) => node === target),
+      ...moved,
+    ]);
+    limits.set(migration, Math.max(usualBytes, limit * stats.memoryTotalBytes - growthBytes));
+  }
+  return limits;
+}
+
+/** Returns `status.halfwayGuests` for a run that starts with these migrations, after the entries that still hold. */
+export function withHalfwayMigrations(
+  known: HalfwayGuests,
+  migrations: Iterable<PlannedMigration>,
+): HalfwayGuests {
+  const added = [...migrations].flatMap((migration) =>
+    movedGuests(migration).map(({ vmid }) => ({ vmid, node: migration.target })),
+  );
+  return [...known, ...added].slice(0, POLICY_LIMITS.halfwayGuests);
+}
+
+/** Returns the entries whose guest is on its node, unless that node is known to be within `relieveAbove.memory`. */
+export function stillHalfway(
+  entries: HalfwayGuests = [],
+  given: Cluster,
+  settings: BalanceSettings,
+): HalfwayGuests {
+  if (entries.length === 0) return entries;
+  const cluster = accountMemory(given, settings);
+  const relieved = onlineNodes(cluster)
+    .filter(({ stats }) => stats.memoryUsedBytes <= settings.relieveAbove.memory * stats.memoryTotalBytes)
+    .map(({ name }) => name);
+  return entries.filter(
+    ({ vmid, node }) =>
+      !relieved.includes(node) && cluster.guests.some((guest) => guest.vmid === vmid && guest.node === node),
+  );
+}
+
+/** Lifts the cooldowns of the guests. The backoff after a failed migration stays. */
+export function withoutHalfwayCooldowns(
+  cooldowns: readonly CooldownEntry[],
+  entries: HalfwayGuests,
+): readonly CooldownEntry[] {
+  return cooldowns.filter(
+    ({ vmid, failures }) => failures > 0 || !entries.some((entry) => entry.vmid === vmid),
+  );
+}

@@ -1,0 +1,65 @@
+import { expect } from 'chai';
+import { REQUESTED_AT } from '../../../src/api/resource.ts';
+import { balancedClusters, HOUR_MS, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
+import { equalVms, oneBusyVm } from '../../support/closed-loop/uneven-clusters.ts';
+
+describe('a spread that no placement can end', () => {
+  const start = balancedClusters();
+
+  it('does not make the operator swap equal VMs on Proxmox VE 8, and the status names a VM', async () => {
+    const world = await start(equalVms());
+
+    await world.pass(20 * MINUTE_MS);
+
+    expect(world.migrations()).to.deep.equal([]);
+    expect(world.condition('Balanced')).to.include({ status: 'False', reason: 'StrategyExhausted' });
+    expect(world.condition('Balanced')?.message).to.match(
+      /Guest 101 'vm-101' alone uses 22\.\d% of the memory of pve1/,
+    );
+  });
+
+  for (const [title, load] of [
+    ['CPU history', {}],
+    ['load.window', { load: { window: '15m' } }],
+  ] as const) {
+    it(`ends as UnevenCpu and names the VM if one VM is steadily busy, with ${title}`, async () => {
+      const world = await start(oneBusyVm(), { tolerance: '15%', ...load });
+
+      await world.pass(20 * MINUTE_MS);
+
+      expect(world.migrations()).to.deep.equal([]);
+      expect(world.condition('Balanced')).to.include({
+        status: 'True',
+        reason: 'UnevenCpu',
+        message:
+          "The imbalance of 46.3% exceeds the tolerance of 15.0%, but it is in CPU load, and no node is short of CPU. Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",
+      });
+    });
+  }
+
+  it('is not accepted if the busy VM leaves its node short of CPU', async () => {
+    const world = await start(oneBusyVm(14), { tolerance: '15%' });
+
+    await world.pass(20 * MINUTE_MS);
+
+    expect(world.condition('Balanced')).to.include({ status: 'False', reason: 'StrategyExhausted' });
+  });
+
+  it('is searched again once an hour, on request, and when it has widened, but not at every interval', async () => {
+    const world = await start(oneBusyVm(), { tolerance: '15%' });
+    const searchesIn = async (milliseconds: number) => {
+      const before = world.fruitlessSearches();
+      await world.pass(milliseconds);
+      return world.fruitlessSearches() - before;
+    };
+    await world.pass(MINUTE_MS);
+
+    expect(await searchesIn(50 * MINUTE_MS), 'at the intervals').to.equal(0);
+    expect(await searchesIn(HOUR_MS / 3), 'after an hour').to.equal(1);
+    world.edit({ annotations: { [REQUESTED_AT]: 'now' } });
+    expect(await searchesIn(MINUTE_MS), 'on request').to.equal(1);
+    world.proxmox.control.setDemand(101, { cpu: 1.9 });
+    await world.pass(20 * MINUTE_MS);
+    expect(world.migrations().map(({ vmid }) => vmid)).to.include(101);
+  });
+});
