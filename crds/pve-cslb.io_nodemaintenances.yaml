@@ -300,7 +300,7 @@ spec:
                 afterwards:
                   # No `default`: it means nothing with the action Drain.
                   description: >-
-                    Stay (the default) moves back only the guests whose ties were broken, and Return all drained
+                    Stay (the default) moves back only the guests whose ties were broken, and Return all moved
                     guests. They return before the next node starts, if rules and capacity allow.
                   type: string
                   enum: [Stay, Return]
@@ -913,8 +913,46 @@ spec:
                           uncordon:
                             description: False if a user had already cordoned the Node.
                             type: boolean
+                homes:
+                  description: The nodes on which guests were before the maintenance moved them.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  x-kubernetes-validations:
+                    - rule: "self.map(each, has(each.guests) ? size(each.guests) : 0).sum() <= 512"
+                      message: must have at most 512 guests together, such as 2 nodes with 256
+                  items:
+                    description: A node and its guests.
+                    type: object
+                    required: [node, guests]
+                    properties:
+                      node:
+                        description: The node's name.
+                        type: string
+                        maxLength: 63
+                      guests:
+                        description: The VMIDs of the guests that belong there.
+                        type: array
+                        maxItems: 4096
+                        x-kubernetes-list-type: atomic
+                        items:
+                          description: A VMID.
+                          type: integer
+                          minimum: 1
+                          maximum: 999999999
+                interrupted:
+                  description: >-
+                    The VMIDs of guests that went down with a node that booted before its turn, until they run again.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: A VMID.
+                    type: integer
+                    minimum: 1
+                    maximum: 999999999
                 away:
-                  description: The VMIDs of guests that return after the reboot.
+                  description: The VMIDs of guests that return to `awayFrom` after its reboot.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic

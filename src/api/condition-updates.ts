@@ -23,6 +23,7 @@ export type ConditionUpdate =
         | 'Reconciling'
         | 'Stalled'
         | 'GuestsDisplaced'
+        | 'GuestsInterrupted'
         | 'AtGate'
         | 'Drained'
         | 'SurvivesNodeLoss';

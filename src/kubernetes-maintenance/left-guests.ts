@@ -4,6 +4,7 @@ import { policySpecOf } from '../maintenance/drain/maintenance-migrations.ts';
 import { hasOpenReboot } from '../maintenance/hold/hold.ts';
 import { recoverFromLock } from '../maintenance/hold/reboot-lock.ts';
 import { followTurn } from '../maintenance/reboot/follow-turn.ts';
+import { guestsDueToReturn } from '../maintenance/state/guest-homes.ts';
 import { timeoutOf } from '../maintenance/state/maintenance-context.ts';
 import { describeAbsentGuests, describeGuestsDown } from '../maintenance/status/guests-left-behind.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
@@ -45,7 +46,8 @@ export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean)
   const { record, memory, events, logger } = context;
   const { status, object } = record;
   const down = hasOpenReboot(status) ? status.reboot : isInDoubt && status.turn;
-  if (memory.namedGuestsOf === object.metadata.uid || !(down || status.displaced || status.away)) return;
+  const mayBeAway = status.displaced !== undefined || guestsDueToReturn(object).size > 0;
+  if (memory.namedGuestsOf === object.metadata.uid || !(down || mayBeAway)) return;
   const read = await ifReadable(context, async (connected, { cluster }) => ({
     cluster,
     ignoredTies: policySpecOf(connected).migration.ignoreTies,
@@ -56,7 +58,7 @@ export async function nameLeftGuests(context: ObjectContext, isInDoubt: boolean)
     ({ node }) => !isInDoubt || node !== status.turn?.node,
   );
   const stopped = down && describeGuestsDown(down.node, down.guests ?? [], { guests });
-  for (const message of [...(stopped ? [stopped] : []), ...describeAbsentGuests(status, read)]) {
+  for (const message of [...(stopped ? [stopped] : []), ...describeAbsentGuests(object, read)]) {
     events.record(object, { type: 'Warning', reason: 'GuestsLeftBehind', action: 'Maintain', message });
     logger.warn({ detail: message }, 'A deleted maintenance leaves guests behind');
   }

@@ -8,6 +8,7 @@ import { withKubernetesNodes } from '../kubernetes-nodes/discovery/guest-roles.t
 import { formatTime } from '../lib/timestamp.ts';
 import { createMaintenanceContext } from '../maintenance/drain/maintenance-migrations.ts';
 import { recoverHold } from '../maintenance/hold/hold.ts';
+import { MAX_HOMES_IN_OBJECT } from '../maintenance/state/guest-homes.ts';
 import { nodesHeldByCommands } from '../maintenance/state/held-nodes.ts';
 import { createMaintenanceAnnouncer } from '../maintenance/state/maintenance-announcer.ts';
 import type { MaintenanceHost, OtherOwners, Workloads } from '../maintenance/state/maintenance-context.ts';
@@ -100,6 +101,7 @@ function hostOf(
   return {
     key: objectKey(record.object),
     tenant: metadata.namespace,
+    maxHomes: MAX_HOMES_IN_OBJECT,
     terms: {
       program: 'kubectl cslb',
       retryCommand: retryCommand(metadata),

@@ -20,6 +20,7 @@ import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
+import { recordEarlyBoot, reportInterruptedGuests } from './reboot/early-boots.ts';
 import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
 import { findNodeDefects } from './reboot/find-defects.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
@@ -27,7 +28,9 @@ import { followTurn, mayHaveBooted } from './reboot/follow-turn.ts';
 import { requestReboot } from './reboot/request-reboot.ts';
 import { beginTurn, withoutTurn } from './reboot/turn-record.ts';
 import { findCandidates } from './state/candidates.ts';
+import { withoutAway } from './state/guest-homes.ts';
 import { whyHarmed } from './state/harm.ts';
+import { withoutLastRound } from './state/last-round.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -38,7 +41,7 @@ import {
 } from './state/maintenance-context.ts';
 import { checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
-import { guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
+import { entryOf, guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
 import { advance, failNode, report } from './status/report.ts';
 
@@ -81,6 +84,7 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
         const inventory = await migrations.readInventory(context.signal, context.ended);
         await recoverFromLock(context, inventory);
         await reportDisplacedGuests(context, inventory);
+        await reportInterruptedGuests(context, inventory);
         if (record.status.history?.length && inventory.quorate)
           await record.store((status) => withGuestPlaces(status, inventory.cluster));
         const turn = await followTurn(context, inventory);
@@ -175,9 +179,7 @@ async function abandonNode(
   change: StatusUpdate<NodeMaintenanceStatus>,
 ): Promise<number> {
   context.host.releaseCluster();
-  await context.record.store(({ reboot: _, away: __, awayFrom: ___, ...status }) =>
-    change(withoutTurn(status)),
-  );
+  await context.record.store(({ reboot: _, ...status }) => change(withoutTurn(withoutAway(status))));
   return IMMEDIATE_REQUEUE_MS;
 }
 
@@ -223,10 +225,13 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   context.memory.departures = [];
   context.memory.mayLock = await context.proxmox.mayLockReboots(context.signal);
   const candidates = await findCandidates(context, inventory);
+  for (const node of record.status.nodes ?? [])
+    if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
+      await recordEarlyBoot(context, node, inventory);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
   await record.store((status) => ({
     // A passed gate counts only for the turn that has ended.
-    ...withoutGate(status),
+    ...withoutGate(withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now())),
     nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
   }));
   await refreshPreview(context, candidates, inventory);
@@ -304,6 +309,7 @@ async function takeNodeStep(
     }
     case 'Drain': {
       const starts = state !== 'Draining';
+      if (state === 'Waiting') await recordEarlyBoot(context, node, inventory);
       if (state === 'Waiting') await beginTurn(context, name, inventory);
       if (starts) dropRun(migrations, 'another node is being drained');
       const { drainTime: _, ...reset } = node;
@@ -319,8 +325,7 @@ async function takeNodeStep(
         // A backup may take hours, and must not stall the drain.
         why: facts.isBackupRunning && !why?.stalled ? undefined : why,
         entry,
-        change: ({ reboot: __, ...status }) =>
-          withLeavingGuests({ ...record.object, status }, node, facts, now),
+        change: ({ reboot: __, ...status }) => withLeavingGuests(context, status, node, facts),
         event: starts ? [message, ...notes].join(' ') : undefined,
         requeueMs: why || facts.isBackupRunning ? pollDelayUntil(why?.until?.time, now) : REBOOT_POLL_MS,
       });

@@ -72,46 +72,62 @@ export function summarizeMaintenance(
   history: readonly HistoryEntry[],
 ): readonly string[] {
   const rebooted = (status.nodes ?? []).filter(({ doneTime }) => doneTime !== undefined);
-  const skipped = skippedNodes(status);
   return present([
     ...rebooted.map((node) => `Kernel of ${node.name}: ${describeKernelChange(node) ?? 'unknown'}.`),
-    spec.gates !== undefined &&
-      skipped.length > 0 &&
-      `This maintenance has not rebooted ${abbreviateList(skipped)}, so your steps may be missing there.`,
-    ...(status.nodes ?? [])
-      .filter(({ missedGate }) => missedGate)
-      .map(({ name }) => `${name} booted before your first step had succeeded there: check its updates.`),
+    spec.gates !== undefined && describeMissingSteps(status),
     rebootsNodes(spec.action) && describeGuestsAtStake(status),
     describeLongestDowntime(rebooted, history),
     ...describePlaces(history, status.places),
   ]);
 }
 
-/** Returns the nodes that needed no reboot when their turn came, for example because a user had rebooted them. */
-export function skippedNodes({ nodes = [] }: NodeMaintenanceStatus): readonly string[] {
+/** Returns the nodes that needed no reboot when their turn came, or that booted in it before their first gate. */
+export function nodesWithoutSteps({ nodes = [] }: NodeMaintenanceStatus): readonly string[] {
   return nodes
-    .filter(({ state, doneTime }) => state === 'Done' && doneTime === undefined)
+    .filter(({ state, doneTime, missedGate }) => missedGate || (state === 'Done' && doneTime === undefined))
     .map(({ name }) => name);
+}
+
+export function describeMissingSteps(status: NodeMaintenanceStatus): string | undefined {
+  const nodes = nodesWithoutSteps(status);
+  if (nodes.length === 0) return undefined;
+  return `This maintenance has not rebooted ${abbreviateList(nodes)}, so your steps may be missing there.`;
+}
+
+/**
+ * Returns the guests that run on the node whose turn it is. Undefined if a migration may have changed that, because
+ * `status.turn` is brought up to date only between plans, together with `status.places`.
+ */
+function guestsInTurn({ turn, places, history = [], migrations = [] }: NodeMaintenanceStatus) {
+  if (migrations.length > 0 || history[0]?.id !== places?.afterMigration) return undefined;
+  const hasLeft = (vmid: number) =>
+    places?.guests.some((guest) => guest.vmid === vmid && guest.node !== turn?.node);
+  return (turn?.guests ?? []).filter((vmid) => !hasLeft(vmid));
 }
 
 /** Names the guests that a paused maintenance may have to start. It claims nothing about their present state. */
 export function describeGuestsToStart({ status = {} }: Pick<Maintenance, 'status'>): string | undefined {
-  const { node, guests = [] } = status.turn ?? status.reboot ?? {};
+  const { node } = status.turn ?? status.reboot ?? {};
+  const guests = (status.turn ? guestsInTurn(status) : status.reboot?.guests) ?? [];
   if (guests.length === 0) return undefined;
   const named = guests.map((vmid) => nameGuest(vmid, status.preview));
   return `If these guests have gone down with ${node}, they are started once it is back: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
 }
 
 /** Names the guests of a node that is left in its turn, because its user may reboot it by hand next. */
-function describeGuestsAtStake({ turn, nodes = [], preview }: NodeMaintenanceStatus): string | undefined {
+function describeGuestsAtStake(status: NodeMaintenanceStatus): string | undefined {
+  const { turn, nodes = [], preview } = status;
   const node = nodes.find(({ name }) => name === turn?.node);
-  if (!node || !isInMaintenance(node) || !turn?.guests?.length) return undefined;
-  const named = turn.guests.map((vmid) => nameGuest(vmid, preview));
+  const guests = guestsInTurn(status);
+  if (!node || !isInMaintenance(node) || guests?.length === 0) return undefined;
+  const restart = 'They are started again when the maintenance continues.';
+  if (!guests) return `Guests that run on ${node.name} go down if it reboots now. ${restart}`;
+  const named = guests.map((vmid) => nameGuest(vmid, preview));
   const lead =
     node.reason === 'NodeUnavailable'
       ? `These guests may be down with ${node.name}, or go down if it reboots`
       : `If ${node.name} reboots now, these guests go down with it`;
-  return `${lead}: ${abbreviateList(named, MAX_NAMED_GUESTS)}. They are started again when the maintenance continues.`;
+  return `${lead}: ${abbreviateList(named, MAX_NAMED_GUESTS)}. ${restart}`;
 }
 
 function describeLongestDowntime(nodes: readonly MaintainedNode[], history: readonly HistoryEntry[]) {

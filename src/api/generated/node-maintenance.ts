@@ -133,7 +133,7 @@ export interface NodeMaintenanceSpec {
    */
   readonly qdevice?: 'None';
   /**
-   * Stay (the default) moves back only the guests whose ties were broken, and Return all drained guests. They return before the next node starts, if rules and capacity allow.
+   * Stay (the default) moves back only the guests whose ties were broken, and Return all moved guests. They return before the next node starts, if rules and capacity allow.
    */
   readonly afterwards?: 'Stay' | 'Return';
   /**
@@ -276,7 +276,30 @@ export interface NodeMaintenanceStatus {
     }[];
   };
   /**
-   * The VMIDs of guests that return after the reboot.
+   * The nodes on which guests were before the maintenance moved them.
+   *
+   * Items: A node and its guests.
+   */
+  readonly homes?: {
+    /**
+     * The node's name.
+     */
+    readonly node: string;
+    /**
+     * The VMIDs of the guests that belong there.
+     *
+     * Items: A VMID.
+     */
+    readonly guests: readonly number[];
+  }[];
+  /**
+   * The VMIDs of guests that went down with a node that booted before its turn, until they run again.
+   *
+   * Items: A VMID.
+   */
+  readonly interrupted?: readonly number[];
+  /**
+   * The VMIDs of guests that return to `awayFrom` after its reboot.
    *
    * Items: A VMID.
    */

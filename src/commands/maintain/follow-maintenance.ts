@@ -5,7 +5,7 @@ import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_PAUSE_MS } from '../../maintenance/gates/gate-outcome.ts';
 import { entryOf } from '../../maintenance/state/node-entries.ts';
-import { skippedNodes } from '../../presentation/maintenance-progress.ts';
+import { nodesWithoutSteps } from '../../presentation/maintenance-progress.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { createGateKeeper, type KeeperSession } from './gates/gate-keeper.ts';
 import type { GateHooks } from './gates/gate-options.ts';
@@ -19,9 +19,9 @@ export type FollowEnd =
       readonly kind: 'Complete';
       /** Names the guests that stay away from the node that they are tied to. */
       readonly harm: string | undefined;
-      /** Names the guests that went down with the node, and that a drain could not start. */
+      /** Names the guests that went down with the node, and that the maintenance has not started. */
       readonly interrupted: string | undefined;
-      /** The nodes that booted before their turn, so that the user's first hook has not run for them. */
+      /** The nodes that booted before the user's first hook had succeeded for them. */
       readonly unpatched: readonly string[];
     }
   | { readonly kind: 'HookFailed'; readonly failure: HookFailure }
@@ -95,7 +95,7 @@ function isTrue({ metadata, status }: StoredMaintenance, type: 'Complete' | 'Sta
 function endOf(maintenance: StoredMaintenance): FollowEnd | undefined {
   const { spec, status = {} } = maintenance;
   const { conditions, displaced } = status;
-  const unpatched = spec.gates?.includes('BeforeReboot') ? skippedNodes(status) : [];
+  const unpatched = spec.gates?.includes('BeforeReboot') ? nodesWithoutSteps(status) : [];
   const harm = findCondition(conditions, 'GuestsDisplaced')?.message;
   const interrupted = findCondition(conditions, 'GuestsInterrupted')?.message;
   // The condition for the last node's guests follows one reconcile after `Complete`.

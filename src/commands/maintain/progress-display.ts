@@ -85,6 +85,8 @@ export function createProgressDisplay(io: CommandIo) {
         if (isFirst && Date.parse(entry.endTime) < startedAt) earlier.add(entry.id);
         printMigration(entry);
       }
+      const interrupted = findCondition(maintenance.status?.conditions, 'GuestsInterrupted');
+      if (interrupted) once('interrupted', interrupted.message);
       if (!isLive) {
         printChanges(maintenance);
         return;

@@ -345,7 +345,7 @@ function finish(
 function describeCompletion({ action, nodes }: NewSpec, unpatched: readonly string[]): string {
   if (!rebootsNodes(action)) return `Complete: ${nodes.join(', ')} is drained, and is kept empty.`;
   if (unpatched.length === 0) return 'Complete: every selected node has rebooted.';
-  return `Ended without your steps for ${abbreviateList(unpatched)}, because of a boot outside this maintenance. Check that the guests there run. Then run this command again, and name only ${unpatched.join(' ')}.`;
+  return `Ended without your steps for ${abbreviateList(unpatched)}, because of a boot outside this maintenance. Run this command again, and name only ${unpatched.join(' ')}.`;
 }
 
 /** Prints paragraphs, after a blank line. */

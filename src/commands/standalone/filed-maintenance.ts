@@ -14,7 +14,7 @@ import { activeNode, withDrainTime, withNode } from '../../maintenance/state/nod
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import { recordOf } from '../../resources/status-record.ts';
 import type { NewSpec } from '../maintain/maintenance-home.ts';
-import { withGuestHomes } from './guest-homes.ts';
+import { withConvertedHomes } from './older-homes.ts';
 
 /** A state file keeps a maintenance in the form of a NodeMaintenance, so that the same views can show it. */
 
@@ -49,11 +49,16 @@ export function newMaintenance(name: string, spec: NewSpec, now: number): Stored
  * Proxmox. It also knows where guests belong, so that they return after their node's reboot.
  */
 export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance): StoredMaintenance {
-  const { displaced, away, awayFrom } = earlier.status ?? {};
+  const { homes, interrupted, displaced, away, awayFrom } = earlier.status ?? {};
   return {
     ...round,
-    metadata: { ...withGuestHomes(round, earlier).metadata, uid: earlier.metadata.uid },
-    status: { ...(displaced && { displaced }), ...(away && awayFrom && { away, awayFrom }) },
+    metadata: { ...round.metadata, uid: earlier.metadata.uid },
+    status: {
+      ...(homes && { homes }),
+      ...(interrupted && { interrupted }),
+      ...(displaced && { displaced }),
+      ...(away && awayFrom && { away, awayFrom }),
+    },
   };
 }
 
@@ -100,10 +105,11 @@ export function parseMaintenance(stored: unknown, file: string): StoredMaintenan
       `${file}: has a maintenance that this version cannot read: continue or end it with the version that started it.`,
     );
   const requests = Object.entries(fieldsOf(annotations)).map(([key, value]) => [key, String(value)]);
+  const converted = withConvertedHomes({ annotations: Object.fromEntries(requests), status });
   return {
     ...manifest.object,
-    metadata: { ...metadataOf(name, uid), creationTimestamp, annotations: Object.fromEntries(requests) },
-    status,
+    metadata: { ...metadataOf(name, uid), creationTimestamp, annotations: converted.annotations },
+    status: converted.status,
   };
 }
 
@@ -119,7 +125,7 @@ export function createFiledRecord(
     object = next;
   }
   const store = (change: StatusUpdate<NodeMaintenanceStatus>) =>
-    replace(withGuestHomes({ ...object, status: change(object.status ?? {}) }));
+    replace({ ...object, status: change(object.status ?? {}) });
   const backend = {
     get object() {
       return object;

@@ -1,5 +1,5 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
-import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
@@ -40,25 +40,6 @@ export function withPlannedGuests(
     return [{ vmid, home: homeNode ?? node, ties: unique(ties.map(({ kind }) => kind)) }];
   });
   return [...kept, ...added];
-}
-
-/**
- * Returns the guests that migrate back to a node after its reboot: the displaced ones, those of an earlier
- * drain, and with `afterwards: Return` all that leave.
- */
-export function returningGuests(
-  spec: NodeMaintenanceSpec,
-  node: string,
-  displaced: readonly Displacement[],
-  leaving: readonly { readonly vmid: number }[],
-  earlier: readonly number[] = [],
-): readonly number[] {
-  if (!rebootsNodes(spec.action)) return [];
-  return unique([
-    ...displaced.filter(({ home }) => home === node).map(({ vmid }) => vmid),
-    ...earlier,
-    ...(spec.afterwards === 'Return' ? leaving.map(({ vmid }) => vmid) : []),
-  ]);
 }
 
 export function withDisplacedGuests(

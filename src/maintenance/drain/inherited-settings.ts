@@ -11,6 +11,7 @@ import { unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import type { PlanSettings } from '../../migrations/plan/planning-input.ts';
 import { balanceSettings, DEFAULT_WEIGHTS } from '../../policy/settings.ts';
+import { type Homes, homesOfAbsent } from '../state/guest-homes.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 
 /** The settings that a maintenance inherits from the BalancePolicies of its cluster. */
@@ -104,21 +105,39 @@ export function drainSettings(
   return { ...settings, placement: { ...settings.placement, leavesStoppedGuests } };
 }
 
-/** Returns the settings that migrate guests back to their node. The policy's own rules take precedence. */
+/** Returns the spec under which no other guests move than these. */
+export function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cluster): PolicySpec {
+  const others = guests.map(({ vmid }) => vmid).filter((vmid) => !vmids.has(vmid));
+  return { ...spec, exclusions: { ...spec.exclusions, vmids: [...spec.exclusions.vmids, ...others] } };
+}
+
+/**
+ * Returns the settings that migrate guests back to their homes. The policy's own rules take precedence. A guest that
+ * is at home never moves, not even to make room.
+ *
+ * @param homes All known homes. An absent guest may follow a returning one, to which a rule binds it.
+ */
 export function returnSettings(
-  spec: PolicySpec,
-  node: string,
-  vmids: readonly number[],
-  nodes: Cluster['nodes'],
+  inherited: PolicySpec,
+  returning: Homes,
+  homes: Homes,
+  cluster: Cluster,
 ): PlanSettings {
-  const pin = {
-    name: 'return-after-reboot',
-    type: 'Pin',
-    guests: { vmids },
-    nodes: [node],
-    enforcement: 'Preferred',
-  } as const;
-  const placement = { ...spec.placement, rules: [...spec.placement.rules, pin], drainNodes: [] };
+  const { nodes } = cluster;
+  const absent = homesOfAbsent(new Map([...homes, ...returning]), cluster);
+  const spec = movingOnly(inherited, new Set(absent.keys()), cluster);
+  const byHome = Map.groupBy(homesOfAbsent(returning, cluster), ([, home]) => home);
+  const pins = [...byHome].map(
+    ([home, guests], at) =>
+      ({
+        name: at === 0 ? 'return-after-reboot' : `return-after-reboot (${at + 1})`,
+        type: 'Pin',
+        guests: { vmids: guests.map(([vmid]) => vmid) },
+        nodes: [home],
+        enforcement: 'Preferred',
+      }) as const,
+  );
+  const placement = { ...spec.placement, rules: [...spec.placement.rules, ...pins], drainNodes: [] };
   const settings = maintenanceSettings(withoutDrainedTargets(spec, nodes), placement, [
     'Rules',
     'Preferences',

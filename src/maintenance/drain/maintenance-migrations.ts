@@ -34,7 +34,6 @@ import {
   drainSettings,
   inheritedSpec,
   type PolicySpec,
-  returnSettings,
   withOwnSettings,
   withTermsOf,
 } from './inherited-settings.ts';
@@ -101,25 +100,22 @@ export function policySpecOf({ peers, record }: SpecContext): PolicySpec {
   return withOwnSettings(inheritedSpec(peers.policies), record.object.spec);
 }
 
-/** Returns the settings for the node's drain, or for the return of its guests. */
+/** Returns the settings for the node's drain. */
 export function settingsFor(
   { peers, record, host }: SettingsContext,
-  { name, state }: MaintainedNode,
+  { name }: MaintainedNode,
   nodes: Cluster['nodes'],
 ): PlanSettings {
   const spec = policySpecOf({ peers, record });
-  const settings =
-    state === 'Returning'
-      ? returnSettings(spec, name, record.status.away ?? [], nodes)
-      : drainSettings(spec, name, record.object.spec.action, nodes);
-  return withTermsOf(host.terms.settings, settings);
+  return withTermsOf(host.terms.settings, drainSettings(spec, name, record.object.spec.action, nodes));
 }
 
 /** Returns a digest of the active node's settings, so that a plan stops executing if they change. */
 function settingsDigest(context: SettingsContext): string {
   const node = activeNode(context.record.status);
   const { drainNodes } = inheritedSpec(context.peers.policies).placement;
-  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes });
+  const isReturning = node?.state === 'Returning';
+  return digestOf({ ...(node && settingsFor(context, node, [])), drainNodes, isReturning });
 }
 
 /** The maintenance's own entries come first, so that they count before those of other maintenances. */

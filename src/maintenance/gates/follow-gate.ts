@@ -11,6 +11,7 @@ import { digestOf } from '../../policy/spec-digest.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { releaseCordons } from '../hold/hold-parts.ts';
 import { holdLock } from '../hold/reboot-lock.ts';
+import { guestsDueToReturn } from '../state/guest-homes.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -96,7 +97,7 @@ function pass(context: MaintenanceContext, gate: GateStatus, node: MaintainedNod
   // The hook may have installed or removed kernels, and changed the network.
   memory.kernels.delete(node.name);
   memory.bridgeNames = undefined;
-  const isDone = node.state === 'Returning' && !record.status.away?.length;
+  const isDone = node.state === 'Returning' && guestsDueToReturn(record.object).size === 0;
   // The timeouts of what follows start now.
   const entry: MaintainedNode = {
     ...node,

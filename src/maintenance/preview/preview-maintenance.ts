@@ -20,10 +20,11 @@ import { NO_HISTORY, type PlanSettings } from '../../migrations/plan/planning-in
 import type { Displacement } from '../../migrations/record/migration-record.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { decideDrain } from '../drain/decide-drain.ts';
-import { movesOf, returningGuests, withPlannedGuests } from '../drain/displaced-guests.ts';
+import { movesOf, withPlannedGuests } from '../drain/displaced-guests.ts';
 import { drainSettings, type PolicySpec, returnSettings, withTermsOf } from '../drain/inherited-settings.ts';
 import { afterMoves } from '../drain/projected-cluster.ts';
 import { inTurnOrder } from '../state/candidates.ts';
+import { type Homes, returningGuests, withDeparture } from '../state/guest-homes.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { MaintenanceTerms } from '../state/maintenance.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
@@ -39,6 +40,8 @@ export interface PreviewQuestion {
   readonly inventory: Inventory;
   /** The guests that are already away from the node that they are tied to. */
   readonly displaced: readonly Displacement[];
+  /** The homes of the guests that the maintenance has moved already. */
+  readonly homes?: Homes;
   /** The order of the nodes that the user has seen, if any. */
   readonly announcedOrder?: readonly string[];
   /** The nodes that need the maintenance, by name. */
@@ -77,6 +80,7 @@ export interface NodeTurn {
 interface Projection {
   readonly cluster: Cluster;
   readonly displaced: readonly Displacement[];
+  readonly homes: Homes;
 }
 
 /**
@@ -95,6 +99,7 @@ export async function previewMaintenance(
   let state: Projection = {
     cluster: afterBackupJobs(question.inventory.cluster),
     displaced: question.displaced,
+    homes: question.homes ?? new Map(),
   };
   let waiting = [...question.surveys.keys()].map((name) => ({ name }));
   // These nodes are not tried again before every turn, which would take a plan for each pair of nodes.
@@ -167,10 +172,11 @@ async function previewNode(
   const { migrations } = drain.plan;
   const drained = afterMoves(drain.cluster, targetsOf(migrations));
   const displaced = withPlannedGuests(before.displaced, drain);
-  const away = returningGuests(spec, node, displaced, leaving);
+  const homes = withDeparture(before.homes, spec, { node, leaving, drain });
+  const returning = returningGuests(spec, node, { homes, displaced });
   const back =
-    away.length > 0
-      ? await planIn(drained, returnSettings(policy, node, away, cluster.nodes), displaced)
+    returning.size > 0
+      ? await planIn(drained, returnSettings(policy, returning, homes, drained), displaced)
       : undefined;
   const returns = targetsOf(back?.plan.migrations ?? []);
   const stuck = leaving.filter(({ why }) => why !== undefined);
@@ -202,7 +208,7 @@ async function previewNode(
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: afterMoves(drained, returns), displaced };
+  const after = { cluster: afterMoves(drained, returns), displaced, homes };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 

@@ -11,6 +11,7 @@ import { toReading } from '../../proxmox/responses/reader.ts';
 import { knownDisplacements, policySpecOf } from '../drain/maintenance-migrations.ts';
 import { readShutdown, surveyNode, whyPaused } from '../drain/node-facts.ts';
 import type { Candidates } from '../state/candidates.ts';
+import { homesOf } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { whyDefective } from '../state/node-defects.ts';
@@ -106,6 +107,7 @@ async function readTurns(
       terms: context.host.terms.settings,
       inventory,
       displaced: knownDisplacements(context),
+      homes: homesOf(context.record.status),
       announcedOrder: announcedOrder(context.record.object),
       surveys: new Map(surveys),
     },

@@ -9,6 +9,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { holdLock, recoverFromLock } from '../hold/reboot-lock.ts';
 import { advise, type MaintenanceProgram } from '../state/advice.ts';
 import { bootedOldKernel, isAllowedOffline } from '../state/candidates.ts';
+import { guestsDueToReturn } from '../state/guest-homes.ts';
 import {
   IMMEDIATE_REQUEUE_MS,
   type MaintenanceContext,
@@ -157,7 +158,8 @@ async function takeRebootStep(
         done.isDegraded &&
           'It has lost CPU flags, or something else whose loss you have accepted, so some guests may be unable to migrate to it.',
       ]);
-      const hasMoreSteps = record.status.away?.length || isGateAhead(record.object, 'AfterReboot', name);
+      const hasMoreSteps =
+        guestsDueToReturn(record.object).size > 0 || isGateAhead(record.object, 'AfterReboot', name);
       const state = hasMoreSteps ? 'Returning' : 'Done';
       const back = `${name} is back${kernelAfter ? `, with the kernel ${kernelAfter}` : ''}.`;
       const finished = inState(done, state, now, { notes });

@@ -39,7 +39,7 @@ export function createMaintenanceAnnouncer(onEvent: (event: PolicyEvent) => void
     },
     leftDown(message: string) {
       record('Warning', 'GuestsLeftBehind', message);
-      logger.warn({ detail: message }, 'A drain could not start guests again');
+      logger.warn({ detail: message }, 'Guests stay down after a boot');
     },
     failed({ event, reason, message }: ErrorOutcome) {
       if (event) record('Warning', reason, message);

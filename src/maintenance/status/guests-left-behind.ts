@@ -1,9 +1,10 @@
-import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeBrokenTies, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
+import { guestsDueToReturn } from '../state/guest-homes.ts';
+import type { Maintenance } from '../state/maintenance.ts';
 
 /** Names the guests that an ended maintenance leaves behind, with their commands. This module does no I/O. */
 
@@ -25,18 +26,36 @@ export function describeGuestsDown(
   return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, down)}.`;
 }
 
+/** Like `describeGuestsDown`, for guests of any nodes. */
+export function describeGuestsDownByNode(
+  guests: readonly Guest[],
+  cluster: Pick<Cluster, 'guests'>,
+): readonly string[] {
+  return [...Map.groupBy(guests, ({ node }) => node)].flatMap(
+    ([node, own]) =>
+      describeGuestsDown(
+        node,
+        own.map(({ vmid }) => vmid),
+        cluster,
+      ) ?? [],
+  );
+}
+
 /**
  * Returns messages about the guests that have a broken tie or had yet to return.
  *
  * @param read Undefined if the cluster could not be read.
  */
 export function describeAbsentGuests(
-  { displaced = [], away = [], awayFrom }: NodeMaintenanceStatus,
+  maintenance: Pick<Maintenance, 'spec' | 'status'>,
   read: { readonly cluster: Cluster; readonly ignoredTies: BalanceSettings['ignoredTies'] } | undefined,
 ): readonly string[] {
+  const { displaced = [] } = maintenance.status ?? {};
   const tied = read ? stillDisplaced(displaced, read.cluster, read.ignoredTies) : displaced;
-  const homes = new Map(tied.map(({ vmid, home }) => [vmid, home]));
-  for (const vmid of away) if (awayFrom !== undefined && !homes.has(vmid)) homes.set(vmid, awayFrom);
+  const homes = new Map([
+    ...tied.map(({ vmid, home }) => [vmid, home] as const),
+    ...guestsDueToReturn(maintenance),
+  ]);
   const sentences = [...homes].flatMap(([vmid, home]) => {
     const guest = read?.cluster.guests.find((each) => each.vmid === vmid);
     if (guest?.node === home) return [];

@@ -49,7 +49,9 @@ export function summarizeStatus(
     (why?.stalled ? why : undefined);
   const working = nodes.find(({ name }) => name === node);
   const done = nodes.filter(({ state }) => state === finalState).length;
-  const message = `${done} of ${nodes.length} nodes are done.`;
+  const message = present([`${done} of ${nodes.length} nodes are done.`, describeMissedGates(nodes)]).join(
+    ' ',
+  );
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
@@ -74,6 +76,12 @@ export function summarizeStatus(
     gateCondition({ spec, status }),
   ];
   return { progress: `${done}/${nodes.length}`, conditions };
+}
+
+function describeMissedGates(nodes: readonly MaintainedNode[]): string | undefined {
+  const names = nodes.filter(({ missedGate }) => missedGate).map(({ name }) => name);
+  if (names.length === 0) return undefined;
+  return `${abbreviateList(names)} booted before passing the gate BeforeReboot, so your step may be missing there.`;
 }
 
 function whyFailed(

@@ -173,7 +173,7 @@ describe('cslb drain and cslb reboot, without Kubernetes,', function () {
     control.reboot('pve1');
     await clock.advance(900_000);
     const { text } = await cslb('reboot pve1 --yes --before-reboot false');
-    expect(text).to.include('pve1 booted before your first step had succeeded there: check its updates.');
+    expect(text).to.include('This maintenance has not rebooted pve1, so your steps may be missing there.');
   });
 
   it('refuse --end for another node than the drained node', async () => {

@@ -32,8 +32,13 @@ describe('cslb reboot, if somebody else reboots the node in its turn,', function
     };
   }
 
-  function expectFollowed({ code, text }: { code: number; text: string }, shutdowns = 1): void {
-    expect(code, text).to.equal(0);
+  /** The exit code is 3 if the node has booted before its first step. */
+  function expectFollowed(
+    { code, text }: { code: number; text: string },
+    shutdowns = 1,
+    expectedCode = 0,
+  ): void {
+    expect(code, text).to.equal(expectedCode);
     expect([103, 204].map(night.whereIs), text).to.deep.equal(['running pve2', 'running pve2']);
     expect(night.tasks('stopall'), text).to.have.lengthOf(shutdowns);
     expect(night.steps().at(-1), text).to.equal('after pve2');
@@ -45,17 +50,15 @@ describe('cslb reboot, if somebody else reboots the node in its turn,', function
     expect(failed.text).to.include('If pve2 reboots now, these guests go down with it: 103 vm-103.');
     await rebootByHand();
     const continued = await night.run({ before: 'false' });
-    expectFollowed(continued);
+    expectFollowed(continued, 1, 3);
     expect(night.steps()).to.deep.equal(['before pve2', 'after pve2']);
-    expect(continued.text)
-      .to.include('Kernel of pve2:')
-      .and.include('pve2 booted before your first step had succeeded there');
+    expect(continued.text).to.include('Kernel of pve2:').and.include('Ended without your steps for pve2');
   });
 
   it('follows a reboot at the end of the first step, and requests no second reboot', async () => {
     const result = await night.run({ before: night.rebootCommand });
     expectFollowed(result);
-    expect(result.text).not.to.include('before your first step');
+    expect(result.text).not.to.include('your steps');
   });
 
   it('follows a reboot at the end of the second step, and does not repeat that step', async () => {
@@ -75,7 +78,7 @@ describe('cslb reboot, if somebody else reboots the node in its turn,', function
       () => night.whereIs(204).match(/^running pve[13]$/) !== null,
       () => night.control.reboot('pve2'),
     );
-    expectFollowed(await night.run({ onWait }));
+    expectFollowed(await night.run({ onWait }), 1, 3);
   });
 
   it('starts a guest again that a second reboot shuts down before the node is back in service', async () => {
@@ -111,7 +114,7 @@ describe('cslb reboot, if somebody else reboots the node in its turn,', function
     await night.clock.advance(10 * MINUTE);
     await rebootByHand();
     const { code, text } = await night.run();
-    expect(code, text).to.equal(0);
+    expect(code, text).to.equal(3);
     expect([103, 105].map(night.whereIs)).to.deep.equal(['stopped pve2', 'running pve2']);
   });
 

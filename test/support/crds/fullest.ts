@@ -63,19 +63,21 @@ function fullList(schema: StructuralSchema): readonly unknown[] {
   });
 }
 
-const COMPANIONS_SUM = /has\(each\.companions\) \? size\(each\.companions\) : 0\)\.sum\(\) <= (\d+)/;
+const SUM_RULE = /has\(each\.(\w+)\) \? size\(each\.\1\) : 0\)\.sum\(\) <= (\d+)/;
 
 /**
- * Trims the `companions` in a list's entries to the total that validation allows. They are spread over all
+ * Trims the inner lists of a list's entries, such as `companions`, to the total that validation allows. They are spread over all
  * entries, which takes the most space.
  */
 export function withinSums(schema: StructuralSchema, value: unknown): unknown {
   if (Array.isArray(value)) {
     const { items } = schema;
     const [rule] = schema['x-kubernetes-validations'] ?? [];
-    const most = Number(COMPANIONS_SUM.exec(rule?.rule ?? '')?.[1] ?? Number.NaN);
-    if (items === undefined || Number.isNaN(most)) return value;
-    return value.map((entry, index) => withCompanions(entry, Math.ceil((most - index) / value.length)));
+    const [, field, most] = SUM_RULE.exec(rule?.rule ?? '') ?? [];
+    if (items === undefined || field === undefined) return value;
+    return value.map((entry, index) =>
+      withFirst(entry, field, Math.ceil((Number(most) - index) / value.length)),
+    );
   }
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
@@ -86,8 +88,8 @@ export function withinSums(schema: StructuralSchema, value: unknown): unknown {
   );
 }
 
-function withCompanions(entry: object, count: number): object {
-  if (!('companions' in entry) || !Array.isArray(entry.companions)) return entry;
-  const { companions, ...rest } = entry;
-  return count > 0 ? { ...rest, companions: companions.slice(0, count) } : rest;
+function withFirst(entry: Readonly<Record<string, unknown>>, field: string, count: number): object {
+  const { [field]: list, ...rest } = entry;
+  if (!Array.isArray(list)) return entry;
+  return count > 0 ? { ...rest, [field]: list.slice(0, count) } : rest;
 }

@@ -5,6 +5,7 @@ import { HA, ordinaryCluster } from './ordinary-clusters.ts';
 /** Three nodes of 32 GiB that are too full for all guests of one node to move to the other two. */
 
 const LOCAL = { disks: [{ storage: 'local-lvm', size: '32Gi' }] } as const;
+const SMALL = { disks: [{ storage: 'local-lvm', size: '4Gi' }] } as const;
 const ON_NAS = { disks: [{ storage: 'nas', size: '32Gi' }] } as const;
 
 /** A VMID below 200 is a VM. `used` is in MiB. */
@@ -76,3 +77,22 @@ export const FULL_OF_VMS = threeNodes(
     guest(110 + node, `small${node}`, node, 2, 2_048, ON_NAS),
   ]),
 );
+
+/** `cloud` fits on neither pve2 nor pve3, until the container `media` has moved from pve2 to pve3. */
+export const FULL_UNTIL_ROOM_IS_MADE = threeNodes([
+  guest(101, 'cloud', 1, 8, 8_192, ON_NAS),
+  guest(102, 'nvr', 2, 17, 17_408),
+  guest(103, 'desktop', 3, 21, 21_504),
+  guest(202, 'media', 2, 4, 4_096),
+]);
+
+/** Each node has a large VM and two containers on local disks. Only `dns` has `onboot`. */
+export const FULL_WITH_CONTAINERS = threeNodes([
+  ...[1, 2, 3].map((node) => guest(100 + node, `large${node}`, node, 20, 18_432)),
+  guest(211, 'proxy', 1, 1, 512, SMALL),
+  guest(212, 'wiki', 1, 1, 512, SMALL),
+  guest(221, 'dns', 2, 1, 512, { ...SMALL, config: { onboot: 1 } }),
+  guest(222, 'mqtt', 2, 1, 512, SMALL),
+  guest(231, 'photos', 3, 1, 512, SMALL),
+  guest(232, 'games', 3, 1, 512, SMALL),
+]);

@@ -3,6 +3,7 @@ import { findCondition } from '../../../src/api/condition-updates.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
 import { describeAbsentGuests } from '../../../src/maintenance/status/guests-left-behind.ts';
 import { answerGate, gateOf } from '../../support/maintenance/gate-answers.ts';
+import { gatedMaintenance } from '../../support/maintenance/gated-maintenance.ts';
 import { addBoundGuest } from '../../support/maintenance/meddling-person.ts';
 import { isComplete, isLeaving, stateOf } from '../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../support/policies/policy-world.ts';
@@ -147,7 +148,8 @@ describe('a deleted reboot', () => {
 
   it('names a broken tie although the cluster cannot be read', () => {
     const displaced = [{ vmid: 101, home: 'pve3', ties: ['BackupJob'] as const }];
-    expect(describeAbsentGuests({ displaced }, undefined)).to.deep.equal([
+    const { spec } = gatedMaintenance({}).maintenance;
+    expect(describeAbsentGuests({ spec, status: { displaced } }, undefined)).to.deep.equal([
       '101 could not be read: check that it is on pve3. It may get no backups while away from pve3.',
     ]);
   });

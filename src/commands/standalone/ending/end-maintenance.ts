@@ -11,10 +11,15 @@ import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.ts';
 import { readGuestsLeftDown } from '../../../maintenance/reboot/interrupted-guests.ts';
+import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed } from '../../../maintenance/state/harm.ts';
 import { inState } from '../../../maintenance/state/node-entries.ts';
-import { describeGuestsDown } from '../../../maintenance/status/guests-left-behind.ts';
+import {
+  describeGuestsDown,
+  describeGuestsDownByNode,
+} from '../../../maintenance/status/guests-left-behind.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../migrations/record/displaced.ts';
+import { describeMissingSteps } from '../../../presentation/maintenance-progress.ts';
 import { parseLock } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../../command.ts';
@@ -22,7 +27,6 @@ import { flagOf } from '../../maintain/gates/gate-options.ts';
 import { noteLines, paragraphs } from '../../terminal/table.ts';
 import { windDown } from '../drive-maintenance.ts';
 import { createFiledRecord, parseMaintenance, withoutStop } from '../filed-maintenance.ts';
-import { absentGuests, withGuestHomes } from '../guest-homes.ts';
 import { createLocalEngine, type LocalEngine, type LocalRun } from '../local-engine.ts';
 import { describeLeftovers, type Leftovers } from './leftovers.ts';
 import { returnHome } from './return-home.ts';
@@ -52,7 +56,7 @@ export async function endLocally(run: LocalRun, wish: EndWish, io: CommandIo): P
   };
   const stored = parseMaintenance(state.maintenance, stateName);
   if (stored) requireNodes(stored, wish.nodes);
-  else say(`There is no maintenance in ${stateName}.`);
+  else if (state.endedMaintenance === undefined) say(`There is no maintenance in ${stateName}.`);
   const ending = stored ? await release(run, stored, say) : 'Released';
   if (ending === 'StillHeld') return 1;
 
@@ -128,23 +132,29 @@ async function release(
   const record = createFiledRecord({ ...stored, metadata }, state.storeMaintenance, clock);
   const { failure, down } = await windDown(createLocalEngine(run, record), say);
   const { cluster } = await proxmox.readInventory(signal);
-  const guestsDown = down && describeGuestsDown(down.node, down.guests ?? [], cluster);
+  const guestsDown = present([
+    down && describeGuestsDown(down.node, down.guests ?? [], cluster),
+    ...describeGuestsDownByNode(
+      cluster.guests.filter(({ vmid }) => stored.status?.interrupted?.includes(vmid)),
+      cluster,
+    ),
+  ]);
   if (failure !== undefined) {
-    say(...present([guestsDown, failure, 'Then run this command again.']));
+    say(...guestsDown, failure, 'Then run this command again.');
     return 'StillHeld';
   }
   say(
     `Ended the maintenance ${metadata.name}. It holds nothing any more.`,
     ...describeUnfinished(stored, record.object),
-    ...present([guestsDown]),
+    ...guestsDown,
   );
   await state.storeEndedMaintenance(atRest(record.object, clock.now()));
-  return guestsDown ? 'GuestsDown' : 'Released';
+  return guestsDown.length > 0 ? 'GuestsDown' : 'Released';
 }
 
 /** Returns an ended maintenance in which no node has its turn. */
 function atRest(maintenance: StoredMaintenance, now: number): StoredMaintenance {
-  const { metadata: marked, status: stored = {}, ...rest } = withoutStop(withGuestHomes(maintenance));
+  const { metadata: marked, status: stored = {}, ...rest } = withoutStop(maintenance);
   const { deletionTimestamp: _, ...metadata } = marked;
   const { reboot: __, gate: ___, turn: ____, nodes = [], ...status } = stored;
   return { ...rest, metadata, status: { ...status, nodes: nodes.map((node) => inState(node, 'Done', now)) } };
@@ -181,23 +191,14 @@ function describeUnwell({ context }: LocalEngine, cluster: Cluster): readonly st
     ({ vmid, status }) => status === 'stopped' && watchedGuests.some((each) => each.vmid === vmid),
   );
   const harm = whyHarmed(context);
-  return present([
-    harm && describeWait(harm),
-    ...[...Map.groupBy(stopped, ({ node }) => node)].map(([node, guests]) =>
-      describeGuestsDown(
-        node,
-        guests.map(({ vmid }) => vmid),
-        cluster,
-      ),
-    ),
-  ]);
+  return present([harm && describeWait(harm), ...describeGuestsDownByNode(stopped, cluster)]);
 }
 
 /** Returns a sentence for each guest that is away from its node, with the ties that this breaks. */
 function describeAway({ record, context }: LocalEngine, cluster: Cluster): readonly string[] {
   const { ignoreTies } = policySpecOf(context).migration;
   const displaced = stillDisplaced(record.status.displaced ?? [], cluster, ignoreTies);
-  return absentGuests(record.object, cluster).map(({ vmid, name, node, home }) => {
+  return absentGuests(homesOf(record.status), cluster).map(({ vmid, name, node, home }) => {
     const entry = displaced.find((each) => each.vmid === vmid);
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
     return `${vmid} ${name} is on ${node || 'another node'}, and was on ${home}.${harm}`;
@@ -218,6 +219,7 @@ function describeUnfinished(stored: StoredMaintenance, ended: StoredMaintenance)
   );
   return present([
     waiting.length > 0 && `It has not rebooted ${abbreviateList(waiting.map(({ name }) => name))}.`,
+    spec.gates !== undefined && describeMissingSteps(ended.status ?? {}),
     ungated &&
       `Your ${flagOf('AfterReboot')} command has not succeeded for ${ungated.name}: run it yourself if that node needs it, for example to unset noout.`,
   ]);

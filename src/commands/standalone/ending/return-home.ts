@@ -1,21 +1,20 @@
 import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
-import { MAINTENANCE_LIMITS } from '../../../api/generated/status-limits.ts';
 import { describeWait } from '../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { unique } from '../../../lib/collections.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
-import { drainSettings } from '../../../maintenance/drain/inherited-settings.ts';
+import { drainSettings, movingOnly } from '../../../maintenance/drain/inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations } from '../../../maintenance/drain/maintenance-migrations.ts';
 import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
+import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed, whyNotFinished } from '../../../maintenance/state/harm.ts';
 import { REBOOT_POLL_MS, timeoutOf } from '../../../maintenance/state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../../../maintenance/state/node-entries.ts';
 import { followMigrations } from '../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../migrations/quorum.ts';
 import { createTolerance } from '../drive-maintenance.ts';
-import { type AbsentGuest, absentGuests } from '../guest-homes.ts';
 import type { LocalEngine } from '../local-engine.ts';
 
 /** Moves the guests of an ended maintenance back to their nodes. */
@@ -29,16 +28,19 @@ type Say = (message: string) => void;
 export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   const { record, context } = engine;
   const readAbsent = async () =>
-    absentGuests(record.object, (await readQuorateInventory(context.migrations)).cluster);
+    absentGuests(homesOf(record.status), (await readQuorateInventory(context.migrations)).cluster);
   let absent = await readAbsent();
   for (let before = Number.POSITIVE_INFINITY; absent.length < before; absent = await readAbsent()) {
     before = absent.length;
+    const available: string[] = [];
     for (const [home, guests] of Map.groupBy(absent, (guest) => guest.home)) {
       if (!(await awaitHome(engine, home, say))) continue;
       say(`Moving back to ${home}: ${abbreviateList(guests.map(({ vmid, name }) => `${vmid} ${name}`))}.`);
       await returnStopped(engine, home);
-      await returnRunning(engine, home, guests, say);
+      available.push(home);
     }
+    const [first] = available;
+    if (first !== undefined) await returnRunning(engine, first, say);
   }
   await repeatUntil(engine, async () => {
     const why = await whyNotFinished(context);
@@ -62,21 +64,15 @@ async function awaitHome(engine: LocalEngine, home: string, say: Say): Promise<b
   return isOnline;
 }
 
-/** Takes the step with which a reboot returns guests. */
-async function returnRunning(
-  engine: LocalEngine,
-  home: string,
-  guests: readonly AbsentGuest[],
-  say: Say,
-): Promise<void> {
+/** Takes the step with which a reboot returns guests. It needs the turn of one home, but plans for all homes together. */
+async function returnRunning(engine: LocalEngine, home: string, say: Say): Promise<void> {
   const { record, context } = engine;
   const since = formatTime(context.clock.now());
   const { message: _, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
   const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
-  const away = guests.map(({ vmid }) => vmid).slice(0, MAINTENANCE_LIMITS.away);
-  await record.store((status) => ({ ...withNode(status, returning), away, awayFrom: home }));
+  await record.store((status) => withNode(status, returning));
   await repeatUntil(engine, async () => {
-    await returnGuests(context, returning, await readQuorateInventory(context.migrations));
+    await returnGuests(context, returning, await readQuorateInventory(context.migrations), 'Request');
     return entryOf(record.status, home)?.state === 'Done';
   });
   const { message } = entryOf(record.status, home) ?? {};
@@ -88,23 +84,19 @@ async function returnRunning(
 async function returnStopped(engine: LocalEngine, home: string): Promise<void> {
   const { record, context } = engine;
   const stoppedIn = (cluster: Cluster) =>
-    absentGuests(record.object, cluster).filter((guest) => guest.isStopped && guest.home === home);
+    absentGuests(homesOf(record.status), cluster).filter((guest) => guest.isStopped && guest.home === home);
   const first = await readQuorateInventory(context.migrations);
   for (const host of unique(present(stoppedIn(first.cluster).map(({ node }) => node))))
     await repeatUntil(engine, async () => {
       const inventory = await readQuorateInventory(context.migrations);
-      const { nodes, guests } = inventory.cluster;
+      const { nodes } = inventory.cluster;
       const wanted = stoppedIn(inventory.cluster).map(({ vmid }) => vmid);
-      const spec = policySpecOf(context);
+      const spec = movingOnly(policySpecOf(context), new Set(wanted), inventory.cluster);
       const exclusions = {
         ...spec.exclusions,
         nodes: [
           ...spec.exclusions.nodes,
           ...nodes.map(({ name }) => name).filter((name) => name !== host && name !== home),
-        ],
-        vmids: [
-          ...spec.exclusions.vmids,
-          ...guests.map(({ vmid }) => vmid).filter((vmid) => !wanted.includes(vmid)),
         ],
       };
       const live = await planFor(

@@ -46,7 +46,16 @@ describe('the tags of ProxLB', () => {
 
   it('let an affinity group return to its node after a reboot', () => {
     const spec = { ...POLICY_DEFAULTS, placement: { ...POLICY_DEFAULTS.placement, proxlbTags: true } };
-    const { placement, goals } = returnSettings(spec, 'a', [1, 2], []);
+    const homes = new Map([
+      [1, 'a'],
+      [2, 'a'],
+    ]);
+    const { placement, goals } = returnSettings(
+      spec,
+      homes,
+      homes,
+      cluster({ nodes: [], guests: [guest(1, 'b'), guest(2, 'b')] }),
+    );
     expect(plan(Array(2).fill('b plb_affinity_shop'), { placement, goals }).places).to.deep.equal(['a', 'a']);
   });
 

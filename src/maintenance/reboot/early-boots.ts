@@ -1,0 +1,102 @@
+import { findCondition } from '../../api/condition-updates.ts';
+import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Guest } from '../../balancing/model/cluster.ts';
+import { ascending, unique } from '../../lib/collections.ts';
+import { ifNodeResponds } from '../../lib/local-error.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { describeGuestsDownByNode } from '../status/guests-left-behind.ts';
+
+/**
+ * Names the guests that stay down because somebody has rebooted a node before its turn. The maintenance does not start
+ * them, because it did not hold the node, and a user may be working on it.
+ */
+
+/** Finds the guests that a boot has left down while the node was waiting. Call it when the node stops waiting. */
+export async function recordEarlyBoot(
+  context: MaintenanceContext,
+  node: MaintainedNode,
+  inventory: Inventory,
+): Promise<void> {
+  const { record } = context;
+  // The boot of a node that has been given back in its turn is followed like a reboot.
+  if (!rebootsNodes(record.object.spec.action) || record.status.turn?.node === node.name) return;
+  const found = await ifNodeResponds(readLeftDown(context, node, inventory));
+  if (!found?.length) return;
+  await reportInterruptedGuests(context, inventory, found);
+}
+
+async function readLeftDown(
+  { proxmox, signal, clock, record }: MaintenanceContext,
+  { name: node, since: waitingSince }: MaintainedNode,
+  { cluster, proxmoxTime }: Inventory,
+): Promise<readonly number[]> {
+  // HA starts its own guests.
+  const guests = cluster.guests.filter((guest) => guest.node === node && !guest.template && !guest.ha);
+  if (guests.length === 0) return [];
+  const since = proxmoxTime - (clock.now() - Date.parse(waitingSince));
+  const { bootTime, shutdowns } = await proxmox.readPower(node, since, signal);
+  if (bootTime <= since) return [];
+  const previewed = record.status.preview?.guests ?? [];
+  const running = previewed.filter(({ outcome }) => outcome !== 'Offline').map(({ vmid }) => vmid);
+  const vmids = await proxmox.readInterruptedGuests({ guests, running, since, shutdowns, bootTime }, signal);
+  const interrupted = guests.filter(({ vmid }) => vmids.includes(vmid));
+  const stopped = { node, guests: interrupted, since: bootTime, mayAwaitOnboot: true };
+  const restarts = await proxmox.readRestarts(stopped, signal);
+  const stateOf = ({ vmid }: Guest) => restarts.get(vmid)?.kind;
+  // Just after its boot, the node has yet to start the guests that have `onboot`.
+  const queued = await proxmox.startingWithNode(
+    interrupted.filter((guest) => stateOf(guest) === 'Starting'),
+    signal,
+  );
+  return interrupted
+    .filter((guest) => stateOf(guest) !== 'LeftAlone' && !queued.includes(guest.vmid))
+    .map(({ vmid }) => vmid);
+}
+
+/**
+ * Brings `status.interrupted` and its condition up to date. It costs no request.
+ *
+ * @param found The VMIDs of further guests that are down.
+ */
+export async function reportInterruptedGuests(
+  { record, announce }: MaintenanceContext,
+  { cluster, quorate }: Inventory,
+  found: readonly number[] = [],
+): Promise<void> {
+  const { interrupted: known = [], conditions } = record.status;
+  const isReported = findCondition(conditions, 'GuestsInterrupted') !== undefined;
+  // A drain uses the same condition for the guests that it could not start.
+  if (!quorate || !rebootsNodes(record.object.spec.action)) return;
+  if (known.length + found.length === 0 && !isReported) return;
+  // Just after a boot, the statistics of a node's guests may still be those from before.
+  const isStale = ({ node }: Guest) =>
+    cluster.nodes.some(({ name, availability }) => name === node && availability === 'Unknown');
+  const listed = cluster.guests
+    .filter(({ vmid }) => known.includes(vmid) || found.includes(vmid))
+    .sort(ascending(({ vmid }) => vmid));
+  const down = listed.filter((guest) => guest.status !== 'running' || isStale(guest));
+  const guests = down.filter((guest) => !isStale(guest));
+  const message = [
+    'A boot outside this maintenance has stopped guests.',
+    ...describeGuestsDownByNode(down, { guests }),
+  ].join(' ');
+  const interrupted = unique(
+    [...down, ...cluster.unreadable.filter(({ vmid }) => known.includes(vmid))].map(({ vmid }) => vmid),
+  );
+  const type = 'GuestsInterrupted';
+  await record.storeConditions(
+    [
+      down.length === 0
+        ? { type, status: 'Absent' }
+        : { type, status: 'True', reason: 'NodeUnavailable', message },
+    ],
+    ({ interrupted: _, ...status }) =>
+      interrupted.length === 0
+        ? status
+        : { ...status, interrupted: interrupted.slice(0, MAINTENANCE_LIMITS.interrupted) },
+  );
+  if (down.some(({ vmid }) => !known.includes(vmid))) announce.leftDown(message);
+}

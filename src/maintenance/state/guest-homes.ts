@@ -1,0 +1,135 @@
+import type { NodeMaintenanceSpec, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import type { Cluster } from '../../balancing/model/cluster.ts';
+import { targetsOf } from '../../balancing/model/plan.ts';
+import { ascending } from '../../lib/collections.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { Displacement } from '../../migrations/record/migration-record.ts';
+import type { Maintenance } from './maintenance.ts';
+import { activeNode } from './node-entries.ts';
+
+/**
+ * Keeps `status.homes`, the record of the node on which each guest was before the maintenance moved it
+ * (docs/development/decisions/guest-homes.md). This module does no I/O.
+ */
+
+/** The home node of each guest, by VMID. */
+export type Homes = ReadonlyMap<number, string>;
+
+/** How many homes the CRD accepts in a status. */
+export const MAX_HOMES_IN_OBJECT = 512;
+/** How long the homes are remembered while no guest migrates. After that, the guests are not migrated back. */
+export const MAX_AWAY_MS = 2 * 86_400_000;
+
+/** Returns every known home. An older release or CRD has stored only `away`, and a broken tie beats the first node. */
+export function homesOf(status: NodeMaintenanceStatus): Homes {
+  const { homes = [], away = [], awayFrom = activeNode(status)?.name, displaced = [] } = status;
+  return new Map([
+    ...(awayFrom === undefined ? [] : away.map((vmid) => [vmid, awayFrom] as const)),
+    ...homes.flatMap(({ node, guests }) => guests.map((vmid) => [vmid, node] as const)),
+    ...displaced.map(({ vmid, home }) => [vmid, home] as const),
+  ]);
+}
+
+/** @param limit If there are more homes, the first ones are dropped. */
+export function withHomes(
+  status: NodeMaintenanceStatus,
+  homes: Homes,
+  limit = Number.POSITIVE_INFINITY,
+): NodeMaintenanceStatus {
+  const entries = [...Map.groupBy([...homes].slice(-limit), ([, node]) => node)]
+    .slice(-MAINTENANCE_LIMITS.homes)
+    .map(([node, guests]) => ({
+      node,
+      guests: guests.map(([vmid]) => vmid).slice(-MAINTENANCE_LIMITS['homes[].guests']),
+    }));
+  // An empty list stays, because the homes of a state file without the list are taken from its history.
+  return entries.length === 0 && !status.homes ? status : { ...status, homes: entries };
+}
+
+/** What a node's drain is about to do. */
+interface DrainMoves {
+  readonly node: string;
+  /** The guests that have to leave the node. */
+  readonly leaving: readonly { readonly vmid: number }[];
+  /** Its migrations may also move guests of other nodes, to make room. */
+  readonly drain: LivePlan | undefined;
+}
+
+/** Adds the guests that are about to move. A guest that has moved before keeps its first home. */
+export function withDeparture(
+  homes: Homes,
+  spec: NodeMaintenanceSpec,
+  { node, leaving, drain }: DrainMoves,
+): Homes {
+  const targets = targetsOf(drain?.plan.migrations ?? []);
+  const moving = drain?.cluster.guests.filter(({ vmid }) => targets.has(vmid)) ?? [];
+  const added = [
+    ...moving.map((guest) => [guest.vmid, guest.node] as const),
+    // A guest also returns if a user has to move it off the node.
+    ...(spec.afterwards === 'Return' ? leaving.map(({ vmid }) => [vmid, node] as const) : []),
+  ];
+  return new Map([...homes, ...added.filter(([vmid]) => !homes.has(vmid))]);
+}
+
+/**
+ * Returns the guests that migrate home after a node's reboot: all with `afterwards: Return`, and otherwise those that
+ * are tied to the node or were promised a return to it.
+ */
+export function returningGuests(
+  spec: NodeMaintenanceSpec,
+  node: string | undefined,
+  known: {
+    readonly homes: Homes;
+    readonly displaced: readonly Displacement[];
+    readonly away?: readonly number[];
+  },
+): Homes {
+  if (!rebootsNodes(spec.action)) return new Map();
+  const { homes, displaced, away = [] } = known;
+  return new Map([
+    ...[...homes].filter(([vmid]) => spec.afterwards === 'Return' || away.includes(vmid)),
+    ...displaced.filter(({ home }) => home === node).map(({ vmid, home }) => [vmid, home] as const),
+  ]);
+}
+
+/** Like `returningGuests`, for the node whose turn it is. */
+export function guestsDueToReturn({ spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>): Homes {
+  const { displaced = [], away = [] } = status;
+  return returningGuests(spec, activeNode(status)?.name, { homes: homesOf(status), displaced, away });
+}
+
+/** A guest that is not on its home node. A guest that could not be read has only some of the facts. */
+export interface AbsentGuest {
+  readonly vmid: number;
+  readonly name: string;
+  readonly node: string | undefined;
+  readonly home: string;
+  readonly isStopped: boolean;
+}
+
+/** Returns the guests that the cluster has on another node than their home, sorted by VMID. */
+export function absentGuests(homes: Homes, cluster: Cluster): readonly AbsentGuest[] {
+  return [...cluster.guests, ...cluster.unreadable]
+    .flatMap((guest) => {
+      const { vmid, name = 'guest', node } = guest;
+      const home = homes.get(vmid);
+      const isStopped = 'status' in guest && guest.status === 'stopped';
+      return home === undefined || home === node ? [] : [{ vmid, name, node, home, isStopped }];
+    })
+    .sort(ascending(({ vmid }) => vmid));
+}
+
+/** Returns the homes of the absent guests. A guest that is back may be moved by a user, and must then stay there. */
+export function homesOfAbsent(homes: Homes, cluster: Cluster): Homes {
+  return new Map(absentGuests(homes, cluster).map(({ vmid, home }) => [vmid, home]));
+}
+
+export function withoutAway({
+  away: _,
+  awayFrom: __,
+  ...status
+}: NodeMaintenanceStatus): NodeMaintenanceStatus {
+  return status;
+}

@@ -1,0 +1,27 @@
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
+import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
+import type { Maintenance } from './maintenance.ts';
+import { isSkippedAsOffline } from './node-entries.ts';
+
+/**
+ * Forgets the guests of earlier turns if nodes need a reboot again after all were done, or if the maintenance has stood
+ * still for days. Policies and users have placed and stopped guests as they wanted in between.
+ *
+ * @param waiting The nodes that need their turn now.
+ */
+export function withoutLastRound(
+  { spec, status = {} }: Pick<Maintenance, 'spec' | 'status'>,
+  waiting: readonly MaintainedNode[],
+  now: number,
+): NodeMaintenanceStatus {
+  if (waiting.length === 0 || !rebootsNodes(spec.action)) return status;
+  const { nodes = [], lastEvaluationTime = '' } = status;
+  const wasOver =
+    nodes.length > 0 && nodes.every((node) => node.state === 'Done' || isSkippedAsOffline(node));
+  const times = [lastEvaluationTime, ...waiting.map(({ since }) => since)];
+  const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
+  if (!wasOver && !hasStoodStill) return status;
+  const { interrupted: _, ...rest } = status;
+  return withHomes(withoutAway(wasOver ? rest : status), new Map());
+}

@@ -1,0 +1,133 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
+import {
+  FULL_HOME_LAB,
+  FULL_UNTIL_ROOM_IS_MADE,
+  FULL_WITH_CONTAINERS,
+} from '../../support/maintenance/full-clusters.ts';
+import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
+
+const CONSENT = ['--yes', '--restart-containers', '--copy-local-disks'];
+
+interface Filed {
+  metadata: { annotations?: Record<string, string> };
+  status: NodeMaintenanceStatus;
+}
+
+interface StateFile {
+  maintenance?: Filed;
+  endedMaintenance?: Filed;
+  status: object;
+}
+
+/** Stores the homes as releases without `status.homes` did. The oldest of them had no annotation either. */
+function asOlderRelease(filed: Filed | undefined, hasAnnotation: boolean): void {
+  if (!filed) throw new Error('The state file has no such maintenance.');
+  const { homes = [], ...status } = filed.status;
+  const byVmid = Object.fromEntries(homes.flatMap(({ node, guests }) => guests.map((vmid) => [vmid, node])));
+  filed.status = status;
+  if (hasAnnotation)
+    filed.metadata.annotations = {
+      ...filed.metadata.annotations,
+      'pve-cslb.io/guest-homes': JSON.stringify(byVmid),
+    };
+}
+
+describe('cslb reboot --return', function () {
+  this.timeout(300_000);
+  const openLab = patchNightLabs();
+
+  async function open(scenario: ScenarioDocument) {
+    const lab = await openLab(scenario);
+    const file = join(lab.folder, 'homes.json');
+    const homes = new Map(lab.cluster.guests().map(({ vmid, node }) => [vmid, node]));
+    const cslb: typeof lab.cslb = (words, options) =>
+      lab.cslb([...(typeof words === 'string' ? words.split(' ') : words), '--state', file], options);
+    return {
+      ...lab,
+      cslb,
+      absent: () => [...homes].flatMap(([vmid, home]) => (lab.nodeOf(vmid) === home ? [] : [vmid])),
+      migrationsOf: (vmid: number) =>
+        lab.cluster.tasks().filter((task) => task.type.endsWith('migrate') && task.vmid === vmid).length,
+      editState(edit: (state: StateFile) => void) {
+        const state: StateFile = JSON.parse(readFileSync(file, 'utf8'));
+        edit(state);
+        writeFileSync(file, JSON.stringify(state));
+      },
+    };
+  }
+
+  it('brings back a container that has left another node to make room', async () => {
+    const { cslb, absent, migrationsOf } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    const { code, text } = await cslb(['reboot', 'pve1', '--return', ...CONSENT]);
+    expect([code, absent(), migrationsOf(202)], text).to.deep.equal([0, [], 2]);
+    expect(text).to.include('Every guest that was migrated is back on its node.').and.not.include('are away');
+  });
+
+  it('has every guest at home at the end if it reboots three full nodes @extended', async () => {
+    const { cslb, absent, reboots } = await open(FULL_HOME_LAB);
+    const { code, text } = await cslb([
+      'reboot',
+      '--return',
+      '--shut-down-guests',
+      '--shut-down-ha-guests',
+      ...CONSENT,
+    ]);
+    expect([code, absent(), reboots().length], text).to.deep.equal([0, [], 3]);
+    expect(text).not.to.include('stays on');
+  });
+
+  it('leaves a guest where a user has moved it after its return @extended', async () => {
+    const { cslb, absent, control, clock, reboots, nodeOf } = await open(FULL_WITH_CONTAINERS);
+    const words = ['reboot', 'pve1', 'pve2', '--return', '--shut-down-guests', ...CONSENT];
+    await cslb(words, { stopsWhen: () => reboots().length === 2 });
+    control.moveGuest(211, 'pve3');
+    await clock.advance(600_000);
+    const { code, text } = await cslb(words);
+    expect([code, absent(), nodeOf(211)], text).to.deep.equal([0, [211], 'pve3']);
+  });
+
+  it('leaves a guest away that is hard to migrate, and the printed command brings it back', async () => {
+    const { cslb, absent, reboots, editState, clock } = await open(FULL_WITH_CONTAINERS);
+    const words = ['reboot', 'pve1', '--return', '--shut-down-guests', ...CONSENT];
+    await cslb(words, { stopsWhen: () => reboots().length > 0 });
+    await clock.advance(600_000);
+    editState((state) => {
+      state.status = { ...state.status, hardToMigrate: [{ vmid: 211, until: '2099-01-01T00:00:00Z' }] };
+    });
+    const rebooted = await cslb(words);
+    expect(absent(), rebooted.text).to.deep.equal([211]);
+    expect(rebooted.text).to.include('To move them back: `cslb reboot --end --return');
+    const { code, text } = await cslb('reboot --end --return');
+    expect([code, absent()], text).to.deep.equal([0, []]);
+    expect(text).not.to.include('There is no maintenance');
+  });
+
+  for (const [stored, hasAnnotation, tier] of [
+    ['in an annotation', true, ''],
+    ['only in the history', false, ' @extended'],
+  ] as const) {
+    it(`brings every guest home if it continues a reboot with the homes ${stored}${tier}`, async () => {
+      const { cslb, absent, reboots, editState, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
+      const words = ['reboot', 'pve1', '--return', ...CONSENT];
+      await cslb(words, { stopsWhen: () => reboots().length > 0 });
+      await clock.advance(600_000);
+      editState(({ maintenance }) => asOlderRelease(maintenance, hasAnnotation));
+      const { code, text } = await cslb(words);
+      expect([code, absent()], text).to.deep.equal([0, []]);
+    });
+
+    it(`with --end brings every guest home from an ended drain with the homes ${stored} @extended`, async () => {
+      const { cslb, absent, editState } = await open(FULL_UNTIL_ROOM_IS_MADE);
+      await cslb(['drain', 'pve1', ...CONSENT]);
+      await cslb('drain --end');
+      expect(absent()).to.deep.equal([101, 202]);
+      editState(({ endedMaintenance }) => asOlderRelease(endedMaintenance, hasAnnotation));
+      const { code, text } = await cslb('drain --end --return');
+      expect([code, absent()], text).to.deep.equal([0, []]);
+    });
+  }
+});
