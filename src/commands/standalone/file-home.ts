@@ -152,7 +152,7 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       resumed: `Continuing the maintenance ${name}, which keeps its settings.`,
       interrupted:
         'Paused. Nothing more starts, not even guests that a reboot has shut down, until you run this command again.',
-      afterStall: 'Once that is fixed, run this command again to continue.',
+      afterStall: 'Once that is fixed, run this command again with --retry to continue.',
       retryCommand:
         wish.hooks.size === 0
           ? undefined

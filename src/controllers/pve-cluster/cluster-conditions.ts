@@ -36,7 +36,7 @@ export function clusterProblemOf(probe: ClusterProbe, older: string | undefined)
   if (older !== undefined) {
     return {
       reason: 'DuplicateCluster',
-      message: `PveCluster '${older}' is older and points to the same physical cluster, so the operator uses that one. Point your policies to it, and delete this one.`,
+      message: `PveCluster '${older}' is older and points to the same physical cluster, so the operator uses that one. Create your policies again with that spec.clusterRef, and delete this PveCluster. Or delete the older PveCluster.`,
     };
   }
   return probe.quorate ? undefined : { reason: 'NotQuorate', message: `${notQuorate().message}.` };

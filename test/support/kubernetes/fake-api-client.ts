@@ -376,7 +376,7 @@ function untilAborted(signal: AbortSignal): Promise<never> {
 }
 
 /** Applies a JSON merge patch (RFC 7396). */
-function merged<T extends object>(object: T, patch: object): T {
+export function merged<T extends object>(object: T, patch: object): T {
   const result: Record<string, unknown> = Object.fromEntries(Object.entries(object));
   for (const [name, value] of Object.entries(patch)) {
     const before = result[name];

@@ -115,7 +115,7 @@ export async function startPolicyServer(): Promise<PolicyServer> {
   await once(server, 'listening');
   const folder = mkdtempSync(join(tmpdir(), 'policy-server-'));
   const kubeconfig = join(folder, 'config');
-  writeFileSync(kubeconfig, JSON.stringify(configFor((server.address() as AddressInfo).port)));
+  writeFileSync(kubeconfig, JSON.stringify(kubeconfigFor((server.address() as AddressInfo).port)));
 
   return {
     kubeconfig,
@@ -150,7 +150,8 @@ function watchEvent(object: Stored): string {
   return `${JSON.stringify({ type: 'MODIFIED', object })}\n`;
 }
 
-function configFor(port: number): object {
+/** Returns a kubeconfig for a plain HTTP server on loopback, with the namespace `proxmox`. */
+export function kubeconfigFor(port: number): object {
   const cluster = { server: `http://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true };
   return {
     apiVersion: 'v1',

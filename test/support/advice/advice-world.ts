@@ -1,0 +1,170 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';
+import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
+import type { Simulator, SimulatorOptions } from '../../../simulator/simulator.ts';
+import { runCommandLine } from '../../../src/commands/command-line.ts';
+import { KUBECTL_COMMANDS, KUBECTL_CSLB } from '../../../src/commands/kubectl/kubectl-commands.ts';
+import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
+import { NEVER_ABORTED } from '../../../src/lib/abort.ts';
+import {
+  BALANCE_POLICIES,
+  NODE_MAINTENANCES,
+  PVE_CLUSTERS,
+  SECRETS,
+  type StoredCluster,
+  type StoredMaintenance,
+  type StoredPolicy,
+} from '../../../src/resources/kinds.ts';
+import { recordedIo } from '../commands/command-io.ts';
+import { createFakeApiClient } from '../kubernetes/fake-api-client.ts';
+import { serveApiClient } from '../kubernetes/fake-api-server.ts';
+import { kubeconfigFor } from '../kubernetes/policy-server.ts';
+import { MAINTAINER_TOKEN } from '../lab/balance-scenario.ts';
+import {
+  balancePolicy,
+  CREDENTIALS_TYPE,
+  nodeMaintenance,
+  type PolicySpec,
+  pveCluster,
+} from '../lab/lab-objects.ts';
+import { startDirectSimulator } from '../simulator/direct-reads.ts';
+import { commandClock } from '../virtual-time/command-clock.ts';
+import { type OperatorRun, startOperatorRun } from '../virtual-time/operator-run.ts';
+import { passTime } from '../virtual-time/pass-time.ts';
+import { createTraffic } from '../virtual-time/traffic.ts';
+import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+import { asUser } from './user-objects.ts';
+
+export const NAMESPACE = 'proxmox';
+export const OUR_KINDS = [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES];
+
+/** Monday at noon. */
+const START = Date.UTC(2026, 0, 5, 12);
+/** A command that waits sleeps at least this long, so that it sends fewer requests. */
+const MIN_WAIT_MS = 16_000;
+const MAX_COMMAND_MS = 2 * 3_600_000;
+
+export type SimulatedSite = Awaited<ReturnType<typeof openSite>>;
+export type AdviceWorld = Awaited<ReturnType<typeof openAdviceWorld>>;
+
+/** Starts a simulated cluster in virtual time. */
+export async function openSite(scenario: ScenarioDocument) {
+  const clock = createVirtualClock(START);
+  const traffic = createTraffic();
+  const started: Simulator[] = [];
+
+  async function start(options: Partial<SimulatorOptions>): Promise<Simulator> {
+    const simulator = await startDirectSimulator({ scenario, clock: traffic.serverClock(clock), ...options });
+    started.push(simulator);
+    return simulator;
+  }
+
+  let current = await start({});
+  return {
+    clock,
+    traffic,
+    simulator: () => current,
+    /** Advances time until `done`, for at most `milliseconds`, and returns whether `done` was reached. */
+    pass: (milliseconds: number, done?: () => boolean) => passTime(clock, traffic, milliseconds, done),
+    /** Starts a further cluster on the same clock. */
+    startAnother: (other: ScenarioDocument) => start({ scenario: other }),
+    /** Starts the cluster anew on its port, with other certificates. */
+    async restartWith(changes: Partial<ClusterIdentity>): Promise<void> {
+      await current.stop();
+      current = await start({ port: current.port, identity: { ...current.identity, ...changes } });
+    },
+    async close(): Promise<void> {
+      for (const simulator of started) await simulator.stop();
+    },
+  };
+}
+
+/**
+ * Adds an API server in memory to a site, with the PveCluster `lab` and a Secret like that of `kubectl cslb init`.
+ * @param folder For the kubeconfig.
+ * @param hasElection Whether the operator acts only while it holds a Lease.
+ */
+export async function openAdviceWorld(site: SimulatedSite, folder: string, hasElection = false) {
+  const { clock, traffic } = site;
+  const api = createFakeApiClient();
+  const user = asUser(api, clock);
+  let operator: OperatorRun | undefined;
+  const named = (name: string) => ({ name, namespace: NAMESPACE });
+  const patch = (kind: ResourceKind, name: string, changes: object) =>
+    user.patch(kind, named(name), changes, NEVER_ABORTED);
+
+  /** Sets keys of the Secret, and removes those that are null. */
+  function editSecret(keys: Readonly<Record<string, string | null>>) {
+    const encoded = Object.entries(keys).map(([key, text]) => [key, text === null ? null : btoa(text)]);
+    return patch(SECRETS, 'lab-pve', { data: Object.fromEntries(encoded) });
+  }
+
+  function createSecret(type = CREDENTIALS_TYPE) {
+    const { url, caCertificate } = site.simulator();
+    api.put({ apiVersion: 'v1', kind: 'Secret', metadata: named('lab-pve'), type });
+    const { id: tokenId, secret: tokenSecret } = MAINTAINER_TOKEN;
+    return editSecret({ tokenId, tokenSecret, endpoints: url, 'ca.crt': caCertificate });
+  }
+
+  function addCluster(name: string) {
+    const spec = { probeInterval: '1m', credentialsSecretRef: { name: 'lab-pve' }, tls: {} };
+    return user.create(PVE_CLUSTERS, pveCluster(named(name), site.simulator().url, spec), NEVER_ABORTED);
+  }
+
+  function startOperator(): void {
+    const election = { lease: named('pve-cslb-operator'), identity: `operator-${clock.now()}` };
+    const options = { client: api, clock, traffic, namespace: NAMESPACE, random: () => 0.5 };
+    operator = startOperatorRun({ ...options, ...(hasElection && { election }) });
+  }
+
+  function pass(milliseconds: number, done = () => false): Promise<boolean> {
+    return site.pass(milliseconds, () => {
+      if (hasElection && operator?.ended()) startOperator();
+      return done();
+    });
+  }
+
+  await createSecret();
+  await addCluster('lab');
+  return {
+    ...site,
+    ...{ api, patch, editSecret, createSecret, addCluster },
+    addPolicy: (spec: PolicySpec = {}, name = 'lab') =>
+      user.create(
+        BALANCE_POLICIES,
+        balancePolicy(named(name), { cluster: 'lab', interval: '1m', ...spec }),
+        NEVER_ABORTED,
+      ),
+    addMaintenance: (spec: object = {}, name = 'kernel') =>
+      user.create(NODE_MAINTENANCES, nodeMaintenance(named(name), spec), NEVER_ABORTED),
+    remove: (kind: ResourceKind, name: string) => user.delete(kind, named(name), NEVER_ABORTED),
+    read: ({ kind }: ResourceKind, name: string) =>
+      api.read<StoredCluster | StoredPolicy | StoredMaintenance>(kind, `${NAMESPACE}/${name}`),
+
+    startOperator,
+    /** Advances time like the site. An operator that ends is started again, as a Deployment would do. */
+    pass,
+
+    /** Runs `kubectl cslb` in a terminal whose user agrees to every question. Time passes while it waits. */
+    async kubectlCslb(args: readonly string[]) {
+      const server = await serveApiClient(user, OUR_KINDS);
+      const env = { KUBECONFIG: join(folder, 'kubeconfig') };
+      writeFileSync(env.KUBECONFIG, JSON.stringify(kubeconfigFor(server.port)));
+      const endsAt = clock.now() + MAX_COMMAND_MS;
+      async function wait(milliseconds: number): Promise<void> {
+        if (clock.now() > endsAt) throw new Error(`It never ends:\n${io.written.stdout}`);
+        await pass(Math.max(milliseconds, MIN_WAIT_MS));
+      }
+      const io = recordedIo({ env, secret: 'y', clock: commandClock(clock, wait) });
+      const code = await runCommandLine(args, io, KUBECTL_COMMANDS, KUBECTL_CSLB);
+      await server.close();
+      return { code, ...io.written };
+    },
+
+    async close(): Promise<void> {
+      operator?.kill();
+      await site.pass(60_000, () => !operator || operator.ended() !== undefined);
+    },
+  };
+}

@@ -1,0 +1,89 @@
+import { expect } from 'chai';
+import type { Control } from '../../../simulator/control.ts';
+import type { SimulatedSite } from './advice-world.ts';
+
+/** How long a command in a node's shell takes to return. */
+const NODE_COMMAND_MS = 5_000;
+
+/** What a command in a node's shell does to the simulated cluster. */
+const NODE_COMMANDS: readonly (readonly [RegExp, (control: Control, ...values: string[]) => unknown])[] = [
+  [/^qm resume (\d+)$/, (control, vmid) => control.actAsUser(Number(vmid), 'resume')],
+  [/^(?:qm|pct) start (\d+)$/, (control, vmid) => control.actAsUser(Number(vmid), 'start')],
+  [/^(?:qm|pct) unlock (\d+)$/, (control, vmid) => control.unlockGuest(Number(vmid))],
+  [
+    /^ha-manager crm-command node-maintenance enable (\w+)$/,
+    (control, node) => control.setMaintenance(node, true),
+  ],
+  [
+    /^ha-manager set \w+:(\d+) --state disabled$/,
+    (control, vmid) => control.setHaState(Number(vmid), 'stopped'),
+  ],
+  [
+    /^ha-manager set \w+:(\d+) --state started$/,
+    (control, vmid) => control.setHaState(Number(vmid), 'started'),
+  ],
+  [/^ceph health mute (\w+) 1d$/, (control, check) => control.muteCephCheck(check)],
+  [
+    /^pvesh set \/cluster\/options --ha shutdown_policy=migrate$/,
+    (control) => control.setOptions({ ha: { shutdown_policy: 'migrate' } }),
+  ],
+];
+
+/** Somebody who knows nothing but one message. Each method fails if the message does not say what it does. */
+export type Reader = ReturnType<typeof readerOf>;
+
+export function readerOf(message: string, site: Pick<SimulatedSite, 'clock' | 'pass' | 'simulator'>) {
+  /** Returns the first group of what the message says, or else the whole match. */
+  function reads(pattern: RegExp): string {
+    const [whole, group] = pattern.exec(message) ?? expect.fail(`The message lacks ${pattern}: ${message}`);
+    return group ?? whole;
+  }
+
+  /** Returns the printed command that has these words. It stands in backticks, or ends the message. */
+  function command(words: string): string {
+    const printed = [...message.matchAll(/`([^`]+)`|run: ([^`]+)$/g)].map(
+      ([, quoted, last]) => quoted ?? last,
+    );
+    return (
+      printed.find((each) => each?.includes(words)) ?? expect.fail(`No command has '${words}': ${message}`)
+    );
+  }
+
+  return {
+    reads,
+    command,
+    async runsOnNode(words: string): Promise<void> {
+      const line = command(words);
+      const [pattern, effect] =
+        NODE_COMMANDS.find(([known]) => known.test(line)) ?? expect.fail(`Unknown: ${line}`);
+      effect(site.simulator().control, ...(pattern.exec(line)?.slice(1) ?? []));
+      await site.pass(NODE_COMMAND_MS);
+    },
+    /** Gives every user and token the privileges that the message says are lacking. */
+    grantsPrivileges(): void {
+      reads(/credentials lack/);
+      const named = [...message.matchAll(/(\w+\.\w+) on (\/[\w/]*)/g)];
+      const added = named.map(([, privilege = '', path = '']) => ({
+        path,
+        privileges: [privilege],
+        propagate: true,
+      }));
+      site.simulator().userConfig.updateAcls((acl) => {
+        const inherited = acl.flatMap(({ privileges }) => privileges);
+        return [
+          ...acl,
+          ...added.map((entry) => ({ ...entry, privileges: [...entry.privileges, ...inherited] })),
+        ];
+      });
+    },
+    /** Waits until the first time that the message names. */
+    async waitsUntilTheTime(): Promise<void> {
+      await site.pass(Date.parse(reads(/\d{4}-\d\d-\d\dT[\d:]+Z/)) - site.clock.now());
+    },
+    /** Waits for an event that the message names, until `hasHappened` sees it in the cluster. */
+    async waitsFor(event: RegExp, hasHappened: () => boolean): Promise<void> {
+      reads(event);
+      expect(await site.pass(3_600_000, hasHappened), `${event} happens`).to.equal(true);
+    },
+  };
+}
