@@ -100,7 +100,8 @@ describe('After an interruption,', function () {
     );
     await rebootByHand();
     const { code, text } = await run(FAILING);
-    expect([code, down()], text).to.deep.equal([0, []]);
+    expect([code, down()], text).to.deep.equal([3, []]);
+    expect(text).to.include('Ended without your steps for pve2');
   });
 
   it('cslb reboot exits with 3 if its step never ran for a node that was rebooted before its turn', async () => {
@@ -152,16 +153,13 @@ describe('After an interruption,', function () {
     expect([code, nodeOf(105), nodeOf(204)], text).to.deep.equal([0, 'pve2', 'pve2']);
   });
 
-  it('a new round names the guests that the expired round left away, and --end --return brings them back', async () => {
+  it('a new round names the guests that the expired round left away, and brings them back', async () => {
     const { run, isIn, clock, nodeOf } = await open(MOVABLE);
     await run(`${NIGHT} --return`, isIn('Rebooting'));
     await clock.advance(13 * HOUR);
-    const { text } = await run(`${NIGHT} --return`);
-    expect(text)
-      .to.include('105 vm-105 (from pve2)')
-      .and.include(`105 vm-105 is on ${nodeOf(105)}, and was on pve2.`);
-    const ended = await run('reboot --end --return');
-    expect([ended.code, nodeOf(105), nodeOf(204)], ended.text).to.deep.equal([0, 'pve2', 'pve2']);
+    const { code, text } = await run(`${NIGHT} --return`);
+    expect(text).to.include('105 vm-105 (from pve2)');
+    expect([code, nodeOf(105), nodeOf(204)], text).to.deep.equal([0, 'pve2', 'pve2']);
   });
 
   it('cslb reboot asks for the --after-reboot that an expired reboot needs, instead of waiting', async () => {
