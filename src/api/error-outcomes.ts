@@ -1,5 +1,7 @@
 import { type ErrorCode, isOperatorError, messageOf } from '../lib/errors.ts';
+import { asSentence } from '../lib/text/sentence.ts';
 import type { Reason } from './reasons.ts';
+import { describeWait, untilEvent, type WayOut } from './wait.ts';
 
 /** How a controller reports a failed reconcile. */
 export interface ErrorOutcome {
@@ -26,7 +28,7 @@ const LOG_ONLY_ERRORS: Readonly<Partial<Record<ErrorCode, ErrorOutcome['level']>
   LeadershipLost: 'debug',
 };
 
-const REASONS: Readonly<Record<ErrorCode, Reason>> = {
+const REASONS = {
   Unreachable: 'Unreachable',
   CertificateUntrusted: 'CertificateUntrusted',
   Unauthorized: 'Unauthorized',
@@ -56,9 +58,37 @@ const REASONS: Readonly<Record<ErrorCode, Reason>> = {
   LeadershipLost: 'LeadershipUncertain',
   Usage: 'InvalidSpec',
   InvalidInput: 'InvalidSpec',
+} as const satisfies Readonly<Record<ErrorCode, Reason>>;
+
+const TRIED_AGAIN: WayOut = { until: untilEvent('This is tried again until it succeeds.') };
+
+/** The way out of each failed reconcile. With `InError`, every such error's own message names the remedy. */
+const WAYS_OUT: Readonly<Record<(typeof REASONS)[ErrorCode], WayOut | 'InError'>> = {
+  Unreachable: TRIED_AGAIN,
+  DataIncomplete: TRIED_AGAIN,
+  ProgressingWithRetry: TRIED_AGAIN,
+  LeadershipUncertain: TRIED_AGAIN,
+  InvalidSpec: { advice: 'Correct the spec.', stalled: true },
+  NotQuorate: 'InError',
+  ClusterNotReady: 'InError',
+  CertificateUntrusted: 'InError',
+  Unauthorized: 'InError',
+  Forbidden: 'InError',
+  GuestHarmed: 'InError',
+  CredentialsNotFound: 'InError',
+  CredentialsInvalid: 'InError',
+  ClusterNotFound: 'InError',
+  ClusterChanged: 'InError',
 };
 
-export function outcomeOfError(error: unknown): ErrorOutcome {
+/** Returns the outcome with the message that a policy or a maintenance shows while the error lasts. */
+export function withWayOut(outcome: ReturnType<typeof outcomeOfError>): ErrorOutcome {
+  const wayOut = WAYS_OUT[outcome.reason];
+  if (wayOut === 'InError') return outcome;
+  return { ...outcome, message: describeWait({ cause: asSentence(outcome.message), ...wayOut }) };
+}
+
+export function outcomeOfError(error: unknown): ErrorOutcome & { readonly reason: keyof typeof WAYS_OUT } {
   const message = messageOf(error);
   if (!isOperatorError(error)) {
     return { reason: 'ProgressingWithRetry', stalled: false, event: false, level: 'error', message };

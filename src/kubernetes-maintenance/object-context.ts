@@ -19,7 +19,7 @@ import { heldNodes } from '../physical-cluster/held-nodes.ts';
 import { migrationsOf, peerKey, peersOf } from '../physical-cluster/peers.ts';
 import { clusterKeyOf, NODE_MAINTENANCES, type StoredMaintenance } from '../resources/kinds.ts';
 import { createStatusRecord, recordOf } from '../resources/status-record.ts';
-import { withSuspension } from '../resources/suspension-status.ts';
+import { howToResume, withSuspension } from '../resources/suspension-status.ts';
 import { checkpointOf, isStalledDeletion } from './checkpoint.ts';
 import { isKubernetesDrainLate } from './kubernetes-drain.ts';
 import type { ConnectedObjectContext, MaintenanceServices, ObjectContext } from './maintenance-services.ts';
@@ -105,6 +105,7 @@ function hostOf(
     terms: {
       program: 'kubectl cslb',
       retryCommand: retryCommand(metadata),
+      howToResume: () => howToResume(record.object),
       passCommand: (id) => passCommand(metadata, id),
     },
     connectionId: () => clusters.directory.get(clusterKeyOf(record.object))?.uid,

@@ -10,7 +10,7 @@ import { type MovabilitySummary, movabilityText, summarizeMovability } from './m
 import { maintenanceProblems } from './problems/condition-problems.ts';
 import { findProblems } from './problems/find-problems.ts';
 import { withLeaseCaveat } from './problems/staleness.ts';
-import { readyMessage, readyOf, withSuspensionNote } from './readiness.ts';
+import { maintenanceMessage, readyMessage, withSuspensionNote } from './readiness.ts';
 import { isMaintaining } from './view-maintenance.ts';
 
 type Headline = Pick<ClusterView, 'indicator' | 'headline' | 'why'>;
@@ -76,7 +76,7 @@ function describeActivity(facts: ClusterFacts): Headline {
     return {
       indicator: 'Working',
       headline,
-      why: isProblem ? '' : withSuspensionNote(readyOf(maintenance).message, maintenance),
+      why: isProblem ? '' : maintenanceMessage(maintenance),
     };
   }
   if (policy) return describePolicy(name, policy);

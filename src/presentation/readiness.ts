@@ -31,3 +31,10 @@ export function readyMessage(policy: PolicyFacts): string {
 export function withSuspensionNote(message: string, { status }: PolicyFacts | StoredMaintenance): string {
   return status?.suspension ? `${message} ${status.suspension.message}` : message;
 }
+
+/** Returns the Ready message of a maintenance. If that is about a suspension, the note on it says the same and more. */
+export function maintenanceMessage(maintenance: StoredMaintenance): string {
+  const { reason, message } = readyOf(maintenance, 'this maintenance');
+  const note = reason === 'Suspended' ? maintenance.status?.suspension?.message : undefined;
+  return note ?? withSuspensionNote(message, maintenance);
+}

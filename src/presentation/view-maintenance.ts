@@ -13,7 +13,7 @@ import {
 } from './cluster-view.ts';
 import { describeKernelChange, describePosition, downGuests } from './maintenance-progress.ts';
 import { maintenanceProblems } from './problems/condition-problems.ts';
-import { readyOf, withSuspensionNote } from './readiness.ts';
+import { maintenanceMessage, readyOf } from './readiness.ts';
 import { viewPreview } from './view-preview.ts';
 
 export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView {
@@ -25,7 +25,7 @@ export function viewMaintenance(maintenance: StoredMaintenance): MaintenanceView
     purpose: rebootsNodes(spec.action) ? 'reboots nodes' : 'keeps a node empty',
     suspended: isSuspended(maintenance),
     indicator: indicatorOf(maintenance),
-    message: withSuspensionNote(readyOf(maintenance, 'this maintenance').message, maintenance),
+    message: maintenanceMessage(maintenance),
     nodes: (status.nodes ?? []).map((node) => ({
       ...viewNode(node, spec),
       ...(node.state === 'Returning' &&

@@ -35,7 +35,7 @@ export function pluginCommand(subcommand: string, { kind, metadata }: Suspended)
   return `kubectl cslb ${subcommand} ${selection} --namespace ${metadata.namespace}`;
 }
 
-function howToResume(object: Suspended): string {
+export function howToResume(object: Suspended): string {
   if (isDraft(object)) return 'It is the draft of a preview, and never starts.';
   return isSuspendedByTool(object) && !isStopped(object)
     ? 'To resume, set spec.suspend to false in Git.'

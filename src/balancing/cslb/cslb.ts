@@ -70,6 +70,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     if (!acting) return { kind: 'Balanced' };
     if (moves.length > 0) return { kind: 'Imbalanced' };
     const reason = describeNoMoves(context, choice, skipped);
+    if (choice.slight !== undefined) return { kind: 'Exhausted', reason, gainsTooLittle: true };
     // Without a source, the reason counts guests that stay.
     if (context.sources.length > 0) return { kind: 'Exhausted', reason };
     const finding = describeNoMoves(context, choice, []);

@@ -11,6 +11,8 @@ export type PlanResult =
       readonly finding?: string;
       /** Set if `reason` only repeats the conflict of `drainNodes` in `Plan.problems`. */
       readonly isDrainImpossible?: true;
+      /** Set if a plan exists, but gains less than `minimumGain`. */
+      readonly gainsTooLittle?: true;
     }
   /** The cluster cannot be evaluated, for example because too few nodes have stats. Nothing moves. */
   | {

@@ -234,7 +234,7 @@ function describePlan(
   }
   // `minimumGain` applies only to balance, so it does not explain a full node or a broken rule.
   if (slightGain !== undefined && plan.fullNodes.length + now.unmet === 0)
-    return { ...explained, result: { kind: 'Exhausted', reason: slightGain } };
+    return { ...explained, result: { kind: 'Exhausted', reason: slightGain, gainsTooLittle: true } };
   const situation = { ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads };
   return { ...explained, result: describeExhaustion(situation, skipped) };
 }

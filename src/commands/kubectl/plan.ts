@@ -1,5 +1,4 @@
 import { meaningOf } from '../../api/block-reasons.ts';
-import { findCondition } from '../../api/condition-updates.ts';
 import type { BlockedEntry, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { isAboutPermission } from '../../balancing/model/block.ts';
 import { present } from '../../lib/text/listing.ts';
@@ -9,30 +8,51 @@ import { summarizeMovability } from '../../presentation/movability-summary.ts';
 import { relativeTime } from '../../presentation/relative-time.ts';
 import { viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
-import { movabilityLines, planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
+import { planLines, type TableView, tableViewOf } from '../terminal/plan-lines.ts';
 import { wrapText } from '../terminal/table.ts';
 import { outputPerPolicy, type PolicyCommandInput, policyCommand } from './shared/policy-command.ts';
-import { readPoliciesAndMaintenances } from './shared/selection.ts';
+import { readVisibleObjects } from './shared/selection.ts';
+import { verdictLines } from './shared/verdict-lines.ts';
 
 const MAX_MIGRATIONS = 12;
 
 export const currentPlan = policyCommand({
   name: 'plan',
   about: [
-    'Shows the plan that the operator made at its last evaluation, and why other guests may not migrate.',
+    'Shows whether the cluster is balanced, the plan of the last evaluation, and why guests do not migrate.',
   ],
   examples: ['plan', 'plan lab --output json'],
   async execute(request) {
-    const objects = await readPoliciesAndMaintenances(request);
+    const objects = await readVisibleObjects(request);
     return outputPerPolicy(objects.policies, request.style, (policy) => ({
-      lines: [
-        ...maintenanceLines(factsOfPolicy(policy, objects), tableViewOf(request.io, request.style)),
-        ...withMovability(policyLines(policy, request), policy, request),
-      ],
+      lines: clusterLines(policy, factsOfPolicy(policy, objects), request),
       report: { plan: policy.status?.plan ?? null },
     }));
   },
 });
+
+function clusterLines(
+  policy: StoredPolicy,
+  facts: ClusterFacts,
+  request: PolicyCommandInput,
+): readonly string[] {
+  const { verdict, movability, activity } = verdictLines(facts, request);
+  const table = tableViewOf(request.io, request.style);
+  // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared.
+  const namesSettings = table.isVerbose || needsMigrations(policy);
+  const plan = [...maintenanceLines(facts, table), ...policyLines(policy, request, namesSettings)];
+  return [
+    ...verdict,
+    ...(namesSettings ? movability : []),
+    ...activity,
+    ...(plan.length > 0 ? ['', ...plan] : []),
+  ];
+}
+
+function needsMigrations({ status }: StoredPolicy): boolean {
+  const result = status?.evaluation?.result;
+  return result !== 'Balanced' && result !== 'Undecided';
+}
 
 function maintenanceLines(facts: ClusterFacts, table: TableView): readonly string[] {
   const view = viewPlan(facts);
@@ -44,33 +64,19 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
   ];
 }
 
-/** Adds what can move: before the plan if that is little, and otherwise after it. */
-function withMovability(
-  lines: readonly string[],
-  { status }: StoredPolicy,
-  { io, style }: PolicyCommandInput,
-): readonly string[] {
-  const summary = summarizeMovability(status?.movability);
-  if (summary === undefined) return lines;
-  const own = movabilityLines(summary, tableViewOf(io, style));
-  return summary.isFew ? [...own, '', ...lines] : [...lines, '', ...own];
-}
-
 function policyLines(
   policy: StoredPolicy,
   { io, style, wrap, commandFor }: PolicyCommandInput,
+  namesSettings: boolean,
 ): readonly string[] {
-  const { plan, activity, conditions, movability } = policy.status ?? {};
-  if (!plan) {
-    const balanced = findCondition(conditions, 'Balanced');
-    const isKnown = balanced !== undefined && balanced.status !== 'Unknown';
-    const found = balanced?.message ?? 'The cluster was not evaluated yet.';
-    return wrap(`${isKnown ? 'There is nothing to migrate.' : 'There is no plan.'} ${found}`);
-  }
+  const { plan, activity, movability } = policy.status ?? {};
+  if (!plan) return [];
   const view = viewPlan({ policy, maintenances: [] });
   // If few guests can move, the output opens with everything that the others need.
-  const isSummarized = summarizeMovability(movability)?.isFew === true;
-  const blocked = (plan.blocked ?? []).filter(({ reason }) => !isSummarized || !isAboutPermission(reason));
+  const hidesPermissions = !namesSettings || summarizeMovability(movability)?.isFew === true;
+  const blocked = (plan.blocked ?? []).filter(
+    ({ reason }) => !hidesPermissions || !isAboutPermission(reason),
+  );
   return [
     ...wrap(headline(policy, plan, view, io.clock.now())),
     ...(view ? migrationLines(view, tableViewOf(io, style)) : []),

@@ -8,13 +8,10 @@ import {
   type VisibleObjects,
 } from '../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../presentation/cluster-headline.ts';
-import { isOutdated, type ProblemView } from '../../presentation/cluster-view.ts';
 import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
-import { lastingSince, nextEvaluation } from '../../presentation/relative-time.ts';
-import { viewStrategyAdvice } from '../../presentation/strategy-advice.ts';
-import { isMaintaining, isRunning } from '../../presentation/view-maintenance.ts';
+import { isRunning } from '../../presentation/view-maintenance.ts';
 import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
@@ -30,6 +27,7 @@ import {
   titleOf,
 } from './shared/policy-command.ts';
 import { readVisibleObjects } from './shared/selection.ts';
+import { problemLines, verdictLines } from './shared/verdict-lines.ts';
 
 const REFRESH_MS = 2_000;
 
@@ -172,23 +170,15 @@ function onePolicy(
   request: PolicyCommandInput,
   { columns, rows }: ScreenSize,
 ): readonly string[] {
-  const { io, style, wrap, commandFor } = request;
+  const { io, style, commandFor } = request;
   const now = io.clock.now();
-  const { headline, why, movability, problems } = summarizeCluster(facts, now);
-  const isStale = isOutdated(problems);
-  const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
-  const nextEvaluationTime = policy.status?.nextEvaluationTime;
-  // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
-  // An overdue evaluation is still shown.
-  const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
-  const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
+  const { isStale, verdict, movability, activity } = verdictLines(facts, request);
   const above = [
     `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}`,
-    ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
+    ...verdict,
     ...maintenanceLines(facts, request, { columns, rows }),
-    ...(movability === undefined ? [] : wrap(movability)),
-    ...(activity === '' ? [] : wrap(activity)),
-    ...(advice ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`] : []),
+    ...movability,
+    ...activity,
     ...(policy.status?.activity === 'AwaitingApproval'
       ? [`Approve it with: ${commandFor('approve', policy)}`]
       : []),
@@ -214,18 +204,6 @@ function maintenanceLines(
 ): readonly string[] {
   const view = { ...size, style, now: io.clock.now() };
   return maintenances.filter(isRunning).flatMap((maintenance) => maintenancePicture(maintenance, view));
-}
-
-function problemLines(
-  problems: readonly ProblemView[],
-  { io, style, wrap }: PolicyCommandInput,
-): readonly string[] {
-  return problems.flatMap(({ severity, title, message, since }) => {
-    const age = since === undefined ? '' : ` (${lastingSince(since, io.clock.now())})`;
-    return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
-      style(severity === 'Critical' ? 'red' : 'yellow', line),
-    );
-  });
 }
 
 function policyTable(objects: VisibleObjects, request: PolicyCommandInput): readonly string[] {

@@ -96,7 +96,7 @@ export async function previewPlan(
 
 /** Whether nothing would be migrated, and the user should free guests before anything else. */
 export function isBlockedByBoundGuests({ plan, movability, remedy }: PlanPreview): boolean {
-  if (plan.migrations.length > 0) return false;
+  if (plan.migrations.length > 0 || plan.result.kind === 'Balanced') return false;
   const lacksPermissions = plan.result.kind === 'Exhausted' && remedy?.isCertain === true;
   return lacksPermissions || summarizeMovability(movability)?.isFew === true;
 }

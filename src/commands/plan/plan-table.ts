@@ -19,7 +19,8 @@ export function formatPlan(preview: PlanPreview, view: TableView): string {
   const { plan, notes, movability } = preview;
   const isBlocked = isBlockedByBoundGuests(preview);
   const comesFirst = isBlocked || summarizeMovability(movability)?.isFew === true;
-  const bound = [...boundLines(preview, view), ...(isBlocked ? [] : remedyLines(preview))];
+  const namesRemedy = !isBlocked && (view.isVerbose || plan.result.kind !== 'Balanced');
+  const bound = [...boundLines(preview, view), ...(namesRemedy ? remedyLines(preview) : [])];
   return paragraphs([
     comesFirst ? bound : [],
     nodeLines(plan.nodes, view.style),

@@ -1,5 +1,5 @@
 import { failedConditions, findCondition } from '../../api/condition-updates.ts';
-import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { outcomeOfError, withWayOut } from '../../api/error-outcomes.ts';
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../api/wait.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
@@ -166,7 +166,7 @@ export function createTolerance({
       const isOverdue = now - failing.since > timeoutOf(record.object.spec, 'reboot');
       if (signal.aborted || !isPassing || isOverdue) throw error;
       dropRun(migrations, messageOf(error));
-      await record.storeConditions(failedConditions(outcomeOfError(error), ['Complete']));
+      await record.storeConditions(failedConditions(withWayOut(outcomeOfError(error)), ['Complete']));
       return false;
     }
   };

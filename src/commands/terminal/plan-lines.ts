@@ -2,7 +2,6 @@ import type { PlannedMigration } from '../../balancing/model/plan.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { wasRunning } from '../../migrations/record/migration-record.ts';
 import type { MigrationView } from '../../presentation/cluster-view.ts';
-import { type MovabilitySummary, movabilityText } from '../../presentation/movability-summary.ts';
 import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { CommandIo } from '../command.ts';
 import { GUEST, MIGRATION, NAME, nameColumn } from './guest-columns.ts';
@@ -43,16 +42,6 @@ const NAME_WIDTHS = [20, 12, 8] as const;
 /** A narrower column would break most reasons, so they go under their rows instead. */
 const MIN_REASON_WIDTH = 20;
 const INDENT = '    ';
-
-/** Formats what can move. It stands out if that is little. */
-export function movabilityLines(
-  summary: MovabilitySummary | undefined,
-  { columns, style }: Pick<TableView, 'columns' | 'style'>,
-): readonly string[] {
-  if (summary === undefined) return [];
-  const lines = wrapText(movabilityText(summary), columns - 1);
-  return summary.isFew ? lines.map((line) => style('yellow', line)) : lines;
-}
 
 /** Formats the migrations of a plan with their reasons, and with their states once any has started. */
 export function planLines(migrations: readonly MigrationView[], view: TableView): readonly string[] {

@@ -22,6 +22,7 @@ import { specDigest } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
 import { clusterKeyOf } from '../../resources/kinds.ts';
 import { describeOwnerless } from '../../resources/ownerless-rules.ts';
+import { howToResume } from '../../resources/suspension-status.ts';
 import type { Services } from '../shared/services.ts';
 import type { PolicyRecord } from './policy-record.ts';
 
@@ -96,6 +97,7 @@ export function createPolicyContext(
       notes: (live) => describeControlPlanesTogether(live.cluster, live.settings),
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
+      howToResume: () => howToResume(record.object),
       reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, memory.reports),
     },
   };

@@ -1,5 +1,5 @@
 import { type ConditionUpdate, failedConditions, initialConditions } from '../../api/condition-updates.ts';
-import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { outcomeOfError, withWayOut } from '../../api/error-outcomes.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { Wait } from '../../api/wait.ts';
 import { parseKey } from '../../kubernetes/client/kubernetes-object.ts';
@@ -151,7 +151,11 @@ async function evaluateAndStart(context: PolicyContext): Promise<number> {
   memory.announcedFailure = undefined;
   if (isBusy(context)) return await reportMigrating(context);
   if (hasRun)
-    await storeActivity(record, 'Idle', nothingStartedConditions(currentEvaluation(record)?.ruleConflict));
+    await storeActivity(
+      record,
+      'Idle',
+      nothingStartedConditions(currentEvaluation(record)?.ruleConflict, memory.dropReason),
+    );
   return Math.max(1_000, evaluationDelayMs(record.policy, memory, context.clock.now()));
 }
 
@@ -222,7 +226,10 @@ async function fail(reconcile: PolicyReconcile, error: unknown): Promise<Reconci
   }
   return await storeFailure(reconcile, error, {
     logMessage: 'Could not evaluate policy',
-    conditions: withUnknownResults(failedConditions(failure, POLICY_CONDITION_TYPES), record.policy),
+    conditions: withUnknownResults(
+      failedConditions(withWayOut(failure), POLICY_CONDITION_TYPES),
+      record.policy,
+    ),
     change: ({ nextEvaluationTime: _, activity: __, evaluation, ...status }) => ({
       ...(isOperatorError(error, 'GuestHarmed') ? withoutPlan(status) : status),
       observedGeneration: record.policy.generation,

@@ -1,5 +1,5 @@
 import { failedConditions } from '../../api/condition-updates.ts';
-import { outcomeOfError } from '../../api/error-outcomes.ts';
+import { outcomeOfError, withWayOut } from '../../api/error-outcomes.ts';
 import { handledRequest } from '../../api/request-annotation.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { describeWait } from '../../api/wait.ts';
@@ -51,7 +51,7 @@ export async function storeFailedReconcile(context: ObjectContext, error: unknow
     !rebooting &&
     !shouldRelease &&
     `To release the lock and any cordons meanwhile: \`${pluginCommand('suspend', record.object)}\`.`;
-  const failure = outcomeOfError(error);
+  const failure = withWayOut(outcomeOfError(error));
   const stalled = failure.stalled || needsUser;
   const advice = present([
     releaseFailure && describeWait(releaseFailure),

@@ -28,6 +28,8 @@ export interface MaintenanceTerms {
   readonly retryOptions?: string | undefined;
   /** How messages name the settings that the maintenance inherits. */
   readonly settings?: Pick<SettingTerms, 'ignoreTie' | 'kindSeparator'> | undefined;
+  /** Returns a sentence that says how to resume the suspended maintenance. A command that is stopped says that itself. */
+  howToResume?(): string;
   /** Returns the command that passes the gate with this ID. Absent if the program itself runs the user's hooks. */
   passCommand?(id: string): string;
 }

@@ -61,7 +61,9 @@ export function summarizeStatus(
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
   const wait = stalled ?? why;
   const current = wait ? { reason: wait.reason, message: describeWait(wait) } : ready;
-  const shown = { reason: current.reason, message: present([current.message, warning]).join(' ') };
+  // This advice comes last, because it ends with a command that can be pasted.
+  const resume = current.reason === 'Suspended' && terms.howToResume?.();
+  const shown = { reason: current.reason, message: present([current.message, warning, resume]).join(' ') };
   // The maintenance is not complete while `status.node` is set, because the operator has yet to check whether
   // more nodes need maintenance.
   const isWorking = node !== undefined || why?.reason === 'Maintaining';

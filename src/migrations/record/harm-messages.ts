@@ -129,22 +129,25 @@ export function describeHarmedGuest(guest: HarmedGuest): string {
 }
 
 /** Says what has happened to a guest that may have done it itself. */
-export function describePossibleHarm(guest: HarmedGuest): string {
+export function describePossibleHarm(guest: HarmedGuest, { isPaused = false } = {}): string {
   const command = repairCommand(guest);
   const check = guest.state === 'Frozen' ? 'If its console shows that it hangs' : 'If it should run';
   return present([
     describeFate(guest),
-    'It may have done that itself, so balancing goes on, with one guest first.',
+    `It may have done that itself, so balancing goes on${isPaused ? ' after the pause' : ''}, with one guest first.`,
     command && `${check}, run \`${command}\` on ${guest.node}.`,
   ]).join(' ');
 }
 
 /** Describes the newest of the possibly harmed guests, and names the others. Undefined if there is none. */
-export function describePossiblyHarmed(guests: readonly HarmedGuest[]): string | undefined {
+export function describePossiblyHarmed(
+  guests: readonly HarmedGuest[],
+  { isPaused = false } = {},
+): string | undefined {
   const newest = guests.at(-1);
   const others = guests.slice(0, -1).map(({ vmid }) => vmid);
   const also = others.length > 0 && `Also possibly harmed: ${abbreviateList(others)}.`;
-  return newest && present([describePossibleHarm(newest), also]).join(' ');
+  return newest && present([describePossibleHarm(newest, { isPaused }), also]).join(' ');
 }
 
 /** Says that a container has been started again after its migration had shut it down. */

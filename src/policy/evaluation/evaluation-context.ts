@@ -38,6 +38,8 @@ export interface PolicyHost {
   notes(live: LivePlan): readonly string[];
   /** Returns the command that approves the plan. */
   approveCommand(planId: string): string;
+  /** Returns a sentence that says how to resume the suspended policy. */
+  howToResume(): string;
   /** Publishes why each guest moves or stays. */
   reportGuests(live: LivePlan, plan: GuestDecisions): void;
 }

@@ -1,12 +1,8 @@
 import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
-import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
-import { isAboutPermission } from '../../balancing/model/block.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
-import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
@@ -22,6 +18,7 @@ import { drainedCondition } from '../status/drained-condition.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import { describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
+import { findWayOut } from '../status/plan-wait.ts';
 import {
   awaitsCpuHistory,
   dataProblem,
@@ -77,14 +74,18 @@ export function withFindings(
   const messageParts = {
     warnings: host?.warnings() ?? [],
     notes: [
-      ...describeMissingPermissions(live),
       ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
-      ...present([describePossiblyHarmed(watch.lists().possiblyHarmedGuests ?? [])]),
+      ...present([
+        describePossiblyHarmed(watch.lists().possiblyHarmedGuests ?? [], {
+          isPaused: activity.kind === 'Watching',
+        }),
+      ]),
       ...describeFailingTargets(cluster),
       ...describeMovedBack(abandonedGuests(findings.before.movedBack ?? [])),
       ...(host?.notes(live) ?? []),
     ],
     terms: settings.terms,
+    wayOut: findWayOut(live, now),
   };
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
   const conditions = [
@@ -119,14 +120,6 @@ export function withFindings(
       movability: assessMovability(cluster, settings),
     }),
   };
-}
-
-/** Says which settings would free guests, if the plan is empty and had to leave out such guests. */
-function describeMissingPermissions({ plan, cluster, settings }: Findings['live']): readonly string[] {
-  if (plan.result.kind !== 'Exhausted' || !plan.skipped.some(({ block }) => isAboutPermission(block)))
-    return [];
-  const remedy = remedyFor(findBoundGuests(cluster, settings), settings);
-  return remedy === undefined ? [] : [describeRemedy(remedy, termsOf(settings))];
 }
 
 function storedActivity({ kind }: Activity): string {

@@ -1,12 +1,14 @@
-import type { Reason } from '../../api/reasons.ts';
+import { type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
-import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { untrackedWait } from '../../migrations/record/in-flight.ts';
+import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import { closedWindowWait, untilNextWindow } from '../windows.ts';
 
 /** Whether a policy executes its plan, or why it does not. */
 export type Activity =
-  | { readonly kind: 'Suspended' }
+  | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
   | { readonly kind: 'DryRun' }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
   | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
@@ -33,7 +35,11 @@ export type Activity =
   | { readonly kind: 'ClusterHeld'; readonly by: string }
   /** `by` is the key of the NodeMaintenance that drains or reboots the node. */
   | { readonly kind: 'NodeMaintenance'; readonly by: string; readonly node: string }
-  | { readonly kind: 'ForeignMigrations'; readonly user: string; readonly tasks: readonly string[] }
+  | {
+      readonly kind: 'ForeignMigrations';
+      readonly user: string;
+      readonly tasks: readonly Pick<RunningMigration, 'vmid' | 'upid'>[];
+    }
   /** Every guest whose migration would help is in cooldown. */
   | { readonly kind: 'CoolingDown'; readonly until: number }
   /** A refresh of the status has made a plan, which only an evaluation may start. */
@@ -49,56 +55,109 @@ const NOT_READY_ACTIVITIES: readonly Activity['kind'][] = [
   'ForeignMigrations',
 ];
 
-export function reportActivity(activity: Idle, terms = SPEC_TERMS) {
-  const { kind } = activity;
-  const reason: Reason = kind === 'AwaitingEvaluation' ? 'Imbalanced' : kind;
-  return { reason, ready: !NOT_READY_ACTIVITIES.includes(kind), message: describe(activity, terms) };
+export function isReadyDuring({ kind }: Activity): boolean {
+  return !NOT_READY_ACTIVITIES.includes(kind);
 }
 
 // The maximum length of a plan ID in a message. A user can write anything into the approval annotation.
 const MAX_PLAN_ID_LENGTH = 64;
 
-function describe(activity: Idle, terms: SettingTerms): string {
+/** Returns why the policy does not execute its plan, and how that ends. */
+export function waitDuring(activity: Idle, terms = SPEC_TERMS): Wait {
+  const reason = activity.kind === 'AwaitingEvaluation' ? 'Imbalanced' : activity.kind;
+  return { ...explain(activity, terms), reason };
+}
+
+function explain(activity: Idle, terms: SettingTerms): Explanation {
   switch (activity.kind) {
     case 'Suspended':
-      return 'The policy is suspended: nothing migrates.';
+      return {
+        cause: 'The policy is suspended:',
+        until: untilEvent('nothing migrates until it is resumed.'),
+      };
     case 'DryRun':
-      return `This is a dry run: nothing migrates. To migrate guests, ${terms.enableMigrations}.`;
+      return {
+        cause: 'This is a dry run: nothing migrates.',
+        advice: `To migrate guests, ${terms.enableMigrations}.`,
+      };
     case 'MigrationsFailing':
-      return `The last ${activity.failures} migrations failed, see ${terms.history}. The policy pauses until ${formatTime(activity.until)}.`;
+      return {
+        cause: `The last ${activity.failures} migrations failed, see ${terms.history}.`,
+        until: untilTime(activity.until, (time) => `The policy pauses until ${time}.`),
+      };
     case 'Watching':
-      return `A guest may have been harmed, so balancing pauses until the other migrated guests have been watched, at ${formatTime(activity.until)}.`;
+      return {
+        cause: 'A guest may have been harmed,',
+        until: untilTime(
+          activity.until,
+          (time) => `so balancing pauses until the other migrated guests have been watched, at ${time}.`,
+        ),
+      };
     case 'CooldownsFull':
-      return `${terms.cooldowns} is full, so nothing migrates: shorten spec.stabilization.guestCooldown, or wait.`;
+      return {
+        cause: `${terms.cooldowns} is full, so nothing migrates:`,
+        advice: 'shorten spec.stabilization.guestCooldown, or wait.',
+      };
     case 'DailyLimitReached':
-      return `spec.maxMigrationsPerDay (${activity.limit}) is used up: until ${formatTime(activity.until)}, guests migrate only for rules, drains and nodes above relieveAbove.`;
+      return {
+        cause: `spec.maxMigrationsPerDay (${activity.limit}) is used up:`,
+        until: untilTime(
+          activity.until,
+          (time) => `until ${time}, guests migrate only for rules, drains and nodes above relieveAbove.`,
+        ),
+      };
     case 'OutsideWindow':
-      return activity.closes === undefined
-        ? `No window is open. The next one opens at ${formatTime(activity.opens)}.`
-        : `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests. The next one opens at ${formatTime(activity.opens)}.`;
+      if (activity.closes === undefined) return closedWindowWait(activity.opens);
+      return {
+        cause: `The window closes at ${formatTime(activity.closes)}, too soon to finish an exchange of guests.`,
+        until: untilNextWindow(activity.opens),
+      };
     case 'Stabilizing':
-      return `Guests migrate if the imbalance lasts until ${formatTime(activity.until)}.`;
+      return {
+        cause: 'Guests migrate if the imbalance lasts',
+        until: untilTime(activity.until, (time) => `until ${time}.`),
+      };
     case 'AwaitingApproval': {
       const { planId, expires, stray } = activity;
-      const waits = `Plan ${planId} waits for approval until ${formatTime(expires)}.`;
-      if (stray === undefined) return waits;
-      return `${waits} The approval of '${shorten(stray, MAX_PLAN_ID_LENGTH)}' is for another plan.`;
+      return {
+        cause: `Plan ${planId} waits for approval`,
+        until: untilTime(expires, (time) => `until ${time}.`),
+        ...(stray !== undefined && {
+          details: `The approval of '${shorten(stray, MAX_PLAN_ID_LENGTH)}' is for another plan.`,
+        }),
+      };
     }
     case 'ClusterHeld':
-      return `${activity.by} acts on this cluster. Only one at a time may migrate guests.`;
+      return {
+        cause: `${activity.by} acts on this cluster. Only one at a time may migrate guests.`,
+        advice: 'If it is a policy and this one should act instead, suspend it.',
+      };
     case 'NodeMaintenance':
-      return `NodeMaintenance '${activity.by}' works on ${activity.node}. The policy migrates nothing until that is done.`;
+      return {
+        cause: `NodeMaintenance '${activity.by}' works on ${activity.node}.`,
+        until: untilEvent('The policy migrates nothing until that is done.'),
+      };
     case 'ForeignMigrations':
-      return `Another client is migrating guests as ${activity.user}: ${abbreviateList(activity.tasks, 3)}. The policy waits until these migrations have ended. If another operator started them, give each operator a token of its own.`;
+      return untrackedWait(activity.tasks, activity.user, 'policy');
     case 'AwaitingEvaluation':
-      return `Guests migrate at the next evaluation, at ${formatTime(activity.due)}, if that is still needed.`;
+      return {
+        cause: 'Guests migrate at the next evaluation,',
+        until: untilTime(activity.due, (time) => `at ${time}, if that is still needed.`),
+      };
     case 'CoolingDown':
-      return `The guests that could help have just started, migrated, or failed to migrate. The first may migrate at ${formatTime(activity.until)}.`;
+      return {
+        cause: 'The guests that could help have just started, migrated, or failed to migrate.',
+        until: untilTime(activity.until, (time) => `The first may migrate at ${time}.`),
+      };
   }
 }
 
-/** Returns the user's next step, if there is one. The text ends with a command that can be pasted. */
-export function adviceFor(activity: Activity): string | undefined {
+/**
+ * Returns the advice that closes the message of `Ready`, because it ends with a command that can be pasted. Views
+ * leave it out, and offer their own way to approve or resume.
+ */
+export function closingAdvice(activity: Activity): string | undefined {
+  if (activity.kind === 'Suspended') return activity.howToResume;
   if (activity.kind !== 'AwaitingApproval') return undefined;
   return activity.command && `To approve it, run: ${activity.command}`;
 }

@@ -1,5 +1,6 @@
 import type { ConditionUpdate } from '../../api/condition-updates.ts';
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { describeWait } from '../../api/wait.ts';
 import { unmatched } from '../../balancing/diagnostics/unmatched-exclusions.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -8,7 +9,7 @@ import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Policy } from '../policy.ts';
-import { type Activity, reportActivity } from './activity.ts';
+import { type Activity, waitDuring } from './activity.ts';
 
 /**
  * Builds the `Drained` condition. Admins check it before they reboot or remove the nodes in `drainNodes`, so
@@ -119,7 +120,7 @@ function describeBlockers(
 ): string {
   if (spec.strategy === 'Cslb')
     return 'The strategy Cslb does not drain nodes: set spec.strategy to Optimize.';
-  const idle = activity.kind === 'Acting' ? undefined : reportActivity(activity).message;
+  const idle = activity.kind === 'Acting' ? undefined : describeWait(waitDuring(activity));
   const why = describeReasons(remaining) ?? (plan.result.kind === 'Exhausted' && `${plan.result.reason}.`);
   return present([idle, why]).join(' ');
 }

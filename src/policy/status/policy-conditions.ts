@@ -1,7 +1,7 @@
 import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { describeWait } from '../../api/wait.ts';
+import { describeWait, untilEvent, type Wait, type WayOut } from '../../api/wait.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -14,13 +14,15 @@ import { shorten } from '../../lib/text/shortened-text.ts';
 import type { Run } from '../../migrations/migration-memory.ts';
 import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
-import { type Activity, adviceFor, reportActivity } from './activity.ts';
+import { describeNothingStarted } from '../../migrations/run/run.ts';
+import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
 import {
   describeSpecWarnings,
   describeUnmet,
   describeViolations,
   ruleConflictIn,
 } from './placement-messages.ts';
+import { exhaustedWait, undecidedWait } from './plan-wait.ts';
 
 /** Builds the status conditions of a BalancePolicy. */
 
@@ -58,6 +60,8 @@ interface ReadyMessageParts {
   /** Notes about nodes. */
   readonly notes?: readonly string[];
   readonly terms?: SettingTerms | undefined;
+  /** What would give an exhausted plan migrations, if something in particular would. */
+  readonly wayOut?: WayOut | undefined;
 }
 
 export function evaluatedConditions(
@@ -74,7 +78,12 @@ export function evaluatedConditions(
     { type: 'Reconciling', status: 'Absent' },
     conflict === undefined
       ? { type: 'Stalled', status: 'Absent' }
-      : { type: 'Stalled', status: 'True', reason: 'RuleConflict', message: conflict },
+      : {
+          type: 'Stalled',
+          status: 'True',
+          reason: 'RuleConflict',
+          message: describeWait(conflictWait(conflict)),
+        },
     balancedCondition(plan, activity, problem),
     problem
       ? { type: 'DataComplete', status: 'False', ...problem }
@@ -97,7 +106,7 @@ export function evaluationSummary(
   parts: ReadyMessageParts,
 ): string | undefined {
   if (
-    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? adviceFor(activity)) ===
+    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? closingAdvice(activity)) ===
     undefined
   )
     return undefined;
@@ -114,7 +123,7 @@ type Finding = (typeof SHOWN_SEPARATELY)[number];
  * truncated rather than the command.
  */
 function withAdvice(message: string, activity: Activity): string {
-  const advice = adviceFor(activity);
+  const advice = closingAdvice(activity);
   return advice === undefined
     ? message
     : `${shorten(message, MAX_CONDITION_MESSAGE_LENGTH - advice.length - 1)} ${advice}`;
@@ -122,31 +131,44 @@ function withAdvice(message: string, activity: Activity): string {
 
 /** Sets `Ready` to False for a rule conflict. The policy keeps running, but a user must fix the rules. */
 function conflicting(conflict: string, { message }: { readonly message: string }): ReadyCondition {
-  return { type: 'Ready', status: 'False', reason: 'RuleConflict', message: `${conflict} ${message}` };
+  return {
+    type: 'Ready',
+    status: 'False',
+    reason: 'RuleConflict',
+    message: `${describeWait(conflictWait(conflict))} ${message}`,
+  };
+}
+
+function conflictWait(conflict: string): Wait {
+  return { reason: 'RuleConflict', cause: conflict, advice: 'Correct that.', stalled: true };
 }
 
 function readyCondition(
   plan: Plan,
   activity: Activity,
-  { notes = [], terms }: ReadyMessageParts,
+  { notes = [], terms, wayOut }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
   if (lacksData(plan.result))
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: describeLoad(plan) };
-  const found = [summarize(plan, omitted), ...notes, ...describeSpecWarnings(plan, terms)].join(' ');
+  // These waits are the cause of an exhausted plan, so its own cause would be a second one.
+  const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
+  const exhausted = isExplained ? undefined : shownExhaustion(plan, omitted);
+  const exhaustion = exhausted && describeWait(exhaustedWait(plan, exhausted, wayOut));
+  const found = [
+    summarizeAfter(exhaustion, plan, omitted),
+    ...notes,
+    ...describeSpecWarnings(plan, terms),
+  ].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.result.kind === 'Undecided') return ready('Stabilizing', found);
     if (plan.result.kind === 'Balanced' && plan.migrations.length === 0)
       return ready(balancedReason(plan), found);
     return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', found);
   }
-  const { reason, ready: isReady, message: activityMessage } = reportActivity(activity, terms);
-  return {
-    type: 'Ready',
-    status: isReady ? 'True' : 'False',
-    reason,
-    message: `${activityMessage} ${found}`,
-  };
+  const wait = waitDuring(activity, terms);
+  const status = isReadyDuring(activity) ? 'True' : 'False';
+  return { type: 'Ready', status, reason: wait.reason, message: `${describeWait(wait)} ${found}` };
 }
 
 function balancedCondition(
@@ -213,46 +235,55 @@ export function migratingConditions(
     .filter(({ state }) => state === 'Overdue')
     .map((entry) => `${nameOf(entry)} (${entry.upid ?? 'task not found yet'})`);
   const message = `${countOf(inFlight.length, 'migration')} in flight${pending}.${warnings}${waiting}`;
-  const overdueMessage =
+  const overdueWait: Wait | undefined =
     overdue.length === 0
       ? undefined
-      : `Overdue: ${overdue.join(', ')}.${warnings} Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.`;
+      : {
+          reason: 'MigrationsOverdue',
+          cause: `Overdue: ${overdue.join(', ')}.${warnings}`,
+          advice:
+            'Look at the task on its node. The operator does not abort it, and starts nothing new until it ends. If that node is gone for good, delete the policy and create it again.',
+        };
   return [
-    ...workingConditions('Migrating', message, conflict, overdueMessage),
+    ...workingConditions('Migrating', message, conflict, overdueWait),
     { type: 'Reconciling', status: 'Absent' },
   ];
 }
 
 /** Returns the conditions for the time between a plan's last migration and the next evaluation. */
 export function settlingConditions(conflict?: string): readonly ConditionUpdate[] {
-  const message = 'All migrations have ended. The result appears once the cluster statistics reflect them.';
-  return workingConditions('Settling', message, conflict);
+  const until = untilEvent('The result appears once the cluster statistics reflect them.');
+  return workingConditions(
+    'Settling',
+    describeWait({ cause: 'All migrations have ended.', until }),
+    conflict,
+  );
 }
 
 /** Returns the conditions after none of a plan's migrations could start. */
-export function nothingStartedConditions(conflict?: string): readonly ConditionUpdate[] {
-  const message =
-    'None of the planned migrations could start; the Events and `status.history` say why. The next evaluation makes a new plan.';
+export function nothingStartedConditions(conflict?: string, dropReason?: string): readonly ConditionUpdate[] {
+  const until = untilEvent('The next evaluation makes a new plan.');
+  const message = describeWait({ cause: describeNothingStarted({ dropReason }), until });
   return workingConditions('Imbalanced', message, conflict);
 }
 
 /**
  * Returns the conditions that apply until the next evaluation.
  *
- * @param overdueMessage If set, `Ready` is False with this message.
+ * @param overdue If set, `Ready` is False.
  */
 function workingConditions(
   reason: Reason,
   message: string,
   conflict: string | undefined,
-  overdueMessage?: string,
+  overdue?: Wait,
 ): readonly ConditionUpdate[] {
   const healthy = ready(reason, message);
   const readyUpdate = conflict === undefined ? healthy : conflicting(conflict, healthy);
   return [
-    overdueMessage === undefined
+    overdue === undefined
       ? readyUpdate
-      : { type: 'Ready', status: 'False', reason: 'MigrationsOverdue', message: overdueMessage },
+      : { type: 'Ready', status: 'False', reason: overdue.reason, message: describeWait(overdue) },
     ...(conflict === undefined ? [{ type: 'Stalled', status: 'Absent' } as const] : []),
     { type: 'Balanced', status: 'False', reason, message },
   ];
@@ -262,21 +293,28 @@ function ready(reason: Reason, message: string): ReadyCondition {
   return { type: 'Ready', status: 'True', reason, message };
 }
 
-/** Summarizes a plan. The load is described first if it is imbalanced, and after other problems if not. */
+/** Summarizes a plan. If it is exhausted, the cause comes first. */
 export function summarize(plan: Plan, omitted: readonly Finding[] = []): string {
+  const exhausted = shownExhaustion(plan, omitted);
+  return summarizeAfter(exhausted && `${exhausted.reason}.`, plan, omitted);
+}
+
+function shownExhaustion({ result }: Plan, omitted: readonly Finding[]) {
+  if (result.kind !== 'Exhausted') return undefined;
+  return result.isDrainImpossible && omitted.includes('ruleConflict') ? undefined : result;
+}
+
+/** Follows `cause` with the plan's figures. The load is first among them if it is imbalanced, and last if not. */
+function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly Finding[]): string {
   const load = describeLoad(plan);
-  const { result } = plan;
   const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
   const others = present([
-    result.kind === 'Exhausted' &&
-      !(result.isDrainImpossible && omitted.includes('ruleConflict')) &&
-      `${result.reason}.`,
     !omitsUnmet && describeUnmet(plan),
     !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
-  const found = isLoadFine ? [...others, load] : [load, ...others];
+  const found = present([cause, ...(isLoadFine ? [...others, load] : [load, ...others])]);
   return [
     ...found,
     ...describeLoadFindings(plan),
@@ -302,8 +340,7 @@ export function describePlanningTimeout({ cutShort, migrations }: Plan): readonl
 
 function describeLoad(plan: Plan): string {
   const { imbalance, migrations, result, fullNodes, idleBelow } = plan;
-  if (result.kind === 'Undecided')
-    return `${result.reason}.${result.awaitsLoadHistory ? ' The history fills by itself.' : ''}`;
+  if (result.kind === 'Undecided') return describeWait(undecidedWait(result));
   const outlook = migrations.length === 0 ? '' : `: ${countOf(migrations.length, 'migration')} planned`;
   if (imbalance.value === undefined) {
     return `Fewer than two nodes take part, so there is nothing to balance${outlook}.`;

@@ -237,7 +237,7 @@ export const POLICY_SITUATIONS: readonly (readonly [
     'disturbed by others of the same user',
     evaluatedConditions(
       imbalanced,
-      { kind: 'ForeignMigrations', user: 'u@pve!t', tasks: ['one'] },
+      { kind: 'ForeignMigrations', user: 'u@pve!t', tasks: [{ vmid: 101, upid: 'UPID' }] },
       undefined,
     ),
     {

@@ -28,7 +28,7 @@ describe('a maintenance that drains a Kubernetes Node', () => {
       if (!dryRun) changePod(world, name, { deletionTimestamp: new Date(world.clock.now()).toISOString() });
     };
     await world.run(10 * MINUTE);
-    expect(messageOf(world)).to.equal('Pods are leaving worker-1: shop/web.');
+    expect(messageOf(world)).to.equal('Pods are leaving worker-1: shop/web. The reboot waits for that.');
     expect(rebooted(world)).to.deep.equal([]);
     world.api.remove('Pod', 'shop/web');
     await finish(world);

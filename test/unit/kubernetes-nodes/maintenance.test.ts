@@ -176,7 +176,9 @@ describe('a maintenance that shuts down a Kubernetes Node', () => {
     attach(world, 'pv-logs');
     attach(world, 'pv-web');
     await world.run(10 * MINUTE);
-    expect(messageOf(world)).to.equal('Volumes are being detached from worker-1: pv-web.');
+    expect(messageOf(world)).to.equal(
+      'Volumes are being detached from worker-1: pv-web. The reboot waits for that.',
+    );
     world.api.remove('VolumeAttachment', '/pv-web');
     await finish(world);
   });

@@ -101,7 +101,7 @@ describe("a migration's purpose", () => {
 });
 
 describe('kubectl cslb plan', () => {
-  it('says that there is no plan if the cluster could not be read', async () => {
+  it('names the problem, and no plan, if the cluster could not be read', async () => {
     const world = createPolicyWorld();
     world.proxmox.readInventory = async () => {
       throw new OperatorError('Unreachable', 'No endpoint responds.');
@@ -114,6 +114,8 @@ describe('kubectl cslb plan', () => {
     const { stdout } = await runKubectlCslb(server, ['plan', '--namespace', 'lab']).finally(() =>
       server.close(),
     );
-    expect(stdout).to.include('There is no plan. No endpoint responds.');
+    expect(stdout.replaceAll(/\s+/g, ' '))
+      .to.match(/^Critical: .* No endpoint responds\. This is tried again/)
+      .and.not.include('Plan');
   });
 });

@@ -5,7 +5,6 @@ import type { ResourceKind } from '../../../kubernetes/client/resource-kind.ts';
 import { NEVER_ABORTED } from '../../../lib/abort.ts';
 import { invalidInput } from '../../../lib/errors.ts';
 import { present } from '../../../lib/text/listing.ts';
-import { summarizeMovability } from '../../../presentation/movability-summary.ts';
 import { commandLine } from '../../../proxmox/pvesh/node-shell.ts';
 import {
   BALANCE_POLICIES,
@@ -153,8 +152,7 @@ function missingSettings({ status }: StoredPolicy): object | undefined {
   const { movability, plan, evaluation } = status ?? {};
   const permissions = permissionsStoredAs(movability?.others.flatMap(({ reasons }) => reasons) ?? []);
   if (permissions.length === 0 || (plan?.migrationCount ?? 0) > 0) return undefined;
-  const isBlocked = evaluation?.result === 'Exhausted' || summarizeMovability(movability)?.isFew;
-  return isBlocked ? withPermissions({}, permissions) : undefined;
+  return evaluation?.result === 'Exhausted' ? withPermissions({}, permissions) : undefined;
 }
 
 function isCreatedFor({ metadata }: KubernetesObject, cluster: ClusterName): boolean {

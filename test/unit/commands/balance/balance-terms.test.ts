@@ -1,6 +1,7 @@
+import { describeWait } from '../../../../src/api/wait.ts';
 import { expect } from 'chai';
 import { balanceTerms } from '../../../../src/commands/files/advice-terms.ts';
-import { type Activity, reportActivity } from '../../../../src/policy/status/activity.ts';
+import { type Activity, waitDuring } from '../../../../src/policy/status/activity.ts';
 
 const KUBERNETES = /status\.|pve-cslb\.io|kubectl/;
 
@@ -11,8 +12,8 @@ describe('the messages of `cslb balance`', () => {
   ];
   for (const activity of activities) {
     it(`name nothing that only an object in Kubernetes has: ${activity.kind}`, () => {
-      expect(reportActivity(activity).message).to.match(KUBERNETES);
-      expect(reportActivity(activity, balanceTerms({ hasPolicy: true })).message).not.to.match(KUBERNETES);
+      expect(describeWait(waitDuring(activity))).to.match(KUBERNETES);
+      expect(describeWait(waitDuring(activity, balanceTerms({ hasPolicy: true })))).not.to.match(KUBERNETES);
     });
   }
 });

@@ -55,7 +55,7 @@ const CASES: Readonly<Record<string, readonly [Situation, string]>> = {
   ],
   'a suspended policy': [
     { drain: ['pve3'], guests: [guest(301, 'pve3')], activity: { kind: 'Suspended' } },
-    'False GuestsLeft: Guests left: 1 on pve3. The policy is suspended: nothing migrates.',
+    'False GuestsLeft: Guests left: 1 on pve3. The policy is suspended: nothing migrates until it is resumed.',
   ],
   'a strategy that does not drain': [
     { drain: ['pve3'], guests: [guest(301, 'pve3')], strategy: 'Cslb' },

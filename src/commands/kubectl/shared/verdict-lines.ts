@@ -1,0 +1,47 @@
+import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
+import { summarizeCluster } from '../../../presentation/cluster-headline.ts';
+import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
+import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
+import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
+import { isMaintaining } from '../../../presentation/view-maintenance.ts';
+import { printable } from '../../terminal/table.ts';
+import type { PolicyCommandInput } from './policy-command.ts';
+
+/** Returns what `status` and `plan` both say of a cluster. */
+export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
+  const { io, wrap } = request;
+  const now = io.clock.now();
+  const { headline, why, movability, problems } = summarizeCluster(facts, now);
+  const isStale = isOutdated(problems);
+  const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
+  const nextEvaluationTime = facts.policy?.status?.nextEvaluationTime;
+  // If the status is stale, hide a `nextEvaluationTime` in the future, because that evaluation may never run.
+  // An overdue evaluation is still shown.
+  const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
+  const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
+  return {
+    isStale,
+    /** The problems, or else whether the cluster is balanced. */
+    verdict: problems.length === 0 ? wrap(headline) : problemLines(problems, request),
+    movability: movability === undefined ? [] : wrap(movability),
+    /** What the policy does or waits for, with its warnings. */
+    activity: [
+      ...(activity === '' ? [] : wrap(activity)),
+      ...(advice
+        ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`]
+        : []),
+    ],
+  };
+}
+
+export function problemLines(
+  problems: readonly ProblemView[],
+  { io, style, wrap }: PolicyCommandInput,
+): readonly string[] {
+  return problems.flatMap(({ severity, title, message, since }) => {
+    const age = since === undefined ? '' : ` (${lastingSince(since, io.clock.now())})`;
+    return wrap(`${severity}: ${title}${age}. ${message}`).map((line) =>
+      style(severity === 'Critical' ? 'red' : 'yellow', line),
+    );
+  });
+}
