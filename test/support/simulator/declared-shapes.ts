@@ -68,7 +68,7 @@ const REPLICATION_JOB = record(
   {
     id: { type: 'string', pattern: '^[1-9][0-9]{2,8}-[0-9]{1,9}$' },
     guest: INTEGER,
-    jobnum: TEXT,
+    jobnum: INTEGER,
     type: { const: 'local' },
     vmtype: { enum: ['qemu', 'lxc'] },
     source: TEXT,
@@ -79,6 +79,10 @@ const REPLICATION_JOB = record(
     next_sync: INTEGER,
     duration: { type: 'number' },
     fail_count: INTEGER,
+    error: TEXT,
+    pid: INTEGER,
+    disable: INTEGER,
+    remove_job: TEXT,
   },
   ['id', 'guest', 'type', 'target'],
 );
