@@ -18,7 +18,7 @@ import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
 import { halfwayLimits, stillHalfway, withHalfwayMigrations } from './halfway-guests.ts';
 import { propose } from './propose.ts';
-import { nextEvaluation } from './schedule.ts';
+import { endOfWait, nextEvaluation } from './schedule.ts';
 
 /**
  * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
@@ -109,9 +109,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     // Mark the approval as used in the same status write that starts the run. An approval is valid for one
     // run, even if that run fails.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
-    nextEvaluationTime: formatTimeAfter(
-      activity.kind === 'OutsideWindow' ? Math.min(next, activity.opens) : next,
-    ),
+    nextEvaluationTime: formatTimeAfter(Math.min(next, endOfWait(activity, now))),
     ...(continues && { balancingSince, ...(balancingResources && { balancingResources }) }),
     inFlight: status.migrations?.length ?? 0,
     // Trim the history, because `historyLimit` may have been lowered since the entries were stored.

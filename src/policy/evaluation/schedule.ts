@@ -2,6 +2,7 @@ import { withJitter } from '../../lib/backoff.ts';
 import type { Policy } from '../policy.ts';
 import { isApproved, isEvaluationRequested } from '../policy.ts';
 import { specDuration } from '../settings.ts';
+import type { Activity } from '../status/activity.ts';
 import type { PolicyMemory } from './evaluation-context.ts';
 
 const INTERVAL_JITTER = 0.1;
@@ -35,6 +36,15 @@ export function evaluationDelayMs(
 /** Returns the time of the next evaluation with jitter, in milliseconds since the epoch. */
 export function nextEvaluation(policy: Policy, now: number, random: () => number): number {
   return now + withJitter(intervalMs(policy), INTERVAL_JITTER, random);
+}
+
+/**
+ * Returns the time that the policy names as the end of its wait, or infinity. It is evaluated then, however long its
+ * interval is. A time on Proxmox's clock may have passed on the operator's, and must not cause a loop of evaluations.
+ */
+export function endOfWait(activity: Activity, now: number): number {
+  if (activity.kind === 'OutsideWindow') return activity.opens;
+  return 'until' in activity && activity.until > now ? activity.until : Number.POSITIVE_INFINITY;
 }
 
 function intervalMs({ spec }: Policy): number {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { BalancePolicyStatus, PlanStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { APPROVE, REQUESTED_AT } from '../../../../src/api/resource.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { evaluationDelayMs, nextEvaluation } from '../../../../src/policy/evaluation/schedule.ts';
+import { endOfWait, evaluationDelayMs, nextEvaluation } from '../../../../src/policy/evaluation/schedule.ts';
 import { handledRequests } from '../../../../src/policy/policy.ts';
 import { specDuration } from '../../../../src/policy/settings.ts';
 import { policyOf } from '../../../../src/resources/stored-policy.ts';
@@ -119,5 +119,15 @@ describe('specDuration', () => {
   it('names the field that is wrong', () => {
     expect(specDuration('1h30m', 'spec.interval')).to.equal(5_400_000);
     expect(() => specDuration('1d', 'spec.interval')).to.throw(OperatorError, "`spec.interval` is '1d'");
+  });
+});
+
+describe("the end of a policy's wait", () => {
+  it('is the time that the wait names', () => {
+    expect(endOfWait({ kind: 'CoolingDown', until: NOW + 1_000 }, NOW)).to.equal(NOW + 1_000);
+  });
+
+  it("brings no evaluation forward if it has passed on the operator's clock, but not on Proxmox's", () => {
+    expect(endOfWait({ kind: 'Watching', until: NOW - 1_000 }, NOW)).to.equal(Number.POSITIVE_INFINITY);
   });
 });
