@@ -34,8 +34,8 @@ const ADVICE = {
   },
   AcceptStorageOff: {
     manifest: (name) =>
-      `name ${name} in spec.storagesThatMayBeOff (\`kubectl cslb reboot --storage-may-be-off ${name}\`)`,
-    flags: (name) => `accept that with \`cslb reboot --storage-may-be-off ${name}\``,
+      `name ${name} in spec.storagesThatMayBeOff (--storage-may-be-off ${name} when \`kubectl cslb\` starts it)`,
+    flags: (name) => `accept that with --storage-may-be-off ${name} when a maintenance starts`,
   },
   BringNodeBack: {
     manifest: () => 'Bring it back, or name it in spec.nodesThatMayBeOff.',
