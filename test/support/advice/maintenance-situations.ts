@@ -110,6 +110,32 @@ export const haError = reboot(
   { withinMinutes: 4 },
 );
 
+const RETRYING: Readonly<Record<string, OperatorWay>> = {
+  ...AT_THE_TIME,
+  'after the printed command': (user) => user.runs('retry-nodes'),
+};
+
+export const failedMigration = reboot(
+  'whose migration has failed',
+  outdated(atStart({ failNextMigration: { vmid: 301, exitStatus: 'migration aborted' } })),
+  RETRYING,
+);
+
+const TARGETS = ['pve1', 'pve2', 'pve3', 'pve4'];
+
+export const refusingTargets = reboot(
+  'whose targets have refused every start',
+  outdated(atStart(...TARGETS.map((node) => ({ failStarts: { node } }))), ['pve1']),
+  RETRYING,
+  {
+    async provoke({ pass }, { allowStarts }) {
+      await pass(3 * MINUTE_MS);
+      for (const node of TARGETS) allowStarts(node);
+    },
+    withinMinutes: 5,
+  },
+);
+
 export const fullNodes = reboot(
   'beside full nodes',
   FULL_NODES,
@@ -173,9 +199,15 @@ export const busyHa = reboot(
   },
 );
 
-export const cephWarning = reboot('while Ceph warns', NEARLY_FULL_CEPH, {
-  'with the warning in the named field': (user) =>
+const IGNORING_CEPH: Readonly<Record<string, OperatorWay>> = {
+  'with the check in the named field': (user) =>
     user.sets('spec.ignoredCephWarnings', [user.reads(/name (\w+) in spec\.ignoredCephWarnings/)]),
+};
+
+export const cephWarning = reboot('while Ceph warns', NEARLY_FULL_CEPH, IGNORING_CEPH);
+
+export const cephError = reboot('while Ceph reports an error', outdated({ ceph: {} }), IGNORING_CEPH, {
+  prepare: (_, { setCephError }) => setCephError('MGR_MODULE_ERROR'),
 });
 
 export const backup = reboot(
