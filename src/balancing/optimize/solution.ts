@@ -80,15 +80,14 @@ export function solve(options: SolveOptions): Solution {
   const isUrgent = remaining.unmet > 0 || overfullOf(remaining) > 0;
   const searchOthers = (): Solution => {
     if (isSatisfied(scoreOf(remaining))) return { problem: present.problem, found: undefined };
-    const searched = isSteady || isUrgent ? search(others) : searchWithBurstyLoad(others, timeline);
-    const problem = { ...searched.problem, threshold: present.problem.threshold };
-    return { ...searched, problem };
+    return isSteady || isUrgent ? search(others) : searchWithBurstyLoad(others, timeline);
   };
   const relievesFirst = !isSteady && !isUrgent;
   const relief = relievesFirst ? relieve() : undefined;
   if (relief) return relief;
-  const searched = searchOthers();
-  const isSlight = hardlyNarrowsCpu(searched, options);
+  const rest = searchOthers();
+  const isSlight = hardlyNarrowsCpu(rest, options);
+  const searched = { ...rest, problem: { ...rest.problem, threshold: present.problem.threshold } };
   if (searched.found && !isSlight) return searched;
   // A part of a plan that gains too little may still be worth its migrations.
   const narrows = !isSteady || isSlight;

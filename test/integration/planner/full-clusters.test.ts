@@ -270,7 +270,7 @@ describe('Optimize with a CPU gap that lasts', () => {
     );
 
     expect(result.moves).to.deep.equal([]);
-    expect(conditionAt(result, 5, 'Balanced')?.message).to.include('no migration that helps');
+    expect(conditionAt(result, 5, 'Balanced')).to.include({ status: 'True', reason: 'UnevenCpu' });
   });
 
   /** A job that has come and gone before, and has now run for ten hours. */
@@ -289,7 +289,8 @@ describe('Optimize with a CPU gap that lasts', () => {
       status: 'True',
       reason: 'UnevenCpu',
       message:
-        'The imbalance of 35.0% exceeds the tolerance of 20.0%, but it is in CPU load, and no node is short of CPU.',
+        'The imbalance of 35.0% exceeds the tolerance of 20.0%, but it is in CPU load, and no node is short of CPU. ' +
+        "Guest 100 'vm-100' alone uses 35.0% of the CPU of pve1, which is more than the tolerance.",
     });
   });
 
