@@ -44,8 +44,16 @@ export function faultsOfPlan({
   const imbalanceOf = (nodes: readonly TrueNode[]) =>
     Math.max(spreadOf(nodes, 'cpu'), spreadOf(nodes, 'memory'));
   const gain = imbalanceOf(before) - imbalanceOf(after);
+  // Nobody can predict what KSM saves if it starts or stops merging on a node.
+  const switchedKsm = Math.max(
+    ...before.map(({ merged }, at) => {
+      const later = after[at]?.merged ?? 0;
+      return merged === 0 || later === 0 ? merged + later : 0;
+    }),
+  );
   // A saturated node hides how much its guests want, so nobody can predict their load elsewhere any better.
-  const isClose = Math.abs(gain - predictedGain) <= 0.01 + 0.2 * Math.abs(predictedGain) + hiddenCpu;
+  const isClose =
+    Math.abs(gain - predictedGain) <= 0.01 + 0.2 * Math.abs(predictedGain) + hiddenCpu + switchedKsm;
   return isClose ? [] : [`plan ${id} gained ${points(gain)} points, and predicted ${points(predictedGain)}`];
 }
 

@@ -15,6 +15,8 @@ export function trueNodes(cluster: Cluster) {
       /** It exceeds 1 if the guests want more than the node has. */
       cpu: load.demandedCores / cpus,
       memory: 1 - load.memoryLeftBytes / memoryBytes,
+      /** The fraction of the node's memory that KSM saves. */
+      merged: load.ksmSharedBytes / memoryBytes,
       guests: [...cluster.guestsOn(name)].map((guest) => ({
         vmid: guest.vmid,
         type: guest.type,
