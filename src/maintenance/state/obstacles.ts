@@ -141,10 +141,14 @@ function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenancePr
     : 'If Ceph does not recover, `ceph health detail` says what to repair.';
   if (findings.some(({ check }) => check === undefined)) return repair;
   const ignore = advise(program, 'IgnoreCephWarnings', checks.join(', '));
-  // The lack of a standby is our own prediction, which Ceph cannot mute.
-  if (ignore !== undefined || checks.includes(NO_MDS_CHECK)) return ignore ?? repair;
+  if (ignore !== undefined || !checks.every(canBeMuted)) return ignore ?? repair;
   const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
   return `To reboot anyway, run \`${commands}\` on a node.`;
+}
+
+/** The lack of a standby is our own prediction, which Ceph cannot mute. An odd name must not reach a shell. */
+function canBeMuted(check: string): boolean {
+  return check !== NO_MDS_CHECK && /^\w+$/.test(check);
 }
 
 function missingPrivileges({ missingPrivileges, seesAllGuests, program }: RebootPreconditions): Found {

@@ -44,14 +44,19 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     expect(muted.text).not.to.match(/AUTH_BAD_CAPS|waits/);
   });
 
-  it('offers no mute for damaged data, but says where to look', async () => {
-    const { cslb, simulator } = await start(WITH_CEPH);
-    simulator.control.setCephError('PG_DAMAGED');
+  for (const [kind, check] of [
+    ['damaged data', 'PG_DAMAGED'],
+    ['a check whose name is no single word', 'ODD; NAME'],
+  ] as const) {
+    it(`offers no mute for ${kind}, but says where to look`, async () => {
+      const { cslb, simulator } = await start(WITH_CEPH);
+      simulator.control.setCephError(check);
 
-    const { text } = await cslb('reboot pve1 --dry-run');
+      const { text } = await cslb('reboot pve1 --dry-run');
 
-    expect(text).to.include('`ceph health detail` says what to repair').and.not.include('mute');
-  });
+      expect(text).to.include('`ceph health detail` says what to repair').and.not.include('mute');
+    });
+  }
 
   describe('with one node upgraded to 9.3', () => {
     const upgrade = 'so upgrade its packages from 9.2.11 to Proxmox VE 9.2.33 or newer first';
