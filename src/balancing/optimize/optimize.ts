@@ -4,6 +4,7 @@ import { assessNodes, type NodeOutcome } from '../diagnostics/node-assessment.ts
 import { whyDrainImpossible } from '../diagnostics/node-problems.ts';
 import { findPlacementProblems } from '../diagnostics/placement-problems.ts';
 import { findUnreportedPressure } from '../load/pressure.ts';
+import { isAboutPermission } from '../model/block.ts';
 import type { Cluster, Guest, OnlineNode } from '../model/cluster.ts';
 import { onlyRepairs, pursues, withoutGoal } from '../model/goals.ts';
 import { compareNames } from '../model/order.ts';
@@ -219,9 +220,9 @@ function describePlan(
     if (reason !== undefined)
       return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
     const lasts = cpuSpread === 'Harmless' || cpuSpread === 'NotWorthwhile';
-    return { ...plan, ...(lasts && loadFindings(cluster, now)), result: { kind: 'Balanced' } };
+    return { ...plan, ...(lasts && loadFindings(cluster, now, blocked)), result: { kind: 'Balanced' } };
   }
-  const explained = { ...plan, ...loadFindings(cluster, now) };
+  const explained = { ...plan, ...loadFindings(cluster, now, blocked) };
   const isComplete = !plan.cutShort && now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
   const unevenCpu = isComplete ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
   if (unevenCpu !== undefined) {
@@ -239,8 +240,15 @@ function describePlan(
   return { ...explained, result: describeExhaustion(situation, skipped) };
 }
 
-function loadFindings(cluster: Cluster, now: ReturnType<typeof assess>): LoadFindings {
-  const dominantGuest = now.ignoresSpreads ? undefined : findDominantGuest(cluster, now.assignment);
+function loadFindings(
+  cluster: Cluster,
+  now: ReturnType<typeof assess>,
+  blocked: readonly SkippedGuest[],
+): LoadFindings {
+  const hasBoundGuests = blocked.some(({ block }) => isAboutPermission(block));
+  const dominantGuest = now.ignoresSpreads
+    ? undefined
+    : findDominantGuest(cluster, now.assignment, hasBoundGuests);
   const missingMemory = findMissingMemory(now.assignment);
   return { ...(dominantGuest && { dominantGuest }), ...(missingMemory.length > 0 && { missingMemory }) };
 }

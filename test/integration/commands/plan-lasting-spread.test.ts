@@ -23,6 +23,13 @@ describe('cslb plan for a spread that no placement can end', () => {
     expect(await plan(equalVms())).to.include('nothing would be migrated');
   });
 
+  it('names the one busy VM although the other guests are containers, which may not move', async () => {
+    const { guests = [], ...scenario } = oneBusyVm();
+    const mixed = guests.map((guest, at) => (at === 0 ? guest : { ...guest, type: 'lxc' as const }));
+
+    expect(await plan({ ...scenario, guests: mixed })).to.include("Guest 100 'recorder' alone uses");
+  });
+
   it('names the one busy VM', async () => {
     expect(await plan(oneBusyVm(), { tolerance: '15%' })).to.include(
       "Guest 100 'recorder' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.",

@@ -1,4 +1,4 @@
-import { minBy } from '../../../lib/collections.ts';
+import { minBy, sumBy } from '../../../lib/collections.ts';
 import { comparedLoad, heldLoad } from '../../load/load.ts';
 import type { Cluster, Guest } from '../../model/cluster.ts';
 import { compareGuests } from '../../model/order.ts';
@@ -10,8 +10,15 @@ import { spreadOf, utilizationOf } from '../state/spread.ts';
 /**
  * Returns the guest that makes a spread above the tolerance, if one does: it alone uses more than the tolerance, and
  * without it, its node would be within the tolerance of the idlest one. The widest such spread counts.
+ *
+ * @param hasBoundGuests Whether the policy's settings keep guests from moving. A guest is then blamed only if the spread
+ *   would remain after all other guests had left its node.
  */
-export function findDominantGuest({ guests }: Cluster, present: Assignment): DominantGuest | undefined {
+export function findDominantGuest(
+  { guests }: Cluster,
+  present: Assignment,
+  hasBoundGuests = false,
+): DominantGuest | undefined {
   const { resources, nodes, isCounted, tolerance } = present.problem;
   const counted = [...nodes.entries()].filter(([position]) => isCounted[position]);
   const found = resources.flatMap(({ name: resource }, position) => {
@@ -29,6 +36,9 @@ export function findDominantGuest({ guests }: Cluster, present: Assignment): Dom
     if (largest === undefined) return [];
     const usedShare = shareOf(largest);
     if (usedShare <= tolerance || spread - usedShare > tolerance) return [];
+    const othersShare = sumBy(here, shareOf) - usedShare;
+    const spreadAlone = spread - (othersShare * counted.length) / (counted.length - 1);
+    if (hasBoundGuests && spreadAlone <= tolerance) return [];
     const { vmid, name } = largest;
     return [{ spread, guest: { vmid, name, node: node.name, resource, usedShare } }];
   });

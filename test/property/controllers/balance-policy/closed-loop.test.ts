@@ -10,7 +10,7 @@ const MAX_BALANCING_MS = 8 * HOUR_MS;
 const BAN_MS = 24 * HOUR_MS;
 
 /** Equal VMs on Proxmox VE 8, full nodes that only an exchange relieves, and mixed guests with KSM. */
-const CORE_SEEDS = [12, 47, 1];
+const CORE_SEEDS = [12, 81, 1];
 const SEEDS_PER_RUN = Number(process.env.CLOSED_LOOP_SEEDS ?? 24);
 const firstSeed = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS_PER_RUN;
 const seeds = Array.from({ length: SEEDS_PER_RUN }, (_, at) => firstSeed + at);
