@@ -88,7 +88,11 @@ export function solve(options: SolveOptions): Solution {
   const rest = searchOthers();
   const isSlight = hardlyNarrowsCpu(rest, options);
   const searched = { ...rest, problem: { ...rest.problem, threshold: present.problem.threshold } };
-  if (searched.found && !isSlight) return searched;
+  if (searched.found && !isSlight) {
+    // A plan that `maxMigrations` cuts short may leave a strained node to its later part.
+    const mayDelayRelief = isSteady && !isUrgent && !searched.found.isWhole;
+    return (mayDelayRelief ? relieve() : undefined) ?? searched;
+  }
   // A part of a plan that gains too little may still be worth its migrations.
   const narrows = !isSteady || isSlight;
   const other = (relievesFirst ? undefined : relieve()) ?? (narrows ? narrow() : undefined);

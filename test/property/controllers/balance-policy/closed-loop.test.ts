@@ -11,6 +11,8 @@ const BAN_MS = 24 * HOUR_MS;
 
 /** Equal VMs on Proxmox VE 8, full nodes that only an exchange relieves, and mixed guests with KSM. */
 const CORE_SEEDS = [12, 81, 1];
+/** A saturated node whose relief comes last in a long plan for the balance. */
+const REGRESSION_SEEDS = [31];
 const SEEDS_PER_RUN = Number(process.env.CLOSED_LOOP_SEEDS ?? 24);
 const firstSeed = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS_PER_RUN;
 const seeds = Array.from({ length: SEEDS_PER_RUN }, (_, at) => firstSeed + at);
@@ -18,7 +20,7 @@ const seeds = Array.from({ length: SEEDS_PER_RUN }, (_, at) => firstSeed + at);
 describe('the whole operator under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
 
-  for (const seed of new Set([...CORE_SEEDS, ...seeds])) {
+  for (const seed of new Set([...CORE_SEEDS, ...REGRESSION_SEEDS, ...seeds])) {
     const cluster = steadyCluster(seed);
     const tier = CORE_SEEDS.includes(seed) ? '' : ' @extended';
 
