@@ -74,7 +74,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(world.condition('Ready')?.message).to.include(lack('3.3Gi'));
     });
 
-    it('if a node would exceed 96 % halfway, until that memory is freed', async () => {
+    it('if a node would exceed 96 % halfway, until that memory is freed @extended', async () => {
       const world = await start(fullCluster({ vmGib: 10 }));
       await world.pass(10 * MINUTE_MS);
       expect(moves(world)).to.deep.equal([]);
@@ -131,7 +131,7 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(await movesAfterFirst(world)).to.deep.equal(['100 to pve1: OK']);
     });
 
-    it('is finished by the next operator if this one is killed', async () => {
+    it('is finished by the next operator if this one is killed @extended', async () => {
       const world = await start(fullCluster(), { interval: '30m' });
       await world.pass(MINUTE_MS, () => moves(world).length === 1);
 
