@@ -53,6 +53,24 @@ describe('a node that is out of CPU while all nodes are full', () => {
     expect(world.status()).to.not.have.property('halfwayGuests');
   });
 
+  it('is relieved within two intervals after its guests have become busy', async () => {
+    const { guests = [], ...scenario } = fullCluster();
+    const cpu = {
+      steps: [
+        { at: '0s', value: 0.1 },
+        { at: `${HISTORY_MS / MINUTE_MS}m`, value: 8 },
+      ],
+    };
+    const rising = guests.map((each) =>
+      BUSY.includes(each.vmid) ? { ...each, demand: { ...each.demand, cpu } } : each,
+    );
+    const world = await start({ ...scenario, guests: rising });
+
+    await world.pass(12 * MINUTE_MS);
+
+    expect(moves(world)).to.have.length(2);
+  });
+
   it('is relieved in the same way if the policy sets only relieveAbove.cpu', async () => {
     const world = await start(fullCluster(), { relieveAbove: { cpu: '90%' } });
 

@@ -90,10 +90,12 @@ export function withMove(
   );
 }
 
-/** Moves in a possible order. `surcharge` is the price of the migrations that they may make necessary. */
+/** Moves in a possible order. `surcharge` is the price of evening out the memory again after them. */
 export interface Sequence {
   readonly moves: readonly Move[];
   readonly surcharge: number;
+  /** Set if a node exceeds its memory threshold halfway through. */
+  readonly overfills?: true;
 }
 
 /**
@@ -122,8 +124,7 @@ export function sequenceOf(
   if (usual !== undefined || overfill === undefined || moves.length === 1)
     return usual && { moves: usual, surcharge };
   const overfilling = possibleOrder(assignment, moves, overfill);
-  // If the exchange fails halfway, another migration has to relieve the overfilled node.
-  return overfilling && { moves: overfilling, surcharge: surcharge + FOLLOW_UP_PRICE };
+  return overfilling && { moves: overfilling, surcharge, overfills: true };
 }
 
 /** Whether a move that exceeds its target's memory threshold is possible as a step of an exchange. */

@@ -5,7 +5,14 @@ import { at } from '../problem/typed-arrays.ts';
 import { MIN_RELIEF } from '../search/relaxed-problem.ts';
 import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
-import { BASE_PRICE, contentionChange, HARMLESS_LOAD, migrationPrice, shortageChange } from './contention.ts';
+import {
+  BASE_PRICE,
+  contentionChange,
+  FOLLOW_UP_PRICE,
+  HARMLESS_LOAD,
+  migrationPrice,
+  shortageChange,
+} from './contention.ts';
 import {
   type Candidate,
   type CpuState,
@@ -74,6 +81,9 @@ export function bestExchange(
     .sort(ascending(({ peak }) => peak))
     .map(({ node }) => node);
   let best: readonly Move[] | undefined;
+  /** The cost of the best moves so far, with what an excess of memory halfway adds. */
+  let bestRank = Number.POSITIVE_INFINITY;
+  /** The cost from which moves neither pay off nor beat the best ones. */
   let bestCost = 0;
   const overfill = strained.resource === 'cpu' ? createOverfill(assignment) : undefined;
   const possibleSequence = (moves: readonly Move[]) =>
@@ -91,8 +101,10 @@ export function bestExchange(
       const moves = [...draft.moves, move];
       const sequence = possibleSequence(moves);
       if (sequence === undefined || cost + priceFraction * sequence.surcharge >= bestCost) continue;
-      if (moves.some(isNeedless)) continue;
-      [best, bestCost] = [sequence.moves, cost + priceFraction * sequence.surcharge];
+      // Moves that overfill a node may need another migration if they fail. That delays no relief, but others win.
+      const rank = cost + priceFraction * (sequence.surcharge + (sequence.overfills ? FOLLOW_UP_PRICE : 0));
+      if (rank >= bestRank || moves.some(isNeedless)) continue;
+      [best, bestRank, bestCost] = [sequence.moves, rank, Math.min(0, rank)];
     }
     return options;
   };
