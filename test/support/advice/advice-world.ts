@@ -37,7 +37,7 @@ import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { asUser } from './user-objects.ts';
 
 export const NAMESPACE = 'proxmox';
-export const OUR_KINDS = [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES];
+const OUR_KINDS = [PVE_CLUSTERS, BALANCE_POLICIES, NODE_MAINTENANCES];
 
 /** Monday at noon. */
 const START = Date.UTC(2026, 0, 5, 12);

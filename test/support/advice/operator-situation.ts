@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import type { Control } from '../../../simulator/control.ts';
 import { findCondition } from '../../../src/api/condition-updates.ts';
+import type { ConditionType } from '../../../src/api/conditions.ts';
 import type { Reason } from '../../../src/api/reasons.ts';
 import type { ResourceKind } from '../../../src/kubernetes/client/resource-kind.ts';
 import {
@@ -36,7 +37,7 @@ export interface OperatorSetup {
   /** The object whose message is read. Defaults to the policy, or else the maintenance. */
   readonly shownBy?: Target;
   /** The condition whose message is read. Defaults to `Ready`. */
-  readonly condition?: 'Drained' | 'DataComplete';
+  readonly condition?: ConditionType;
   /** Whether the wait ends by itself. Otherwise the test first shows that it does not. */
   readonly passes?: boolean;
   /** How soon after the way out the work must go on. */
@@ -95,8 +96,9 @@ async function followAdvice(world: AdviceWorld, setup: OperatorSetup, reason: Re
   if (maintenance) await world.addMaintenance(maintenance);
   world.startOperator();
   await setup.provoke?.(world, world.simulator().control);
+  const shownIn: readonly ConditionType[] = [condition, ...BESIDE_READY];
   const isShown = () =>
-    [condition, ...BESIDE_READY].some((type) => findCondition(conditions(), type)?.reason === reason) ||
+    shownIn.some((type) => findCondition(conditions(), type)?.reason === reason) ||
     (maintenanceOf(world)?.nodes ?? []).some((node) => node.state === 'Failed' && node.reason === reason);
   expect(await world.pass(30 * MINUTE_MS, isShown), `${reason} is shown, and not ${said()}`).to.equal(true);
 
