@@ -3,11 +3,30 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
 import { type CommandWorld, openCommandWorld } from '../support/maintenance/command-world.ts';
-import { FULL_HOME_LAB, FULL_OF_VMS } from '../support/maintenance/full-clusters.ts';
+import { FULL_HOME_LAB, FULL_OF_VMS, FULL_UNTIL_ROOM_IS_MADE } from '../support/maintenance/full-clusters.ts';
 
 describe('on nodes that are too full to empty', function () {
   this.timeout(900_000);
   let world: CommandWorld;
+
+  it('kubectl cslb reboot --return brings back a container that has left another node to make room', async () => {
+    const full = await openCommandWorld(FULL_UNTIL_ROOM_IS_MADE);
+    try {
+      const { code, text } = await full.run(
+        'reboot pve1 --return --yes --restart-containers --copy-local-disks',
+      );
+      expect(code, text).to.equal(0);
+      expect(text).to.include('202 media has moved to pve3').and.include('202 media has moved to pve2');
+      expect(
+        full
+          .simulator()
+          .cluster.guests()
+          .find(({ vmid }) => vmid === 202)?.node,
+      ).to.equal('pve2');
+    } finally {
+      await full.close();
+    }
+  });
 
   describe('and whose VMs could all migrate, kubectl cslb reboot', () => {
     before(async () => {

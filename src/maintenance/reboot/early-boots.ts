@@ -6,6 +6,8 @@ import type { Guest } from '../../balancing/model/cluster.ts';
 import { ascending, unique } from '../../lib/collections.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { UnseenBoot } from '../../proxmox/nodes/shutdowns.ts';
+import { listedBootTime } from '../../proxmox/responses/node-status.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeGuestsDownByNode } from '../status/guests-left-behind.ts';
 
@@ -20,32 +22,39 @@ export async function recordEarlyBoot(
   node: MaintainedNode,
   inventory: Inventory,
 ): Promise<void> {
-  const { record } = context;
+  const { record, clock } = context;
   // The boot of a node that has been given back in its turn is followed like a reboot.
   if (!rebootsNodes(record.object.spec.action) || record.status.turn?.node === node.name) return;
-  const found = await ifNodeResponds(readLeftDown(context, node, inventory));
-  if (!found?.length) return;
-  await reportInterruptedGuests(context, inventory, found);
+  const { cluster, proxmoxTime } = inventory;
+  // HA starts its own guests.
+  const guests = cluster.guests.filter((guest) => guest.node === node.name && !guest.template && !guest.ha);
+  if (guests.length === 0) return;
+  const since = proxmoxTime - (clock.now() - Date.parse(node.since));
+  const running = (record.status.preview?.guests ?? [])
+    .filter(({ vmid, outcome }) => outcome !== 'Offline' && guests.some((guest) => guest.vmid === vmid))
+    .map(({ vmid }) => vmid);
+  const { uptimeSeconds = 0 } = cluster.nodes.find(({ name }) => name === node.name) ?? {};
+  const bootTime = listedBootTime(uptimeSeconds, proxmoxTime) ?? proxmoxTime;
+  // If the node's tasks cannot be read, each guest that ran at the preview counts, unless it runs now.
+  const found =
+    (await ifNodeResponds(readLeftDown(context, node.name, { guests, running, since }))) ??
+    (bootTime > since ? running : []);
+  if (found.length > 0) await reportInterruptedGuests(context, inventory, found);
 }
 
+/** Asks the node's tasks. Throws if the node does not respond. */
 async function readLeftDown(
-  { proxmox, signal, clock, record }: MaintenanceContext,
-  { name: node, since: waitingSince }: MaintainedNode,
-  { cluster, proxmoxTime }: Inventory,
+  { proxmox, signal }: MaintenanceContext,
+  node: string,
+  { guests, running, since }: Pick<UnseenBoot, 'guests' | 'running' | 'since'>,
 ): Promise<readonly number[]> {
-  // HA starts its own guests.
-  const guests = cluster.guests.filter((guest) => guest.node === node && !guest.template && !guest.ha);
-  if (guests.length === 0) return [];
-  const since = proxmoxTime - (clock.now() - Date.parse(waitingSince));
   const { bootTime, shutdowns } = await proxmox.readPower(node, since, signal);
   if (bootTime <= since) return [];
-  const previewed = record.status.preview?.guests ?? [];
-  const running = previewed.filter(({ outcome }) => outcome !== 'Offline').map(({ vmid }) => vmid);
   const vmids = await proxmox.readInterruptedGuests({ guests, running, since, shutdowns, bootTime }, signal);
   const interrupted = guests.filter(({ vmid }) => vmids.includes(vmid));
   const stopped = { node, guests: interrupted, since: bootTime, mayAwaitOnboot: true };
   const restarts = await proxmox.readRestarts(stopped, signal);
-  const stateOf = ({ vmid }: Guest) => restarts.get(vmid)?.kind;
+  const stateOf = ({ vmid }: Pick<Guest, 'vmid'>) => restarts.get(vmid)?.kind;
   // Just after its boot, the node has yet to start the guests that have `onboot`.
   const queued = await proxmox.startingWithNode(
     interrupted.filter((guest) => stateOf(guest) === 'Starting'),

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { findCondition } from '../../../../src/api/condition-updates.ts';
+import { OperatorError } from '../../../../src/lib/errors.ts';
 import {
   BOUND,
   boundWorld,
@@ -16,8 +17,7 @@ function conditionOf(world: PolicyWorld, type: 'GuestsInterrupted' | 'Complete')
 }
 
 /** Has a user reboot pve1 while it waits for its turn. Its guest `BOUND` has no `onboot`. */
-async function rebootBeforeTurn(onlyIf: 'KernelOutdated' | 'Always') {
-  const world = boundWorld();
+async function rebootBeforeTurn(onlyIf: 'KernelOutdated' | 'Always', world = boundWorld()) {
   world.maintain({ ...PVE1, onlyIf, suspend: true });
   await world.run(MINUTE);
   world.proxmox.power.rebootByHand('pve1');
@@ -40,6 +40,14 @@ describe('a guest that stays down after a boot before the turn of its node', () 
     Object.assign(world.proxmox.guests.get(BOUND) ?? {}, { status: 'running' });
     expect(await world.run(HOUR, () => conditionOf(world, 'GuestsInterrupted') === undefined)).to.equal(true);
     expect(world.maintenance().status).not.to.have.property('interrupted');
+  });
+
+  it("is named from the preview if the node's tasks cannot be read", async () => {
+    const unreadable = boundWorld();
+    unreadable.proxmox.readInterruptedGuests = () =>
+      Promise.reject(new OperatorError('NodeUnreachable', 'No answer.'));
+    const world = await rebootBeforeTurn('KernelOutdated', unreadable);
+    expect(conditionOf(world, 'GuestsInterrupted')?.message).to.include(`Guests of pve1 are down: ${BOUND}`);
   });
 
   it('is also named if the node still gets its turn', async () => {
