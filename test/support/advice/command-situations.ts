@@ -133,7 +133,7 @@ export const suspended = commandSituation(
   { words: 'balance', policy: { suspend: true }, says: /is suspended/ },
   {
     'without the named field'(user) {
-      user.reads(/`suspend\b|\.suspend\b|suspend to false/);
+      user.reads(/To resume, remove `suspend` from the policy's file/);
       user.editsPolicy({ suspend: false });
       return user.runsAgain();
     },

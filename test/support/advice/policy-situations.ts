@@ -151,7 +151,9 @@ const LARGE = { memory: '32Gi' } as const;
 export const overcommitted = operatorSituation(
   'a policy whose targets would be overcommitted',
   { proxmox: { guests: { 102: { memory: '8Gi' }, 201: LARGE, 301: LARGE, 401: LARGE } }, policy: {} },
-  { 'with a higher value in the named field': (user) => user.sets('placement.overcommit.memory', '150%') },
+  {
+    'with a higher value in the named field': (user) => user.sets('placement.overcommit', { memory: '150%' }),
+  },
 );
 
 const BOOTED = { uptime: '1m' };

@@ -41,7 +41,7 @@ export function readerOf(message: string, site: Pick<SimulatedSite, 'clock' | 'p
 
   /** Returns the printed command that has these words. It stands in backticks, or ends the message. */
   function command(words: string): string {
-    const printed = [...message.matchAll(/`([^`]+)`|run: ([^`]+)$/g)].map(
+    const printed = [...message.matchAll(/`([^`]+)`|: (kubectl [^`]+)$/g)].map(
       ([, quoted, last]) => quoted ?? last,
     );
     return (
