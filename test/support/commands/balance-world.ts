@@ -1,12 +1,14 @@
-import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
+import type { BalancePolicySpec, BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
 import { createBalanceProgress } from '../../../src/commands/balance/balance-progress.ts';
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
+import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
-import { runBalance } from '../../../src/commands/balance/run-balance.ts';
+import { type BalanceRun, runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { balanceTerms } from '../../../src/commands/files/advice-terms.ts';
 import { plainStyle } from '../../../src/commands/terminal/style.ts';
 import { silentLogger } from '../../../src/lib/logger.ts';
+import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import { createKillableCalls, type KillableCalls } from '../policies/killable-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';
@@ -17,8 +19,9 @@ import {
 } from '../proxmox-cluster/fake-proxmox-cluster.ts';
 import { SKEWED_NODES, skewedCluster } from '../proxmox-cluster/skewed-cluster.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
+import { ProcessEnded } from './bugs.ts';
 
-/** The skewed cluster and the state that `cslb balance` has stored for it. Each run acts as a new process. */
+/** A cluster and the state that `cslb balance` has stored for it. Each run acts as a new process. */
 export interface BalanceWorld {
   readonly proxmox: FakeProxmoxCluster;
   /** The calls to Proxmox and to the state file. */
@@ -30,22 +33,29 @@ export interface BalanceWorld {
   /** What was printed as a warning. */
   readonly warnings: readonly string[];
   advance(milliseconds: number): Promise<void>;
+  /** Writes the state file, as an earlier run would have. */
+  remember(status: BalancePolicyStatus, watch?: WatchRecord): void;
   /** Runs the command once. Returns undefined if it was killed, and rethrows its errors. */
-  run(): Promise<BalanceResult | undefined>;
+  run(options?: RunOptions): Promise<BalanceResult | undefined>;
 }
 
-interface Excluded {
-  readonly nodes?: readonly string[];
-  readonly vmids?: readonly string[];
+interface RunOptions extends Partial<Pick<BalanceRun, 'wait' | 'checkPolicy' | 'leadership'>> {
+  /** The run is killed instead of waiting beyond this time. */
+  readonly killedAfterMs?: number;
 }
 
-const specWith = (nodes: readonly string[], vmids: readonly string[]) =>
-  balancePolicy({ sources: [{ tolerance: '0.5', 'exclude-node': nodes, 'exclude-vmid': vmids }] }, undefined)
-    .spec;
+interface BalanceWorldOptions {
+  /** By default, only the tolerance is set, to 50%. */
+  readonly flags?: BalanceValues;
+  readonly policy?: BalancePolicySpec;
+  /** The number of empty nodes to use instead of the skewed cluster. */
+  readonly emptyNodes?: number;
+}
 
-export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): BalanceWorld {
+export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOptions = {}): BalanceWorld {
   const clock = createVirtualClock();
-  const proxmox = createFakeProxmoxCluster(clock, SKEWED_NODES);
+  const proxmox = createFakeProxmoxCluster(clock, SKEWED_NODES.slice(0, emptyNodes));
+  const { spec } = balancePolicy({ sources: [{ ...(!policy && { tolerance: '0.5' }), ...flags }] }, policy);
   const calls = createKillableCalls();
   const violations: string[] = [];
   const warnings: string[] = [];
@@ -57,15 +67,22 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       stored = text;
     },
   };
-  skewedCluster(proxmox);
+  if (emptyNodes === undefined) skewedCluster(proxmox);
   proxmox.onStart = (request) => {
     violations.push(...requestViolations(request, [JSON.parse(stored ?? '{}')], proxmox));
   };
 
-  async function run(process: { dead: boolean }): Promise<BalanceResult> {
+  async function run(process: { dead: boolean }, options: RunOptions): Promise<BalanceResult> {
+    const { killedAfterMs = Number.POSITIVE_INFINITY, ...wiring } = options;
+    const killedAt = clock.monotonic() + killedAfterMs;
+    async function sleep(milliseconds: number): Promise<void> {
+      await clock.advance(Math.min(milliseconds, killedAt - clock.monotonic()));
+      process.dead ||= clock.monotonic() >= killedAt;
+      if (process.dead) throw new ProcessEnded('the run was killed');
+    }
     const record = await createRunRecord({
       store: calls.mortal(store, ['read', 'write'], () => process),
-      spec: specWith(nodes, vmids),
+      spec,
       identity: proxmox.identity,
     });
     const output = {
@@ -84,13 +101,14 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       record,
       announce: progress.announce,
       announceWatch: progress.announceWatch,
-      clock: { ...clock, sleep: clock.advance },
+      clock: { ...clock, sleep },
       logger: silentLogger,
       signal: new AbortController().signal,
       wait: true,
       onRetry: (message) => warnings.push(message),
       onProgress: () => undefined,
       onSettling: () => undefined,
+      ...wiring,
     });
     return balanceResult(record, progress);
   }
@@ -104,12 +122,15 @@ export function createBalanceWorld({ nodes = [], vmids = [] }: Excluded = {}): B
       return JSON.parse(stored ?? '{}').status;
     },
     advance: clock.advance,
-    async run() {
+    remember(status, watch = {}) {
+      stored = JSON.stringify({ version: 1, identity: proxmox.identity, uid: 'earlier', runs: 1, status, watch });
+    },
+    async run(options = {}) {
       const process = { dead: false };
       try {
-        return await run(process);
+        return await run(process, options);
       } catch (error) {
-        if (!process.dead) throw error;
+        if (!(error instanceof ProcessEnded)) throw error;
         calls.spare();
         return undefined;
       }

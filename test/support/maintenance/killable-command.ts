@@ -8,6 +8,7 @@ import { silentLogger } from '../../../src/lib/logger.ts';
 import { SOLE_LEADERSHIP } from '../../../src/migrations/migration-context.ts';
 import type { NodeHolds } from '../../../src/proxmox/nodes/node-holds.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import { ProcessEnded } from '../commands/bugs.ts';
 import { type RecordedIo, recordedIo } from '../commands/command-io.ts';
 import { createKillableCalls } from '../policies/killable-calls.ts';
 import { PROXMOX_CALLS } from '../policies/proxmox-calls.ts';
@@ -105,7 +106,7 @@ export function killableReboot() {
       try {
         return await runAs(process, flags);
       } catch (error) {
-        if (process.dead) return undefined;
+        if (error instanceof ProcessEnded) return undefined;
         throw error;
       } finally {
         calls.spare();

@@ -8,9 +8,11 @@ import { runScenario } from './run-scenario.ts';
 import { openScenarioWorld } from './scenario-world.ts';
 
 /**
- * The scenarios that `npm test` runs, one or two of each subject. `npm run test:extended` runs the others.
+ * The scenarios that `npm test` runs: what most users do, and one or two of each subject. `npm run test:extended`
+ * runs the others.
  */
 const CORE_SCENARIOS = [
+  ...['balances', 'container-restart', 'local-disk'],
   ...['optimize', 'dry-run', 'approve', 'outside-window', 'kept-apart', 'ha-moves'],
   ...['failed-migration', 'lost-answer', 'quorum-lost'],
 ];

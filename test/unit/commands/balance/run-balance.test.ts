@@ -75,7 +75,7 @@ describe('a run of cslb balance', () => {
   });
 
   it('migrates nothing while an excluded node is probably misspelled', async () => {
-    const world = createBalanceWorld({ nodes: ['PVE-1'] });
+    const world = createBalanceWorld({ flags: { 'exclude-node': ['PVE-1'] } });
     const error = await world.run().catch((thrown: unknown) => thrown);
 
     expect(error).to.include({
@@ -87,7 +87,7 @@ describe('a run of cslb balance', () => {
   });
 
   it('continues without the excluded guests and nodes that are gone, and names them', async () => {
-    const world = createBalanceWorld({ nodes: ['pve9'], vmids: ['999'] });
+    const world = createBalanceWorld({ flags: { 'exclude-node': ['pve9'], 'exclude-vmid': ['999'] } });
     const result = await world.run();
 
     expect(result?.isGood).to.equal(true);

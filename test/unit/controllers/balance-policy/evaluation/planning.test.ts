@@ -6,14 +6,15 @@ import { cachingPlanner } from '../../../../support/policies/remembering-planner
 
 const HOUR = 3_600_000;
 
-describe('a policy whose planning is delegated', () => {
-  let world: PolicyWorld;
-  beforeEach(() => {
-    world = createPolicyWorld();
-    world.apply('lab', { spec: { strategy: 'Optimize' } });
-  });
+function createWorld(): PolicyWorld {
+  const world = createPolicyWorld();
+  world.apply('lab', { spec: { strategy: 'Optimize' } });
+  return world;
+}
 
+describe('a policy whose planning is delegated', () => {
   it('reports that no plan could be made, and tries again', async () => {
+    const world = createWorld();
     world.planner = {
       makePlan: async () => {
         throw new OperatorError('PlanningFailed', 'The plan takes too much memory.');
@@ -26,6 +27,7 @@ describe('a policy whose planning is delegated', () => {
   });
 
   it('reports that the time for planning ran out', async () => {
+    const world = createWorld();
     world.planner = {
       makePlan: async (...wanted) => ({ ...(await cachingPlanner.makePlan(...wanted)), cutShort: true }),
     };
@@ -37,6 +39,7 @@ describe('a policy whose planning is delegated', () => {
   });
 
   it('takes turns with other namespaces for planning, and its responses count as used memory', async () => {
+    const world = createWorld();
     const { proxmox } = world;
     const read = proxmox.readInventory;
     let ended: AbortSignal | undefined;

@@ -1,0 +1,216 @@
+import { expect } from 'chai';
+import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-maintenance.ts';
+import { STOPPED } from '../../../src/api/resource.ts';
+import type { MigrationRecord } from '../../../src/migrations/record/migration-record.ts';
+import { examined } from '../../support/balancing/cluster-model.ts';
+import { createSmallWorld, requestsWithin, showOtherPolicy, storeWatch } from '../../support/guards/balancers.ts';
+import {
+  cooldown,
+  ended,
+  failingTarget,
+  failures,
+  fullCooldowns,
+  harmedGuest,
+  incidents,
+  inFlight,
+  operatorTime,
+  possibleHarm,
+} from '../../support/guards/earlier-work.ts';
+import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
+import { atFirstRequest, changeGuest, showGuest, showNode, using } from '../../support/guards/small-cluster.ts';
+import type { PolicyWorld } from '../../support/policies/policy-world.ts';
+import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
+
+/**
+ * A maintenance drains pve3 and its guests 301 and 302. The policy's rules leave each guest one target, and a drain
+ * that could not end moves no guest.
+ */
+
+const [A, B] = ['301 pve3 pve4', '302 pve3 pve5'];
+const DRAIN = { action: 'Drain', nodes: ['pve3'] };
+const pin = (vmid: number, node: string) => ({ name: node, type: 'Pin', guests: { vmids: [vmid] }, nodes: ['pve3', node] });
+const POLICY = {
+  mode: 'DryRun',
+  migration: { concurrency: { total: 2, perNode: 3 } },
+  placement: { rules: [pin(301, 'pve4'), pin(302, 'pve5'), pin(303, 'pve6')] },
+};
+const SERIAL = { migration: { concurrency: { total: 1 } } };
+
+interface Drain {
+  readonly given?: (proxmox: FakeProxmoxCluster, world: PolicyWorld) => void;
+  readonly policy?: object;
+  readonly spec?: object;
+  readonly seconds?: number;
+}
+
+async function requestsOfDrain({ given, policy = {}, spec, seconds = 1 }: Drain): Promise<readonly string[]> {
+  const world = createSmallWorld();
+  world.proxmox.addGuest(302, 'pve3');
+  showOtherPolicy(world, {}, merged(POLICY, policy));
+  world.maintain({ ...DRAIN, ...spec });
+  // A new maintenance waits some seconds for policies that are applied with it.
+  await world.clock.advance(15_000);
+  given?.(world.proxmox, world);
+  return (await requestsWithin(world, seconds)).toSorted();
+}
+
+function remember(world: PolicyWorld, status: MigrationRecord): void {
+  world.api.put({ ...world.maintenance(), status });
+}
+
+/** A number stands for so many requests, if it is up to the planner which guest goes first. */
+type Requests = readonly string[] | number;
+
+interface Effect extends Pick<Drain, 'given' | 'seconds'> {
+  readonly migration: object;
+  readonly before: Requests;
+  readonly after: Requests;
+}
+
+/** The compiler asks for each field of a maintenance's `migration`. */
+const EFFECTS: Readonly<Record<FieldPath<NonNullable<NodeMaintenanceSpec['migration']>>, Effect>> = {
+  'concurrency.total': { migration: { concurrency: { total: 1 } }, before: [A, B], after: 1 },
+  'concurrency.perNode': { migration: { concurrency: { perNode: 1 } }, before: [A, B], after: 1 },
+  bandwidthLimit: { migration: { bandwidthLimit: '50Mi' }, before: [A, B], after: [`${A} bwlimit=50Mi`, `${B} bwlimit=50Mi`] },
+  containers: {
+    given: (proxmox) => changeGuest(proxmox, 301, { type: 'lxc' }),
+    migration: { containers: 'Restart' },
+    before: [],
+    after: [`${A} container`, B],
+  },
+  localDisks: {
+    given: (proxmox) => proxmox.withLocalDisks.add(301),
+    migration: { localDisks: true },
+    before: [],
+    after: [`${A} with-local-disks`, B],
+  },
+  replicatedDisks: {
+    given(proxmox) {
+      proxmox.withLocalDisks.add(301);
+      showGuest(proxmox, 301, { replicationTargets: ['pve4'] });
+    },
+    migration: { replicatedDisks: true },
+    before: [],
+    after: [`${A} with-local-disks`, B],
+  },
+  ignoreTies: {
+    given(proxmox) {
+      const tie = { kind: 'LocalNetwork', harm: 'Outage', detail: 'it would be cut off', nodes: ['pve4'] } as const;
+      proxmox.examineGuest = async ({ vmid }) => examined(vmid === 301 ? { ties: [tie] } : {});
+    },
+    migration: { ignoreTies: ['LocalNetwork'] },
+    before: [],
+    after: [A, B],
+  },
+  timeout: {
+    given(proxmox) {
+      // The third guest could start when the second has arrived. By then, the first is overdue.
+      proxmox.addGuest(303, 'pve3');
+      for (const vmid of [301, 302, 303]) proxmox.course(vmid, { milliseconds: 65_000 });
+      atFirstRequest(proxmox, () => proxmox.course(proxmox.requests[0]?.vmid ?? 0, { milliseconds: 600_000 }));
+    },
+    seconds: 80,
+    migration: { timeout: '1m' },
+    before: 3,
+    after: 2,
+  },
+};
+
+function expectRequests(requests: readonly string[], expected: Requests): void {
+  expect(typeof expected === 'number' ? requests.length : requests).to.deep.equal(expected);
+}
+
+describe('the settings of the migrations of a maintenance', () => {
+  for (const [field, { migration, before, after, ...drain }] of Object.entries(EFFECTS)) {
+    it(`migration.${field} changes the requests if the maintenance sets it`, async () => {
+      expectRequests(await requestsOfDrain(drain), before);
+      expectRequests(await requestsOfDrain({ ...drain, spec: { migration } }), after);
+    });
+
+    it(`migration.${field} is inherited from the policy`, async () => {
+      expectRequests(await requestsOfDrain({ ...drain, policy: { migration } }), after);
+    });
+  }
+});
+
+const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
+  'is suspended': [{ spec: { suspend: true } }, []],
+  'is stopped': [{ given: (_, world) => world.maintain(DRAIN, 'kernel', { [STOPPED]: 'now' }) }, []],
+  'is outside its window': [{ spec: { windows: [{ schedule: '0 12 * * *', duration: '6h' }] } }, []],
+  'finds no quorum': [{ given: (proxmox) => Object.assign(proxmox, { quorate: false }) }, []],
+  'is not certain to be the leader': [{ given: (_, world) => Object.assign(world, { leadership: { isCertain: () => false } }) }, []],
+  'finds a harmed guest': [{ given: (proxmox, world) => storeWatch(world, harmedGuest(proxmox)) }, []],
+  'finds a guest that may have been harmed, which pauses only balancing': [
+    { given: (proxmox, world) => storeWatch(world, possibleHarm(proxmox)) },
+    [A, B],
+  ],
+  'has had three failures in a row': [{ given: (proxmox, world) => remember(world, { history: failures(proxmox) }) }, []],
+  'cannot store another cooldown': [{ given: (proxmox, world) => remember(world, { cooldowns: fullCooldowns(proxmox) }) }, []],
+  'finds a migration of its user that no status lists': [
+    {
+      given(proxmox, world) {
+        remember(world, { lastEvaluationTime: operatorTime(proxmox, -600) });
+        proxmox.startForeign(101, 'pve2', { user: proxmox.user });
+      },
+    },
+    [],
+  ],
+  'finds a migration of a policy in flight': [
+    { given: (proxmox, world) => showOtherPolicy(world, { migrations: [inFlight(proxmox, { target: 'pve1' })] }, POLICY) },
+    [],
+  ],
+  'has statistics that do not show the last migration yet': [
+    { given: (proxmox, world) => showOtherPolicy(world, { history: [ended(proxmox, 5)] }, POLICY) },
+    [],
+  ],
+  'finds that the migration of a guest has just failed': [
+    { given: (proxmox, world) => showOtherPolicy(world, { cooldowns: [cooldown(proxmox, 301, 1)] }, POLICY) },
+    [],
+  ],
+  'finds a guest in its cooldown after balancing': [
+    { given: (proxmox, world) => showOtherPolicy(world, { cooldowns: [cooldown(proxmox, 301)] }, POLICY) },
+    [A, B],
+  ],
+  'finds a failing target': [{ given: (proxmox, world) => showOtherPolicy(world, failingTarget(proxmox, 'pve4'), POLICY) }, []],
+  'finds a target that has harmed two guests': [{ given: (proxmox, world) => storeWatch(world, incidents(proxmox, 'pve4')) }, []],
+  'would overfill a target': [{ given: (proxmox) => showNode(proxmox, 'pve4', using(90)) }, []],
+  'inherits that it may overfill a target': [
+    { given: (proxmox) => showNode(proxmox, 'pve4', using(90)), policy: { placement: { overfill: 'Allow' } } },
+    [A, B],
+  ],
+  'inherits an excluded guest': [{ policy: { exclusions: { vmids: [301] } } }, []],
+  'inherits an excluded target': [{ policy: { exclusions: { nodes: ['pve4'] } } }, []],
+  'inherits a drained target': [{ policy: { placement: { drainNodes: ['pve4'] } } }, []],
+  'inherits a reserve': [{ policy: { placement: { reserve: { memory: '90%' } } } }, []],
+  'inherits the limits of balancing, which do not apply': [
+    { policy: { suspend: true, maxMigrations: 1, maxMigrationsPerDay: 1, stabilization: { window: '1h', guestCooldown: '2h' } } },
+    [A, B],
+  ],
+};
+
+describe('a maintenance that drains a node', () => {
+  for (const [situation, [drain, requests]] of Object.entries(CASES)) {
+    it(`requests ${requests.length} of 2 migrations if it ${situation}`, async () => {
+      expect(await requestsOfDrain(drain)).to.deep.equal(requests);
+    });
+  }
+
+  const WINDOW = { windows: [{ schedule: '0 0 * * *', duration: '6h' }] };
+  const changes: readonly (readonly [string, (world: PolicyWorld) => void, number])[] = [
+    ['nothing changes', () => undefined, 2],
+    ['it is suspended', (world) => world.maintain({ ...DRAIN, ...SERIAL, ...WINDOW, suspend: true }), 1],
+    ['it is deleted', (world) => world.removeMaintenance(), 1],
+    ['its window closes', (world) => world.leapWall(6 * 3_600_000), 1],
+    ['the policy excludes the guests', (world) => showOtherPolicy(world, {}, merged(POLICY, { exclusions: { vmids: [301, 302] } })), 1],
+    ['a guest is listed as harmed', (world) => storeWatch(world, harmedGuest(world.proxmox)), 1],
+  ];
+  for (const [situation, change, count] of changes) {
+    it(`requests ${count} of 2 migrations if ${situation} during the first`, async () => {
+      const given: Drain['given'] = (proxmox, world) => {
+        for (const vmid of [301, 302]) proxmox.course(vmid, { milliseconds: 1_000 });
+        atFirstRequest(proxmox, () => change(world));
+      };
+      expectRequests(await requestsOfDrain({ given, spec: { ...SERIAL, ...WINDOW }, seconds: 8 }), count);
+    });
+  }
+});
