@@ -5,7 +5,6 @@ import {
   type Ended,
   evaluateGuest,
   type GuestFindings,
-  hasArrived,
   isGuestInError,
   type Verdict,
 } from './evaluate-guest.ts';
@@ -77,8 +76,6 @@ function outcomeOf(ended: readonly EndedGuest[]): OutcomeName {
   return outcomes.has('Unknown') && !outcomes.has('Failed') ? 'Unknown' : 'Failed';
 }
 
-function isStartedOnTarget(guest: GuestFindings): boolean {
-  const { target } = guest;
-  if (!hasArrived(guest) || target.kind !== 'Present') return false;
-  return target.haState === 'started' && target.lock === undefined;
+function isStartedOnTarget({ target }: GuestFindings): boolean {
+  return target.kind === 'Present' && target.haState === 'started' && target.lock === undefined;
 }

@@ -1,7 +1,7 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
+import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { createBalanceProgress } from '../../../src/commands/balance/balance-progress.ts';
 import { type BalanceResult, balanceResult } from '../../../src/commands/balance/balance-result.ts';
-import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { balancePolicy } from '../../../src/commands/balance/balance-spec.ts';
 import { type BalanceRun, runBalance } from '../../../src/commands/balance/run-balance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
@@ -50,6 +50,15 @@ interface BalanceWorldOptions {
   readonly policy?: BalancePolicySpec;
   /** The number of empty nodes to use instead of the skewed cluster. */
   readonly emptyNodes?: number;
+}
+
+/** Returns the state file that an earlier run has left. */
+export function stateFileText(
+  { identity }: FakeProxmoxCluster,
+  status: BalancePolicyStatus,
+  watch: WatchRecord = {},
+): string {
+  return JSON.stringify({ version: 1, identity, uid: 'earlier', runs: 1, status, watch });
 }
 
 export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOptions = {}): BalanceWorld {
@@ -122,8 +131,8 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       return JSON.parse(stored ?? '{}').status;
     },
     advance: clock.advance,
-    remember(status, watch = {}) {
-      stored = JSON.stringify({ version: 1, identity: proxmox.identity, uid: 'earlier', runs: 1, status, watch });
+    remember(status, watch) {
+      stored = stateFileText(proxmox, status, watch);
     },
     async run(options = {}) {
       const process = { dead: false };

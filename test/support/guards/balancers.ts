@@ -42,7 +42,11 @@ export function storeWatch({ api, proxmox }: PolicyWorld, watch: WatchRecord): v
 }
 
 /** Shows the operator another policy on the cluster, which is never reconciled and so keeps its status. */
-export function showOtherPolicy(world: PolicyWorld, status: BalancePolicyStatus, spec: object = { mode: 'DryRun' }): void {
+export function showOtherPolicy(
+  world: PolicyWorld,
+  status: BalancePolicyStatus,
+  spec: object = { mode: 'DryRun' },
+): void {
   const applied = appliedPolicy('other', undefined, { spec }, 0);
   const other = { ...applied, metadata: { ...applied.metadata, uid: 'other', resourceVersion: '1' }, status };
   world.cachedPolicies = () => [...world.api.all<StoredPolicy>('BalancePolicy'), other as StoredPolicy];

@@ -1,4 +1,8 @@
-import type { BalancePolicyStatus, HistoryEntry, MigrationEntry } from '../../../src/api/generated/balance-policy.ts';
+import type {
+  BalancePolicyStatus,
+  HistoryEntry,
+  MigrationEntry,
+} from '../../../src/api/generated/balance-policy.ts';
 import { formatTime } from '../../../src/lib/timestamp.ts';
 import { MAX_COOLDOWNS } from '../../../src/migrations/record/cooldowns.ts';
 import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
@@ -25,13 +29,30 @@ export function ended(
   traits: Partial<HistoryEntry> = {},
 ): HistoryEntry {
   const endTime = proxmoxTime(proxmox, -secondsAgo);
-  return { id: `ended-${secondsAgo}`, ...GUEST_601, source: 'pve5', target: 'pve6', outcome: 'Succeeded', endTime, ...traits };
+  return {
+    id: `ended-${secondsAgo}`,
+    ...GUEST_601,
+    source: 'pve5',
+    target: 'pve6',
+    outcome: 'Succeeded',
+    endTime,
+    ...traits,
+  };
 }
 
 export function inFlight(proxmox: FakeProxmoxCluster, traits: Partial<MigrationEntry> = {}): MigrationEntry {
   const { identity } = proxmox;
   const intentTime = proxmoxTime(proxmox, 0);
-  return { id: 'open', ...GUEST_601, source: 'pve6', target: 'pve5', state: 'Running', identity, intentTime, ...traits };
+  return {
+    id: 'open',
+    ...GUEST_601,
+    source: 'pve6',
+    target: 'pve5',
+    state: 'Running',
+    identity,
+    intentTime,
+    ...traits,
+  };
 }
 
 /** Returns the history of three failures in a row, to two targets. */
@@ -48,7 +69,10 @@ export function fullCooldowns(proxmox: FakeProxmoxCluster, room = 0) {
   return Array.from({ length: MAX_COOLDOWNS - room }, (_, at) => cooldown(proxmox, 1_000 + at));
 }
 
-export function failingTarget(proxmox: FakeProxmoxCluster, node: string): Pick<BalancePolicyStatus, 'failingTargets'> {
+export function failingTarget(
+  proxmox: FakeProxmoxCluster,
+  node: string,
+): Pick<BalancePolicyStatus, 'failingTargets'> {
   return { failingTargets: [{ node, since: proxmoxTime(proxmox, -60), failures: 2 }] };
 }
 
@@ -61,7 +85,9 @@ export function watchedGuest(proxmox: FakeProxmoxCluster) {
 /** Stops guest 601, and returns the record that lists it as harmed. */
 export function harmedGuest(proxmox: FakeProxmoxCluster): WatchRecord {
   Object.assign(proxmox.guests.get(601) ?? {}, { status: 'stopped' });
-  return { harmedGuests: [{ ...watchedGuest(proxmox), state: 'Stopped', harmTime: proxmoxTime(proxmox, -60) }] };
+  return {
+    harmedGuests: [{ ...watchedGuest(proxmox), state: 'Stopped', harmTime: proxmoxTime(proxmox, -60) }],
+  };
 }
 
 /** Returns the record of a node on which these guests have come to harm. */
@@ -73,6 +99,14 @@ export function incidents(proxmox: FakeProxmoxCluster, node: string, vmids = [90
 export function possibleHarm(proxmox: FakeProxmoxCluster): WatchRecord {
   const watched = { ...watchedGuest(proxmox), balancing: true, hasRun: true, proven: true };
   return { watchedGuests: [watched], ...incidents(proxmox, 'pve6', [901]) };
+}
+
+/** Lists a migration by which root has brought guest 101 from pve4 to its node. */
+export function migratedByRoot(proxmox: FakeProxmoxCluster, secondsAgo: number): void {
+  const { readInventory } = proxmox;
+  const endTime = proxmox.now() - secondsAgo * 1_000;
+  const endedMigrations = [{ vmid: 101, user: 'root@pam', source: 'pve4', endTime, cause: 'User' }] as const;
+  proxmox.readInventory = async (signal) => ({ ...(await readInventory(signal)), endedMigrations });
 }
 
 /** Marks a node as a maintenance of `cslb` does while it keeps the node empty. */

@@ -1,4 +1,4 @@
-import type { Guest, NodeStats, OnlineNode } from '../../../src/balancing/model/cluster.ts';
+import type { Guest, NodeStats, OnlineNode, Pressure } from '../../../src/balancing/model/cluster.ts';
 import { formatBytes } from '../../../src/lib/bytes.ts';
 import { gib } from '../balancing/cluster-model.ts';
 import type { FakeGuest } from '../proxmox-cluster/fake-guest.ts';
@@ -16,7 +16,19 @@ export const WITHOUT_101 = ['102 pve1 pve4', SECOND];
 export const WITHOUT_PVE4 = ['101 pve1 pve3', '201 pve2 pve5'];
 
 /** The memory of each guest, in GiB. A VMID's first digit is the guest's node, and a node has 100 GiB. */
-const GUESTS = { 101: 10, 102: 11, 103: 12, 104: 13, 201: 10, 202: 11, 203: 12, 204: 12, 301: 3, 501: 6, 601: 8 };
+const GUESTS = {
+  101: 10,
+  102: 11,
+  103: 12,
+  104: 13,
+  201: 10,
+  202: 11,
+  203: 12,
+  204: 12,
+  301: 3,
+  501: 6,
+  601: 8,
+};
 
 /** The settings with which `FIRST` is the only migration that Optimize can choose. */
 export const ONLY_FIRST = {
@@ -74,6 +86,15 @@ export function showNode(
         : node,
     ),
   }));
+}
+
+/** Lets a node have been under this pressure for an hour. */
+export function showPressure(proxmox: FakeProxmoxCluster, name: string, pressure: Pressure): void {
+  const pressures = Array.from({ length: 60 }, (_, at) => ({
+    time: proxmox.now() - (59 - at) * 60_000,
+    ...pressure,
+  }));
+  showNode(proxmox, name, {}, { pressures });
 }
 
 /** Returns the stats of a node that uses so many of its 100 GiB. */

@@ -1,3 +1,4 @@
+import type { BalancePolicySpec } from '../../../src/api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
 import { createRunRecord, type StateFile } from '../../../src/commands/balance/run-record.ts';
 import { defaultPolicy } from '../../../src/commands/files/policy-file.ts';
@@ -25,8 +26,12 @@ const MIN_WAIT_MS = 45_000;
 const MAX_RUN_MS = 4 * 3_600_000;
 const POLICY = defaultPolicy().spec;
 
-/** Returns a fake cluster and a `cslb reboot` for it, which can be killed at any call to Proxmox or the state file. */
-export function killableReboot() {
+/**
+ * Returns a fake cluster and a `cslb reboot` for it, which can be killed at any call to Proxmox or the state file.
+ *
+ * @param policy The spec from `--policy`.
+ */
+export function killableReboot(policy?: BalancePolicySpec) {
   const clock = createVirtualClock();
   const proxmox = createFakeProxmoxCluster(clock, [...NODES, 'pve6']);
   proxmox.addGuest(300, 'pve3');
@@ -75,7 +80,7 @@ export function killableReboot() {
         state: await createRunRecord({ store: file, spec: POLICY, identity, isDryRun: false }),
         stateName: store.name,
         identity,
-        policy: undefined,
+        policy,
         clock: io.clock,
         logger: silentLogger,
         signal: NEVER_ABORTED,
@@ -94,7 +99,7 @@ export function killableReboot() {
   }
 
   return {
-    ...{ clock, proxmox, held, steps, calls },
+    ...{ clock, proxmox, held, steps, calls, store },
     output: () => io.written.stdout,
     /** The status in the state file. */
     status: (): NodeMaintenanceStatus => JSON.parse(stored ?? '{}').maintenance?.status ?? {},

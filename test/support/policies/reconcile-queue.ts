@@ -12,15 +12,19 @@ export interface ReconcileQueue {
   schedule(key: string, result: ReconcileResult): void;
   /** Returns the next key and its due time on the monotonic clock. */
   next(): readonly [string, number] | undefined;
-  /** Removes a key, and returns why it was due. */
+  /** Removes a key, and returns why it was due. Throws if the key is in a busy loop. */
   take(key: string): 'Timer' | 'Change';
   clear(): void;
 }
+
+/** A key that is due this often while no time passes is in a busy loop, which would never let the test end. */
+const MAX_TAKES_AT_ONCE = 100;
 
 export function createReconcileQueue(clock: Clock): ReconcileQueue {
   const due = new Map<string, number>();
   const added = new Set<string>();
   const failures = new Map<string, number>();
+  const takes = new Map<string, { readonly at: number; readonly count: number }>();
 
   function pause(key: string): number {
     const count = failures.get(key) ?? 0;
@@ -46,6 +50,10 @@ export function createReconcileQueue(clock: Clock): ReconcileQueue {
     },
     next: () => [...due].toSorted((left, right) => left[1] - right[1])[0],
     take(key) {
+      const [at, last] = [clock.monotonic(), takes.get(key)];
+      const count = last?.at === at ? last.count + 1 : 1;
+      if (count > MAX_TAKES_AT_ONCE) throw new Error(`${key} is reconciled in a busy loop.`);
+      takes.set(key, { at, count });
       due.delete(key);
       return added.delete(key) ? 'Change' : 'Timer';
     },

@@ -3,7 +3,12 @@ import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-mainte
 import { STOPPED } from '../../../src/api/resource.ts';
 import type { MigrationRecord } from '../../../src/migrations/record/migration-record.ts';
 import { examined } from '../../support/balancing/cluster-model.ts';
-import { createSmallWorld, requestsWithin, showOtherPolicy, storeWatch } from '../../support/guards/balancers.ts';
+import {
+  createSmallWorld,
+  requestsWithin,
+  showOtherPolicy,
+  storeWatch,
+} from '../../support/guards/balancers.ts';
 import {
   cooldown,
   ended,
@@ -17,7 +22,13 @@ import {
   possibleHarm,
 } from '../../support/guards/earlier-work.ts';
 import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
-import { atFirstRequest, changeGuest, showGuest, showNode, using } from '../../support/guards/small-cluster.ts';
+import {
+  atFirstRequest,
+  changeGuest,
+  showGuest,
+  showNode,
+  using,
+} from '../../support/guards/small-cluster.ts';
 import type { PolicyWorld } from '../../support/policies/policy-world.ts';
 import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
@@ -28,7 +39,12 @@ import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-prox
 
 const [A, B] = ['301 pve3 pve4', '302 pve3 pve5'];
 const DRAIN = { action: 'Drain', nodes: ['pve3'] };
-const pin = (vmid: number, node: string) => ({ name: node, type: 'Pin', guests: { vmids: [vmid] }, nodes: ['pve3', node] });
+const pin = (vmid: number, node: string) => ({
+  name: node,
+  type: 'Pin',
+  guests: { vmids: [vmid] },
+  nodes: ['pve3', node],
+});
 const POLICY = {
   mode: 'DryRun',
   migration: { concurrency: { total: 2, perNode: 3 } },
@@ -71,7 +87,11 @@ interface Effect extends Pick<Drain, 'given' | 'seconds'> {
 const EFFECTS: Readonly<Record<FieldPath<NonNullable<NodeMaintenanceSpec['migration']>>, Effect>> = {
   'concurrency.total': { migration: { concurrency: { total: 1 } }, before: [A, B], after: 1 },
   'concurrency.perNode': { migration: { concurrency: { perNode: 1 } }, before: [A, B], after: 1 },
-  bandwidthLimit: { migration: { bandwidthLimit: '50Mi' }, before: [A, B], after: [`${A} bwlimit=50Mi`, `${B} bwlimit=50Mi`] },
+  bandwidthLimit: {
+    migration: { bandwidthLimit: '50Mi' },
+    before: [A, B],
+    after: [`${A} bwlimit=50Mi`, `${B} bwlimit=50Mi`],
+  },
   containers: {
     given: (proxmox) => changeGuest(proxmox, 301, { type: 'lxc' }),
     migration: { containers: 'Restart' },
@@ -95,7 +115,12 @@ const EFFECTS: Readonly<Record<FieldPath<NonNullable<NodeMaintenanceSpec['migrat
   },
   ignoreTies: {
     given(proxmox) {
-      const tie = { kind: 'LocalNetwork', harm: 'Outage', detail: 'it would be cut off', nodes: ['pve4'] } as const;
+      const tie = {
+        kind: 'LocalNetwork',
+        harm: 'Outage',
+        detail: 'it would be cut off',
+        nodes: ['pve4'],
+      } as const;
       proxmox.examineGuest = async ({ vmid }) => examined(vmid === 301 ? { ties: [tie] } : {});
     },
     migration: { ignoreTies: ['LocalNetwork'] },
@@ -107,7 +132,9 @@ const EFFECTS: Readonly<Record<FieldPath<NonNullable<NodeMaintenanceSpec['migrat
       // The third guest could start when the second has arrived. By then, the first is overdue.
       proxmox.addGuest(303, 'pve3');
       for (const vmid of [301, 302, 303]) proxmox.course(vmid, { milliseconds: 65_000 });
-      atFirstRequest(proxmox, () => proxmox.course(proxmox.requests[0]?.vmid ?? 0, { milliseconds: 600_000 }));
+      atFirstRequest(proxmox, () =>
+        proxmox.course(proxmox.requests[0]?.vmid ?? 0, { milliseconds: 600_000 }),
+      );
     },
     seconds: 80,
     migration: { timeout: '1m' },
@@ -133,19 +160,39 @@ describe('the settings of the migrations of a maintenance', () => {
   }
 });
 
+const newerPolicy = (spec: object): Drain => ({
+  given: (_, world) => world.apply('lab', { spec: { mode: 'DryRun', ...spec } }),
+});
+const containerCopy = (bandwidthLimit: string): Drain => ({
+  given(proxmox) {
+    changeGuest(proxmox, 301, { type: 'lxc' });
+    proxmox.withLocalDisks.add(301);
+  },
+  spec: {
+    ...{ action: 'Reboot', onlyIf: 'Always', guestsThatCannotMove: 'Shutdown', maxContainerCopyTime: '10m' },
+    migration: { containers: 'Restart', localDisks: true, bandwidthLimit },
+  },
+});
+const stopFirstGuest = (proxmox: FakeProxmoxCluster) => changeGuest(proxmox, 301, { status: 'stopped' });
+
 const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
   'is suspended': [{ spec: { suspend: true } }, []],
   'is stopped': [{ given: (_, world) => world.maintain(DRAIN, 'kernel', { [STOPPED]: 'now' }) }, []],
   'is outside its window': [{ spec: { windows: [{ schedule: '0 12 * * *', duration: '6h' }] } }, []],
   'finds no quorum': [{ given: (proxmox) => Object.assign(proxmox, { quorate: false }) }, []],
-  'is not certain to be the leader': [{ given: (_, world) => Object.assign(world, { leadership: { isCertain: () => false } }) }, []],
   'finds a harmed guest': [{ given: (proxmox, world) => storeWatch(world, harmedGuest(proxmox)) }, []],
   'finds a guest that may have been harmed, which pauses only balancing': [
     { given: (proxmox, world) => storeWatch(world, possibleHarm(proxmox)) },
     [A, B],
   ],
-  'has had three failures in a row': [{ given: (proxmox, world) => remember(world, { history: failures(proxmox) }) }, []],
-  'cannot store another cooldown': [{ given: (proxmox, world) => remember(world, { cooldowns: fullCooldowns(proxmox) }) }, []],
+  'has had three failures in a row': [
+    { given: (proxmox, world) => remember(world, { history: failures(proxmox) }) },
+    [],
+  ],
+  'cannot store another cooldown': [
+    { given: (proxmox, world) => remember(world, { cooldowns: fullCooldowns(proxmox) }) },
+    [],
+  ],
   'finds a migration of its user that no status lists': [
     {
       given(proxmox, world) {
@@ -156,7 +203,10 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
     [],
   ],
   'finds a migration of a policy in flight': [
-    { given: (proxmox, world) => showOtherPolicy(world, { migrations: [inFlight(proxmox, { target: 'pve1' })] }, POLICY) },
+    {
+      given: (proxmox, world) =>
+        showOtherPolicy(world, { migrations: [inFlight(proxmox, { target: 'pve1' })] }, POLICY),
+    },
     [],
   ],
   'has statistics that do not show the last migration yet': [
@@ -171,19 +221,56 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
     { given: (proxmox, world) => showOtherPolicy(world, { cooldowns: [cooldown(proxmox, 301)] }, POLICY) },
     [A, B],
   ],
-  'finds a failing target': [{ given: (proxmox, world) => showOtherPolicy(world, failingTarget(proxmox, 'pve4'), POLICY) }, []],
-  'finds a target that has harmed two guests': [{ given: (proxmox, world) => storeWatch(world, incidents(proxmox, 'pve4')) }, []],
+  'finds a failing target': [
+    { given: (proxmox, world) => showOtherPolicy(world, failingTarget(proxmox, 'pve4'), POLICY) },
+    [],
+  ],
+  'finds a target that has harmed two guests': [
+    { given: (proxmox, world) => storeWatch(world, incidents(proxmox, 'pve4')) },
+    [],
+  ],
   'would overfill a target': [{ given: (proxmox) => showNode(proxmox, 'pve4', using(90)) }, []],
   'inherits that it may overfill a target': [
-    { given: (proxmox) => showNode(proxmox, 'pve4', using(90)), policy: { placement: { overfill: 'Allow' } } },
+    {
+      given: (proxmox) => showNode(proxmox, 'pve4', using(90)),
+      policy: { placement: { overfill: 'Allow' } },
+    },
     [A, B],
   ],
   'inherits an excluded guest': [{ policy: { exclusions: { vmids: [301] } } }, []],
   'inherits an excluded target': [{ policy: { exclusions: { nodes: ['pve4'] } } }, []],
   'inherits a drained target': [{ policy: { placement: { drainNodes: ['pve4'] } } }, []],
+  'inherits an excluded guest from a newer policy': [newerPolicy({ exclusions: { vmids: [301] } }), []],
+  'inherits a rule from a newer policy': [newerPolicy({ placement: { rules: [pin(301, 'pve6')] } }), []],
+  'inherits the tags of ProxLB from a newer policy': [
+    {
+      given(proxmox, world) {
+        showGuest(proxmox, 301, { tags: ['plb_ignore_db'] });
+        world.apply('lab', { spec: { mode: 'DryRun', placement: { proxlbTags: true } } });
+      },
+    },
+    [],
+  ],
+  'can copy a container within maxContainerCopyTime': [
+    containerCopy('1Gi'),
+    [`${A} container with-local-disks bwlimit=1Gi`, `${B} bwlimit=1Gi`],
+  ],
+  'cannot copy a container in that time at its bandwidthLimit': [containerCopy('1Mi'), [`${B} bwlimit=1Mi`]],
+  'finds a stopped guest': [{ given: stopFirstGuest }, [`${A} stopped`, B]],
+  'finds a stopped guest before a reboot': [
+    { given: stopFirstGuest, spec: { action: 'Reboot', onlyIf: 'Always' } },
+    [B],
+  ],
   'inherits a reserve': [{ policy: { placement: { reserve: { memory: '90%' } } } }, []],
   'inherits the limits of balancing, which do not apply': [
-    { policy: { suspend: true, maxMigrations: 1, maxMigrationsPerDay: 1, stabilization: { window: '1h', guestCooldown: '2h' } } },
+    {
+      policy: {
+        suspend: true,
+        maxMigrations: 1,
+        maxMigrationsPerDay: 1,
+        stabilization: { window: '1h', guestCooldown: '2h' },
+      },
+    },
     [A, B],
   ],
 };
@@ -191,17 +278,41 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
 describe('a maintenance that drains a node', () => {
   for (const [situation, [drain, requests]] of Object.entries(CASES)) {
     it(`requests ${requests.length} of 2 migrations if it ${situation}`, async () => {
-      expect(await requestsOfDrain(drain)).to.deep.equal(requests);
+      let events: PolicyWorld['events'] = [];
+      const given: Drain['given'] = (proxmox, world) => {
+        events = world.events;
+        drain.given?.(proxmox, world);
+      };
+      expect(await requestsOfDrain({ ...drain, given })).to.deep.equal(requests);
+      // A maintenance that has to wait starts no plan, which it would only drop again.
+      expect(events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
     });
   }
+
+  it('brings guests back after a reboot, unless the policy keeps the node empty', async () => {
+    const spec = { action: 'Reboot', onlyIf: 'Always', afterwards: 'Return' };
+    const back = ['301 pve4 pve3', '302 pve5 pve3'];
+    expect(await requestsOfDrain({ spec, seconds: 900 })).to.have.members([A, B, ...back]);
+    const policy = { placement: { drainNodes: ['pve3'] } };
+    expect(await requestsOfDrain({ spec, policy, seconds: 900 })).to.deep.equal([A, B]);
+  });
 
   const WINDOW = { windows: [{ schedule: '0 0 * * *', duration: '6h' }] };
   const changes: readonly (readonly [string, (world: PolicyWorld) => void, number])[] = [
     ['nothing changes', () => undefined, 2],
     ['it is suspended', (world) => world.maintain({ ...DRAIN, ...SERIAL, ...WINDOW, suspend: true }), 1],
     ['it is deleted', (world) => world.removeMaintenance(), 1],
+    [
+      'its leadership becomes uncertain',
+      (world) => Object.assign(world, { leadership: { isCertain: () => false } }),
+      1,
+    ],
     ['its window closes', (world) => world.leapWall(6 * 3_600_000), 1],
-    ['the policy excludes the guests', (world) => showOtherPolicy(world, {}, merged(POLICY, { exclusions: { vmids: [301, 302] } })), 1],
+    [
+      'the policy excludes the guests',
+      (world) => showOtherPolicy(world, {}, merged(POLICY, { exclusions: { vmids: [301, 302] } })),
+      1,
+    ],
     ['a guest is listed as harmed', (world) => storeWatch(world, harmedGuest(world.proxmox)), 1],
   ];
   for (const [situation, change, count] of changes) {

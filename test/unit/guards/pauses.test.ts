@@ -1,9 +1,15 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
-import { RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
+import { APPROVE, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
 import type { OtherMigrations } from '../../../src/migrations/migration-context.ts';
 import type { Activity } from '../../../src/policy/status/activity.ts';
-import { BALANCERS, type Balancer, byOperator, showOtherPolicy } from '../../support/guards/balancers.ts';
+import {
+  BALANCERS,
+  type Balancer,
+  byCommand,
+  byOperator,
+  showOtherPolicy,
+} from '../../support/guards/balancers.ts';
 import {
   cooldown,
   ended,
@@ -15,11 +21,23 @@ import {
   incidents,
   inFlight,
   lockByCommand,
+  migratedByRoot,
   operatorTime,
   possibleHarm,
   proxmoxTime,
+  watchedGuest,
 } from '../../support/guards/earlier-work.ts';
-import { BOTH, FIRST, ONLY_FIRST, WITHOUT_101, WITHOUT_PVE4 } from '../../support/guards/small-cluster.ts';
+import {
+  BOTH,
+  changeGuest,
+  FIRST,
+  ONLY_FIRST,
+  showNode,
+  showPressure,
+  using,
+  WITHOUT_101,
+  WITHOUT_PVE4,
+} from '../../support/guards/small-cluster.ts';
 import { conditionOf } from '../../support/policies/policy-assertions.ts';
 import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
@@ -44,7 +62,8 @@ const PAUSES: Readonly<Record<Activity['kind'], Pause | string>> = {
   Stabilizing: { spec: { stabilization: { window: '10m' } } },
   DailyLimitReached: {
     spec: { maxMigrationsPerDay: 3 },
-    given: ({ proxmox, remember }) => remember({ dailyMigrations: [{ time: operatorTime(proxmox, -3_600), count: 3 }] }),
+    given: ({ proxmox, remember }) =>
+      remember({ dailyMigrations: [{ time: operatorTime(proxmox, -3_600), count: 3 }] }),
   },
   ForeignMigrations: {
     given({ proxmox, remember }) {
@@ -85,7 +104,9 @@ const RESTRICTIONS: Readonly<Record<keyof OtherMigrations, Restriction | string>
   // The uptime of a guest that has migrated is no reason for the cooldown of a start.
   history: {
     spec: { stabilization: { guestCooldown: '2h' } },
-    status: (proxmox) => ({ history: [101, 102].map((vmid, at) => ended(proxmox, 3_600 - at, { vmid, target: 'pve1' })) }),
+    status: (proxmox) => ({
+      history: [101, 102].map((vmid, at) => ended(proxmox, 3_600 - at, { vmid, target: 'pve1' })),
+    }),
     requests: [FIRST],
   },
 };
@@ -95,9 +116,11 @@ for (const [name, create] of BALANCERS) {
     for (const [activity, pause] of Object.entries(PAUSES)) {
       if (typeof pause === 'string') continue;
       it(`requests no migration while its activity is ${activity}`, async () => {
-        const balancer = create(pause.spec);
+        const balancer = create({ interval: '10s', ...pause.spec });
         pause.given?.(balancer);
-        expect(await balancer.run(1)).to.deep.equal([]);
+        await balancer.run(1);
+        // The second evaluation has only what the first has stored.
+        expect(await balancer.run(12)).to.deep.equal([]);
         expect(balancer.status().activity).to.equal(activity);
       });
     }
@@ -112,22 +135,27 @@ for (const [name, create] of BALANCERS) {
     }
 
     const cases: readonly (readonly [string, (balancer: Balancer) => void, readonly string[]])[] = [
-      ['requests nothing while a guest is harmed', ({ proxmox, remember }) => remember({}, harmedGuest(proxmox)), []],
       [
         'sends no guest to a node that has harmed two',
         ({ proxmox, remember }) => remember({}, incidents(proxmox, 'pve4')),
         WITHOUT_PVE4,
       ],
-      ['sends no guest to a node that a command keeps empty', ({ proxmox }) => holdByCommand(proxmox, 'pve4'), WITHOUT_PVE4],
+      [
+        'sends no guest to a node that a command keeps empty',
+        ({ proxmox }) => holdByCommand(proxmox, 'pve4'),
+        WITHOUT_PVE4,
+      ],
       [
         'leaves a guest that a user has moved back twice',
         ({ proxmox, remember }) =>
-          remember({ movedBack: [{ vmid: 101, user: 'root@pam', count: 2, time: proxmoxTime(proxmox, -7_200) }] }),
+          remember({
+            movedBack: [{ vmid: 101, user: 'root@pam', count: 2, time: proxmoxTime(proxmox, -7_200) }],
+          }),
         WITHOUT_101,
       ],
       [
         'leaves a guest that a user has just migrated',
-        ({ proxmox }) => Object.assign(proxmox.startForeign(101, 'pve1', { milliseconds: 1_000 }), { startTime: proxmox.now() - 7_200_000, endTime: proxmox.now() - 3_000_000 }),
+        ({ proxmox }) => migratedByRoot(proxmox, 600),
         WITHOUT_101,
       ],
     ];
@@ -138,6 +166,60 @@ for (const [name, create] of BALANCERS) {
         expect(await balancer.run(1)).to.deep.equal(requests);
       });
     }
+
+    it('drains a node without waiting for stabilization.window', async () => {
+      const { run } = create({
+        ...ONLY_FIRST,
+        placement: { drainNodes: ['pve1'] },
+        stabilization: { window: '10m' },
+      });
+      expect(await run(1)).to.deep.equal([FIRST]);
+    });
+
+    it('plans nothing while a guest is harmed', async () => {
+      const { proxmox, remember, run, status } = create();
+      remember({}, harmedGuest(proxmox));
+      expect(await run(1)).to.deep.equal([]);
+      expect(status().evaluation).to.equal(undefined);
+    });
+
+    it('brings no guest back to a node that a user has taken it from within a day', async () => {
+      const { proxmox, run } = create(ONLY_FIRST);
+      migratedByRoot(proxmox, 7_200);
+      expect(await run(1)).to.deep.equal([]);
+    });
+
+    it('brings no guest back to a node that it has taken it from within a day', async () => {
+      const { proxmox, run } = create({
+        ...ONLY_FIRST,
+        interval: '30s',
+        stabilization: { guestCooldown: '0s' },
+      });
+      proxmox.course(101, { milliseconds: 1_000 });
+      expect(await run(3)).to.deep.equal([FIRST]);
+      showNode(proxmox, 'pve4', { ...using(80), cpuUsedShare: 0.8 });
+      await run(40);
+      expect(await run(40)).to.deep.equal([FIRST]);
+    });
+
+    it('sends no third guest to a node after two migrations to it have failed', async () => {
+      const { proxmox, remember, run } = create({ maxMigrations: 1, interval: '30s' });
+      remember({ failingTargets: [{ node: 'pve4', since: proxmoxTime(proxmox, -600), failures: 1 }] });
+      proxmox.nextStart(101, { kind: 'Refused', message: 'no' });
+      await run(1);
+      expect(await run(40)).to.deep.equal([FIRST, '102 pve1 pve3']);
+    });
+
+    it('relieves a node of pressure no further until the average shows the last departure', async () => {
+      const { proxmox, remember, run } = create({
+        ...ONLY_FIRST,
+        tolerance: '100%',
+        relieveAbove: { cpuPressure: '10%' },
+      });
+      showPressure(proxmox, 'pve1', { cpu: 0.5, memory: 0 });
+      remember({ departures: [{ vmid: 601, node: 'pve1', time: operatorTime(proxmox, -60) }] });
+      expect(await run(1)).to.deep.equal([]);
+    });
 
     it('counts its migrations towards maxMigrationsPerDay in its next run', async () => {
       const { run, status } = create({ maxMigrationsPerDay: 1, interval: '2m' });
@@ -154,7 +236,7 @@ for (const [name, create] of BALANCERS) {
         exclusions: { nodes: ['pve1', 'pve2', 'pve5', 'pve6'] },
       });
       expect(await run(100)).to.deep.equal(['301 pve3 pve4']);
-      Object.assign(proxmox.guests.get(301) ?? {}, { node: 'pve3' });
+      changeGuest(proxmox, 301, { node: 'pve3' });
       expect(await run(40)).to.deep.equal(['301 pve3 pve4']);
     });
   });
@@ -172,11 +254,36 @@ describe('before it executes a plan, the operator also', () => {
     });
   }
 
+  it('requests no more than maxMigrations of an approved plan', async () => {
+    const { world, run, status } = byOperator({ mode: 'Approve', maxMigrations: 1 });
+    await run(1);
+    world.apply('lab', { annotations: { [APPROVE]: status().plan?.id ?? '' } });
+    expect(await run(1)).to.deep.equal([FIRST]);
+  });
+
   it('requests no migration after `kubectl cslb stop`', async () => {
     const { world, run, status } = byOperator();
     world.apply('lab', { annotations: { [STOPPED]: 'now' } });
     expect(await run(1)).to.deep.equal([]);
     expect(status().activity).to.equal('Suspended');
+  });
+
+  it('leaves a guest that may have been harmed by an earlier migration', async () => {
+    const { proxmox, remember, run } = byOperator();
+    const guest = { ...watchedGuest(proxmox), vmid: 101, harmTime: proxmoxTime(proxmox, -60) };
+    remember({}, { possiblyHarmedGuests: [{ ...guest, state: 'Stopped' }] });
+    expect(await run(1)).to.deep.equal(WITHOUT_101);
+  });
+
+  it('does not evaluate a policy that is being deleted, once its last migration has ended', async () => {
+    const { world, proxmox, run, status } = byOperator({ maxMigrations: 1, interval: '10s' });
+    proxmox.course(101, { milliseconds: 1_000 });
+    await run(0.5);
+    const { lastEvaluationTime } = status();
+    world.markDeleted();
+    expect(await run(40)).to.deep.equal([FIRST]);
+    expect(status().lastEvaluationTime).to.equal(lastEvaluationTime);
+    expect(conditionOf(world, 'Ready')).to.equal('True Migrating');
   });
 
   it('requests no migration without quorum', async () => {
@@ -187,7 +294,11 @@ describe('before it executes a plan, the operator also', () => {
   });
 
   for (const [situation, status, spec] of [
-    ['has a migration in flight', (proxmox: FakeProxmoxCluster) => ({ migrations: [inFlight(proxmox)] }), undefined],
+    [
+      'has a migration in flight',
+      (proxmox: FakeProxmoxCluster) => ({ migrations: [inFlight(proxmox)] }),
+      undefined,
+    ],
     ['is older and may start migrations', () => ({}), {}],
   ] as const) {
     it(`requests no migration while another policy ${situation}`, async () => {
@@ -209,7 +320,9 @@ describe('before it executes a plan, the operator also', () => {
 
   it('plans with the memory that a migration of another policy will take', async () => {
     const { world, proxmox, run, status } = byOperator({ ...ONLY_FIRST, mode: 'DryRun' });
-    showOtherPolicy(world, { migrations: [inFlight(proxmox, { vmid: 999, target: 'pve4', memory: '90Gi' })] });
+    showOtherPolicy(world, {
+      migrations: [inFlight(proxmox, { vmid: 999, target: 'pve4', memory: '90Gi' })],
+    });
     await run(1);
     expect(status().plan?.migrations ?? []).to.deep.equal([]);
   });
@@ -237,4 +350,26 @@ describe('before it executes a plan, the operator also', () => {
     expect(await run(1)).to.deep.equal([]);
     expect(status().activity).to.equal('NodeMaintenance');
   });
+});
+
+describe('before it executes a plan, cslb balance also', () => {
+  it("leaves a guest that root has just migrated, although root is the command's own user", async () => {
+    const { proxmox, run } = byCommand();
+    Object.assign(proxmox, { user: 'root@pam' });
+    migratedByRoot(proxmox, 600);
+    expect(await run(1)).to.deep.equal(WITHOUT_101);
+  });
+
+  for (const [moment, secondsAgo] of [
+    ['before', 0],
+    ['after', 600],
+  ] as const) {
+    it(`requests nothing if it finds, ${moment} it has planned, that a guest may have been harmed`, async () => {
+      const { proxmox, remember, run } = byCommand();
+      const watchedGuests = [{ ...watchedGuest(proxmox), balancing: true, hasRun: true, proven: true }];
+      remember({ history: [ended(proxmox, secondsAgo)] }, { watchedGuests });
+      changeGuest(proxmox, 601, { status: 'stopped' });
+      expect(await run(60)).to.deep.equal([]);
+    });
+  }
 });

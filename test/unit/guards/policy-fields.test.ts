@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { findCondition } from '../../../src/api/condition-updates.ts';
 import type { BalancePolicySpec } from '../../../src/api/generated/balance-policy.ts';
 import { APPROVE } from '../../../src/api/resource.ts';
 import { packLoads } from '../../../src/balancing/load/load-history.ts';
@@ -6,14 +7,15 @@ import { gib } from '../../support/balancing/cluster-model.ts';
 import { type Balancer, byCommand, byOperator } from '../../support/guards/balancers.ts';
 import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
 import {
+  BOTH,
   changeGuest,
   FIRST,
   ONLY_FIRST,
   SECOND,
   showGuest,
   showNode,
+  showPressure,
   using,
-  BOTH,
   WITHOUT_101,
   WITHOUT_PVE4,
 } from '../../support/guards/small-cluster.ts';
@@ -46,12 +48,9 @@ const ACROSS = { type: 'AntiAffinity', guests: { vmids: [101, 301] }, across: 'D
 const rooms = (...nodes: readonly (readonly string[])[]) => ({
   domains: nodes.map((each, position) => ({ name: `room-${position}`, nodes: each })),
 });
-const nightly = (window: object = {}) => ({ windows: [{ schedule: '0 23 * * *', duration: '2h', ...window }] });
-
-function underPressure(proxmox: FakeProxmoxCluster, cpu: number, memory: number): void {
-  const pressures = Array.from({ length: 60 }, (_, at) => ({ time: proxmox.now() - (59 - at) * 60_000, cpu, memory }));
-  showNode(proxmox, 'pve1', {}, { pressures });
-}
+const nightly = (window: object = {}) => ({
+  windows: [{ schedule: '0 23 * * *', duration: '2h', ...window }],
+});
 
 /** Lets the target of `FIRST` be as busy as its source. */
 const withEvenCpu = (proxmox: FakeProxmoxCluster) => showNode(proxmox, 'pve4', { cpuUsedShare: 0.5 });
@@ -87,7 +86,11 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   'windows.timeZone': { spec: nightly(), change: nightly({ timeZone: 'Asia/Tokyo' }), after: [] },
 
   strategy: {
-    spec: { tolerance: '100%', placement: { drainNodes: ['pve3'] }, exclusions: { nodes: ['pve1', 'pve2', 'pve5', 'pve6'] } },
+    spec: {
+      tolerance: '100%',
+      placement: { drainNodes: ['pve3'] },
+      exclusions: { nodes: ['pve1', 'pve2', 'pve5', 'pve6'] },
+    },
     before: [],
     change: { strategy: 'Optimize' },
     after: ['301 pve3 pve4'],
@@ -107,12 +110,12 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   'relieveAbove.cpu': { ...RELIEVED, change: { relieveAbove: { cpu: '50%' } } },
   'relieveAbove.memoryPressure': {
     ...RELIEVED,
-    given: (proxmox) => underPressure(proxmox, 0, 0.5),
+    given: (proxmox) => showPressure(proxmox, 'pve1', { cpu: 0, memory: 0.5 }),
     change: { relieveAbove: { memoryPressure: '10%' } },
   },
   'relieveAbove.cpuPressure': {
     ...RELIEVED,
-    given: (proxmox) => underPressure(proxmox, 0.5, 0),
+    given: (proxmox) => showPressure(proxmox, 'pve1', { cpu: 0.5, memory: 0 }),
     change: { relieveAbove: { cpuPressure: '10%' } },
   },
   'load.window': {
@@ -228,7 +231,11 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   },
   'placement.rules.enforcement': {
     ...ALONE,
-    spec: { ...ONLY_FIRST, ...rule({ type: 'Affinity', guests: { vmids: [101, 102] }, enforcement: 'Preferred' }), tolerance: '35%' },
+    spec: {
+      ...ONLY_FIRST,
+      ...rule({ type: 'Affinity', guests: { vmids: [101, 102] }, enforcement: 'Preferred' }),
+      tolerance: '35%',
+    },
     change: rule({ type: 'Affinity', guests: { vmids: [101, 102] }, enforcement: 'Required' }),
   },
   'placement.rules.perTag': {
@@ -271,7 +278,11 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   },
   'placement.overfill': {
     given: (proxmox) => showNode(proxmox, 'pve4', using(90)),
-    spec: { strategy: 'Optimize', exclusions: { nodes: ['pve1', 'pve2', 'pve5', 'pve6'] }, placement: { drainNodes: ['pve3'] } },
+    spec: {
+      strategy: 'Optimize',
+      exclusions: { nodes: ['pve1', 'pve2', 'pve5', 'pve6'] },
+      placement: { drainNodes: ['pve3'] },
+    },
     before: ['301 pve3 pve4'],
     change: { placement: { overfill: 'Never' } },
     after: [],
@@ -290,8 +301,9 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   'placement.failures': {
     ...ALONE,
     given(proxmox) {
-      // If pve3 fails, its guest fits only on pve4, and only while that node is empty.
+      // If pve3 fails, HA starts its guest on the only node without HA guests, where it fits only alone.
       changeGuest(proxmox, 301, { memoryBytes: gib(86) });
+      for (const vmid of [102, 201, 301, 501, 601]) changeGuest(proxmox, vmid, { haManaged: true });
       showGuest(proxmox, 301, { memoryMaxBytes: gib(86) });
       showGuest(proxmox, 101, { memoryMaxBytes: gib(16) });
       for (const node of ['pve5', 'pve6']) showNode(proxmox, node, using(40));
@@ -321,6 +333,20 @@ describe('the fields of a policy', () => {
     if (effect.notForCommand !== undefined) continue;
     it(`${field} has the same effect on cslb balance`, async () => {
       expect(await requestsWith(byCommand, merged(spec, change), effect)).to.deep.equal(after);
+    });
+  }
+
+  for (const [failures, survives] of [
+    [1, 'True'],
+    [2, 'False'],
+  ] as const) {
+    it(`placement.failures: ${failures} gives SurvivesNodeLoss ${survives} if a guest fits on one other node`, async () => {
+      const { proxmox, run, status } = byOperator({ mode: 'DryRun', placement: { failures } });
+      changeGuest(proxmox, 301, { memoryBytes: gib(86) });
+      showGuest(proxmox, 301, { memoryMaxBytes: gib(86) });
+      for (const node of ['pve5', 'pve6']) showNode(proxmox, node, using(40));
+      await run(1);
+      expect(findCondition(status().conditions, 'SurvivesNodeLoss')?.status).to.equal(survives);
     });
   }
 

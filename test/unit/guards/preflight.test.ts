@@ -79,7 +79,9 @@ describe('the preflight check', () => {
         changeGuest(balancer.proxmox, 101, traits);
         atPreflight(balancer, change);
         expect(await balancer.run(1)).to.deep.equal(requests);
-        expect(balancer.world.events.filter(({ reason }) => reason === 'MigrationsDropped')).to.have.lengthOf(drops);
+        expect(balancer.world.events.filter(({ reason }) => reason === 'MigrationsDropped')).to.have.lengthOf(
+          drops,
+        );
       });
     }
   }
@@ -125,8 +127,13 @@ describe('the preflight check', () => {
     });
     atPreflight(balancer, task('qmigrate', false, 1_000));
     expect(await balancer.run(1)).to.deep.equal(BOTH);
-    const notes = balancer.status().migrations?.map(({ heartbeat, afterUpid }) => [heartbeat, afterUpid?.split(':')[5]]);
-    expect(notes).to.deep.equal([[true, 'qmigrate'], [undefined, undefined]]);
+    const notes = balancer
+      .status()
+      .migrations?.map(({ heartbeat, afterUpid }) => [heartbeat, afterUpid?.split(':')[5]]);
+    expect(notes).to.deep.equal([
+      [true, 'qmigrate'],
+      [undefined, undefined],
+    ]);
   });
 
   for (const [response, warnings] of [
@@ -135,7 +142,11 @@ describe('the preflight check', () => {
   ] as const) {
     it(`warns ${warnings} times of a tie that a drain overrides, if Proxmox ${response} the request`, async () => {
       const exclusions = { nodes: ['pve2', 'pve3', 'pve5', 'pve6'], vmids: [102, 103, 104] };
-      const { world, proxmox, run } = byOperator({ strategy: 'Optimize', exclusions, placement: { drainNodes: ['pve1'] } });
+      const { world, proxmox, run } = byOperator({
+        strategy: 'Optimize',
+        exclusions,
+        placement: { drainNodes: ['pve1'] },
+      });
       proxmox.backedUpOn.set(101, 'pve1');
       if (response === 'refuses') proxmox.nextStart(101, { kind: 'Refused', message: 'no' });
       expect(await run(1)).to.deep.equal([FIRST]);

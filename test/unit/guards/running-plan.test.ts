@@ -55,6 +55,7 @@ async function requestsAfter<B extends Balancer>(balancer: B, change: (balancer:
 
 const CHANGES_IN_PROXMOX: Readonly<Record<string, (proxmox: FakeProxmoxCluster) => void>> = {
   'the cluster loses its quorum': (proxmox) => Object.assign(proxmox, { quorate: false }),
+  'the cluster fails to respond once': (proxmox) => proxmox.fail('readTask', 'DeadlineExceeded'),
   'most nodes have no statistics any more': ({ unknownNodes }) => {
     for (const node of ['pve1', 'pve4', 'pve5', 'pve6']) unknownNodes.add(node);
   },
@@ -83,7 +84,8 @@ for (const [name, create] of BALANCERS) {
       ['balancer@pve!operator', [FIRST]],
     ] as const) {
       it(`has ${requests.length} requests after a migration that ${user} has started elsewhere`, async () => {
-        const start = ({ proxmox }: Balancer) => proxmox.startForeign(601, 'pve5', { user, milliseconds: 5_000 });
+        const start = ({ proxmox }: Balancer) =>
+          proxmox.startForeign(601, 'pve5', { user, milliseconds: 5_000 });
         expect(await requestsAfter(create(SERIAL), start, 15)).to.deep.equal(requests);
       });
     }
@@ -121,13 +123,18 @@ const CHANGES_IN_KUBERNETES: Readonly<Record<string, (balancer: OperatorBalancer
   'the policy is being deleted': ({ world }) => world.markDeleted(),
   'the policy is gone': ({ world }) => world.remove(),
   'the status is wiped': ({ world }) => world.wipeStatus(),
-  'the PveCluster points to another cluster': ({ world }) => world.setCluster({ ...world.readyCluster(), identity: 'other' }),
-  'the PveCluster is being deleted': ({ world }) => world.putCluster('lab', { deletionTimestamp: '2026-01-01T00:00:00Z' }),
-  'its leadership is uncertain': ({ world }) => Object.assign(world, { leadership: { isCertain: () => false } }),
-  'a NodeMaintenance is about to work on a node': ({ world }) => world.maintain({ action: 'Drain', nodes: ['pve6'] }),
+  'the PveCluster points to another cluster': ({ world }) =>
+    world.setCluster({ ...world.readyCluster(), identity: 'other' }),
+  'the PveCluster is being deleted': ({ world }) =>
+    world.putCluster('lab', { deletionTimestamp: '2026-01-01T00:00:00Z' }),
+  'its leadership is uncertain': ({ world }) =>
+    Object.assign(world, { leadership: { isCertain: () => false } }),
+  'a NodeMaintenance is about to work on a node': ({ world }) =>
+    world.maintain({ action: 'Drain', nodes: ['pve6'] }),
   'a guest is listed as harmed': ({ world, proxmox }) => storeWatch(world, harmedGuest(proxmox)),
   'a guest may have been harmed': ({ world, proxmox }) => storeWatch(world, possibleHarm(proxmox)),
-  'the next target has harmed two guests': ({ world, proxmox }) => storeWatch(world, incidents(proxmox, 'pve3')),
+  'the next target has harmed two guests': ({ world, proxmox }) =>
+    storeWatch(world, incidents(proxmox, 'pve3')),
   'another policy lists the next target as failing': ({ world, proxmox }) =>
     showOtherPolicy(world, failingTarget(proxmox, 'pve3')),
   'its own status lists the next target as failing': ({ world, proxmox }) =>
@@ -142,6 +149,33 @@ describe('while it executes a plan, the operator also', () => {
       expect(await requestsAfter(byOperator(SERIAL), change)).to.deep.equal([FIRST]);
     });
   }
+
+  it('does not take up its plan again if it is suspended for a moment', async () => {
+    const { world, run } = byOperator(SERIAL);
+    for (const suspend of [false, true, false]) {
+      world.apply('lab', { spec: { ...SERIAL, suspend } });
+      await run(1);
+    }
+    expect(await run(22)).to.deep.equal([FIRST]);
+  });
+
+  it('does not read the next guest if the inventory already rules its migration out', async () => {
+    const balancer = byOperator(SERIAL);
+    expect(
+      await requestsAfter(balancer, ({ proxmox }) => showNode(proxmox, 'pve3', using(95))),
+    ).to.deep.equal([FIRST]);
+    const { calls } = balancer.proxmox;
+    expect(calls.slice(calls.indexOf('startMigration'))).to.not.include('examineGuest');
+  });
+
+  it('does not check the next guest once it is suspended', async () => {
+    const balancer = byOperator();
+    expect(
+      await requestsAfter(balancer, ({ world }) => world.apply('lab', { spec: { suspend: true } }), 0.5),
+    ).to.deep.equal([FIRST]);
+    const { calls } = balancer.proxmox;
+    expect(calls.slice(calls.indexOf('startMigration'))).to.not.include('examineGuest');
+  });
 
   for (const [situation, traits, requests] of [
     ['concerns neither the next guest nor its target', {}, BOTH],
@@ -167,8 +201,16 @@ describe('while it executes a plan, cslb balance also', () => {
   const hasStarted = (proxmox: FakeProxmoxCluster) => proxmox.requests.length > 0;
   for (const [situation, options] of [
     ['with --no-wait', () => ({ wait: false })],
-    ['if the shared policy changes', (proxmox: FakeProxmoxCluster) => ({ checkPolicy: () => (hasStarted(proxmox) ? 'it has changed' : undefined) })],
-    ['if it may have lost its lock', (proxmox: FakeProxmoxCluster) => ({ leadership: { isCertain: () => !hasStarted(proxmox) } })],
+    [
+      'if the shared policy changes',
+      (proxmox: FakeProxmoxCluster) => ({
+        checkPolicy: () => (hasStarted(proxmox) ? 'it has changed' : undefined),
+      }),
+    ],
+    [
+      'if it may have lost its lock',
+      (proxmox: FakeProxmoxCluster) => ({ leadership: { isCertain: () => !hasStarted(proxmox) } }),
+    ],
   ] as const) {
     it(`requests no further migration ${situation}`, async () => {
       const { proxmox, run } = createBalanceWorld({ policy: policySpec(SERIAL), emptyNodes: NODE_COUNT });

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import {
   type DownCause,
+  readDepartureTime,
   readDownCause,
+  readHandoverTime,
   readLastStartTime,
   readRestartCause,
 } from '../../../../src/proxmox/guests/down-cause.ts';
@@ -55,6 +57,13 @@ describe('why a guest is down', () => {
       { kind: 'Unexplained' },
     ],
     ['it was stopped when it was here before', [task(-90, 'vzstop', 'OK')], { kind: 'Unexplained' }],
+    ['it is being stopped', [task(5, 'vzshutdown')], { kind: 'Pending' }],
+    [
+      'it was backed up after its stop',
+      [task(5, 'vzstop', 'OK'), task(9, 'vzdump', 'OK')],
+      { kind: 'Intended', user: 'anna@pve' },
+    ],
+    ['another guest was stopped', [{ ...task(5, 'vzstop', 'OK'), id: '201' }], { kind: 'Unexplained' }],
     ['a backup failed', [task(5, 'vzdump', 'job errors')], { kind: 'Unexplained' }],
   ];
   for (const [what, tasks, cause] of cases) {
@@ -108,6 +117,21 @@ describe('why a running guest has been restarted', () => {
       [start(5), task(60, 'qmigrate', 'migration problems'), start(200)],
       'Crash',
     ],
+    [
+      'it crashed after a request to HA that moved nothing',
+      [start(5), task(60, 'hamigrate', 'OK'), start(200)],
+      'Crash',
+    ],
+    ['it was stopped and started around a backup', [stop(60), task(70, 'vzdump', 'OK'), start(90)], 'User'],
+    ['it was backed up', [start(5), task(70, 'vzdump', 'OK')], 'None'],
+    ['it was resumed on its arrival', [start(5), task(20, 'qmresume', 'OK')], 'None'],
+    ['it was reset as it arrived', [task(5, 'qmreset', 'OK')], 'None'],
+    ['it was started twice within a second', [start(5), start(6)], 'Crash'],
+    [
+      "it crashed after a container's pause had ended",
+      [task(60, 'vzsuspend', 'OK'), task(70, 'vzresume', 'OK'), start(90)],
+      'Crash',
+    ],
     ['a snapshot was rolled back', [start(5), task(60, 'qmrollback', 'OK'), start(70)], 'User'],
     ['a user has reset it', [start(5), task(60, 'qmreset', 'OK')], 'User'],
     ['it crashed after a reset', [start(5), task(60, 'qmreset', 'OK'), start(90)], 'Crash'],
@@ -156,4 +180,26 @@ describe("the time of a guest's last start", () => {
       const reader = bind(fakeReader({ '/nodes/pve2/tasks': tasks.toReversed() }), signal);
       expect(await readLastStartTime(reader, GUEST, SINCE)).to.equal(seconds && SINCE + seconds * 1_000);
     });
+});
+
+describe('the times at which a guest has left its node', () => {
+  const migration = (at: number, status?: string) => task(at, 'vzmigrate', status);
+  // A task takes one second.
+  for (const [situation, tasks, departure, handover] of [
+    ['HA has recovered it without a task', [task(5, 'vzstart', 'OK')], undefined, undefined],
+    ['it has migrated', [task(5, 'vzstop', 'OK'), migration(10, 'OK')], 11, 11],
+    ['its migration has ended with warnings', [migration(10, 'WARNINGS: 1')], 11, 11],
+    ['its migration has failed', [migration(10, 'migration problems')], 11, undefined],
+    ['it is being migrated', [migration(10)], Number.POSITIVE_INFINITY, undefined],
+    ['it has left twice', [migration(10, 'OK'), migration(90, 'OK')], 91, 11],
+    ['HA was asked first', [task(5, 'hamigrate', 'OK'), migration(20, 'OK')], 21, 21],
+    ['it has left only before', [migration(-90, 'OK')], undefined, undefined],
+  ] as const) {
+    it(`are ${departure} for the departure and ${handover} for the handover if ${situation}`, async () => {
+      const reader = bind(fakeReader({ '/nodes/pve2/tasks': tasks.toReversed() }), signal);
+      const timeAt = (seconds: number | undefined) => seconds && SINCE + seconds * 1_000;
+      expect(await readDepartureTime(reader, GUEST, SINCE)).to.equal(timeAt(departure));
+      expect(await readHandoverTime(reader, GUEST, SINCE)).to.equal(timeAt(handover));
+    });
+  }
 });
