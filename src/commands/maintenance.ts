@@ -43,7 +43,7 @@ const PLACE_OPTIONS = {
 } as const;
 
 const OWN_OPTIONS = {
-  retry: { help: 'continue, and try failed and defective nodes again' },
+  retry: { help: 'continue, and retry failed migrations and nodes now' },
   end: { help: 'give up the maintenance and release everything, once a node that reboots is back' },
   'no-wait': { help: 'refused, because no operator goes on with the work: use tmux or nohup' },
   ...PLACE_OPTIONS,

@@ -43,7 +43,7 @@ import { checkDrainTimeout } from './state/next-step.ts';
 import { whyDefective, withoutDefectCheck } from './state/node-defects.ts';
 import { entryOf, guestsOf, inState, rebootingNode, withDrainTime, withNode } from './state/node-entries.ts';
 import { withGuestPlaces } from './status/guest-places.ts';
-import { advance, failNode, report } from './status/report.ts';
+import { advance, failNode, report, reportWork } from './status/report.ts';
 
 /** How often the operator checks in-flight migrations (docs/development/proxmox-api.md §7.7). */
 const MIGRATING_POLL_MS = 2_000;
@@ -189,7 +189,7 @@ async function awaitMigrations(
   node: MaintainedNode | undefined,
 ): Promise<number> {
   const requeueMs = MIGRATING_POLL_MS;
-  if (node?.state === 'Returning') return await report(context, { node: node.name, requeueMs });
+  if (node?.state === 'Returning') return await reportWork(context, { node: node.name, requeueMs });
   if (node?.state !== 'Draining') {
     const until = untilEvent('The maintenance goes on once they have ended.');
     const why: Wait = { reason: 'Migrating', cause: 'Migrations are in flight.', until };
@@ -216,7 +216,7 @@ async function awaitMigrations(
     ...inState(draining, 'Draining', now, { ...(guests && { guests }), why, notes }),
     ...(!guests && guestsOf(node)),
   };
-  return await report(context, { node: node.name, entry, requeueMs });
+  return await reportWork(context, { node: node.name, entry, requeueMs });
 }
 
 /** Starts the maintenance of the first waiting node that is not blocked. */
@@ -365,7 +365,7 @@ async function reboot(
         networkNotes: facts.networkNotes ?? [],
         lockTime,
       });
-  if (!postponed) return await report(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
+  if (!postponed) return await reportWork(context, { node: node.name, requeueMs: REBOOT_POLL_MS });
   const { why, requeueMs } = postponed;
   const entry = inState(node, node.state, context.clock.now(), { why });
   return await report(context, { node: node.name, why, entry, requeueMs });

@@ -1,6 +1,6 @@
 import { POLICY_DEFAULTS } from '../../api/generated/balance-policy-defaults.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
-import type { Wait } from '../../api/wait.ts';
+import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
@@ -14,7 +14,7 @@ import { untrackedMigrations, untrackedWait } from '../../migrations/record/in-f
 import type { Displacement, MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { withHarmfulNodes } from '../../migrations/record/node-trust.ts';
 import { continueRun } from '../../migrations/run/continue-run.ts';
-import { isBusy, planId, startRun } from '../../migrations/run/run.ts';
+import { describeNothingStarted, isBusy, planId, startRun } from '../../migrations/run/run.ts';
 import { migrationLimits } from '../../policy/settings.ts';
 import { digestOf } from '../../policy/spec-digest.ts';
 import { runStopReason } from '../../policy/stop-reason.ts';
@@ -194,11 +194,22 @@ export async function startMigrations(
   return true;
 }
 
+/** Returns why a plan's migrations may not start, or why those of the latest plan did not. */
+export function whyNotStarted(context: MaintenanceContext, inventory: Inventory): Wait | undefined {
+  const { memory, migrations, record } = context;
+  // Before its first plan, a maintenance adopts the migrations that no status lists.
+  if (isBusy(migrations) || record.status.lastEvaluationTime === undefined) return undefined;
+  const barred = whyNoneMayStart(context, inventory);
+  if (barred || !memory.hasStartedNothing) return barred;
+  const until = untilEvent('The maintenance plans again every minute.');
+  return { reason: 'GuestsLeft', cause: describeNothingStarted(migrations.memory), until };
+}
+
 /**
  * Returns why new migrations must wait, if they must: during the backoff after failures, while the list of
  * cooldowns is full, and while migrations that no status lists are running.
  */
-export function whyNoneMayStart(
+function whyNoneMayStart(
   context: MaintenanceContext,
   { proxmoxTime, runningMigrations }: Inventory,
 ): Wait | undefined {

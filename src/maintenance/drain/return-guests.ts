@@ -2,6 +2,7 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isSuspended } from '../../api/suspension.ts';
+import { untilTime, type Wait } from '../../api/wait.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
@@ -22,12 +23,17 @@ import {
   withoutAway,
 } from '../state/guest-homes.ts';
 import { whyHarmed } from '../state/harm.ts';
-import { type MaintenanceContext, timeoutOf, WAITING_POLL_MS } from '../state/maintenance-context.ts';
+import {
+  type MaintenanceContext,
+  pollDelayUntil,
+  timeoutOf,
+  WAITING_POLL_MS,
+} from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
 import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
 import { returnSettings, withTermsOf } from './inherited-settings.ts';
-import { planFor, policySpecOf, startMigrations } from './maintenance-migrations.ts';
+import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
 const RETURN_POLL_MS = 5_000;
@@ -100,10 +106,11 @@ export async function returnGuests(
       withHomes(withoutAway(status), homesOfAbsent(homes, cluster), host.maxHomes),
     );
   };
-  if (whyHarmed(context) && !isSuspended(record.object))
-    return await report(context, { node: name, requeueMs: LOCK_POLL_MS });
-  if (now - Date.parse(node.since) > timeoutOf(record.object.spec, 'drain'))
-    return await finish(() => 'the return took longer than timeouts.drain');
+  const harm = whyHarmed(context);
+  if (harm && !isSuspended(record.object))
+    return await report(context, { node: name, why: harm, requeueMs: LOCK_POLL_MS });
+  const deadline = Date.parse(node.since) + timeoutOf(record.object.spec, 'drain');
+  if (now > deadline) return await finish(() => 'the return took longer than timeouts.drain');
   const pause = whyPaused(record.object, now);
   if (pause?.reason === 'Suspended') return await finish(() => 'the maintenance was suspended');
   if (pause) return await finish(() => 'the window closed');
@@ -113,16 +120,28 @@ export async function returnGuests(
   );
   const back = await planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
   const isCurrent = await startMigrations(context, inventory, back);
-  if (!isCurrent || back.plan.migrations.length > 0)
-    return await report(context, { node: name, requeueMs: RETURN_POLL_MS });
+  if (!isCurrent || back.plan.migrations.length > 0) {
+    const why = isCurrent ? whyNotStarted(context, inventory) : undefined;
+    const requeueMs = why ? pollDelayUntil(why.until?.time, now) : RETURN_POLL_MS;
+    return await report(context, { node: name, why, requeueMs });
+  }
   // Wait for guests that are unreadable or busy, for example with a nightly backup. A permanently locked guest
   // cannot be among them, because it could not have left the node in the first place.
   const isAbsent = ({ vmid }: Pick<Guest, 'vmid'>) => absent.some((each) => each.vmid === vmid);
-  const isBusy = cluster.guests
-    .filter(isAbsent)
-    .some((guest) => guest.lock !== undefined || guest.activeTask !== undefined || guest.mayAwaitBackup);
-  if (isBusy || cluster.unreadable.some(isAbsent))
-    return await report(context, { node: name, requeueMs: WAITING_POLL_MS });
+  const busy = [
+    ...cluster.guests.filter(
+      ({ lock, activeTask, mayAwaitBackup }) => (lock ?? activeTask) !== undefined || mayAwaitBackup,
+    ),
+    ...cluster.unreadable,
+  ].filter(isAbsent);
+  if (busy.length > 0) {
+    const why: Wait = {
+      reason: 'NodeBusy',
+      cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(busy.map(({ vmid }) => vmid))}.`,
+      until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
+    };
+    return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
+  }
   const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   return await finish(
     ({ vmid, home, isStopped }) =>

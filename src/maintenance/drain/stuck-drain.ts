@@ -1,12 +1,11 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
-import { untilEvent, type Wait } from '../../api/wait.ts';
+import type { Wait } from '../../api/wait.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
-import { describeNothingStarted } from '../../migrations/run/run.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import { failureAfter, type LeavingGuest, type NodeFailure, whyGuestsStay } from '../state/next-step.ts';
-import { whyNoneMayStart } from './maintenance-migrations.ts';
+import { whyNotStarted } from './maintenance-migrations.ts';
 import type { NodeReading } from './node-facts.ts';
 
 /** Detects drains that make no progress: guests keep coming back or cannot leave, or pods never leave. */
@@ -59,17 +58,8 @@ export function whyIdle(
   facts: NodeReading,
   inventory: Inventory,
 ): Wait | undefined {
-  const { memory, migrations, clock, record } = context;
-  if (facts.drain?.plan.migrations.length) {
-    // Before its first plan, a maintenance adopts the migrations that no status lists.
-    if (record.status.lastEvaluationTime === undefined) return undefined;
-    const until = untilEvent('The maintenance plans again every minute.');
-    const cause = describeNothingStarted(migrations.memory);
-    const unstarted: Wait | undefined = memory.hasStartedNothing
-      ? { reason: 'GuestsLeft', cause, until }
-      : undefined;
-    return whyNoneMayStart(context, inventory) ?? unstarted;
-  }
+  const { memory, clock } = context;
+  if (facts.drain?.plan.migrations.length) return whyNotStarted(context, inventory);
   if (facts.guests.some(({ why }) => why === undefined)) return undefined;
   const hasJustMigrated = memory.departures.some(({ at }) => clock.monotonic() - at < SETTLE_MS);
   return hasJustMigrated ? facts.nextAttempt : whyGuestsStay(node, facts);

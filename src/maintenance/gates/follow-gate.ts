@@ -20,7 +20,7 @@ import {
 } from '../state/maintenance-context.ts';
 import { inState } from '../state/node-entries.ts';
 import { describeGate } from '../status/gate-condition.ts';
-import { report } from '../status/report.ts';
+import { report, reportWork } from '../status/report.ts';
 import { gateDeadline, gateOutcome } from './gate-outcome.ts';
 
 /** Starts a node's wait at a gate. Returns the requeue delay. */
@@ -105,7 +105,7 @@ function pass(context: MaintenanceContext, gate: GateStatus, node: MaintainedNod
     since: formatTime(clock.now()),
   };
   const event = `${node.name} has passed ${GATES[gate.name].phrase}.`;
-  return report(context, {
+  return reportWork(context, {
     node: node.name,
     entry,
     event,
@@ -121,7 +121,12 @@ function fail(
   message: string,
 ): Promise<number> {
   const entry = inState(node, 'Failed', context.clock.now(), { why: { reason: 'GateFailed', message } });
-  return report(context, { entry, event: message, change: withGate(gate), requeueMs: IMMEDIATE_REQUEUE_MS });
+  return reportWork(context, {
+    entry,
+    event: message,
+    change: withGate(gate),
+    requeueMs: IMMEDIATE_REQUEUE_MS,
+  });
 }
 
 function withGate(gate: GateStatus) {

@@ -18,7 +18,7 @@ import {
 import { type RebootStep, whileRebooting, whileSettling } from '../state/next-step.ts';
 import { mayBeDegraded } from '../state/node-defects.ts';
 import { AWAITS_GUESTS, entryOf, inState, withNode } from '../state/node-entries.ts';
-import { advance, failNode, report, storeRefusal } from '../status/report.ts';
+import { advance, failNode, report, reportWork, storeRefusal } from '../status/report.ts';
 import { hasLostCpuFlags, readLosses } from './baseline.ts';
 import { reportUnstarted } from './drain-boot.ts';
 import { findNodeDefects } from './find-defects.ts';
@@ -147,7 +147,7 @@ async function takeRebootStep(
       const refusal = await requestStart(context, node, step.vmids);
       if (refusal !== undefined && isDrain) return await resumeDrain(context, node, refusal);
       if (refusal !== undefined) await storeRefusal(context, node, refusal, withoutStartTime);
-      return await report(context, { node: name, requeueMs: REBOOT_POLL_MS });
+      return await reportWork(context, { node: name, requeueMs: REBOOT_POLL_MS });
     }
     case 'Finish': {
       if (isDrain) return await resumeDrain(context, node, 'They have stopped again.');
@@ -173,7 +173,7 @@ async function takeRebootStep(
     case 'Follow': {
       // While the node is down, its entry keeps the notes of the request.
       const entry = step.notes ? inState(node, node.state, now, { notes: step.notes }) : node;
-      return await report(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
+      return await reportWork(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }
 }

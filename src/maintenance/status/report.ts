@@ -22,8 +22,8 @@ import { escalate } from './stalled-wait.ts';
 interface Outcome {
   /** The node being worked on, stored as `status.node`. Policies start no migrations while it is set. */
   readonly node?: string | undefined;
-  /** What the maintenance waits for. */
-  readonly why?: Wait | undefined;
+  /** What the maintenance waits for. Undefined only if it has no work left, or a node's entry says why it waits. */
+  readonly why: Wait | undefined;
   /** The node's new entry in `status.nodes`. */
   readonly entry?: MaintainedNode;
   /** Any other change to the status. */
@@ -73,6 +73,11 @@ export async function report(
   return unfinished ? Math.min(requeueMs, REBOOT_POLL_MS) : requeueMs;
 }
 
+/** Like `report`, for a step that has acted, or that follows a migration or a reboot. */
+export function reportWork(context: MaintenanceContext, outcome: Omit<Outcome, 'why'>): Promise<number> {
+  return report(context, { ...outcome, why: undefined });
+}
+
 /** Whether the maintenance would become complete with this status. One that is complete already stays so. */
 function completes(
   { record, host: { terms } }: MaintenanceContext,
@@ -94,7 +99,7 @@ export function advance(
   event: string,
   change?: Outcome['change'],
 ): Promise<number> {
-  return report(context, { node: entry.name, entry, event, change, requeueMs: IMMEDIATE_REQUEUE_MS });
+  return reportWork(context, { node: entry.name, entry, event, change, requeueMs: IMMEDIATE_REQUEUE_MS });
 }
 
 /** Marks the node as failed until it recovers or a user requests a retry. */
@@ -110,7 +115,7 @@ export function failNode(
       ? `${message} Guests that its reboot shuts down: ${abbreviateList(guests)}.`
       : message;
   const entry = inState(node, 'Failed', context.clock.now(), { why: { reason, message: event } });
-  return report(context, { entry, event, requeueMs: IMMEDIATE_REQUEUE_MS });
+  return reportWork(context, { entry, event, requeueMs: IMMEDIATE_REQUEUE_MS });
 }
 
 /** Marks the node as failed because Proxmox has rejected a request. That outcome must not be lost. */

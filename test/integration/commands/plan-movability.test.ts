@@ -35,17 +35,23 @@ describe('what can move, according to cslb plan', () => {
     );
   });
 
-  it('comes first for containers and local disks, with every setting that they need', async () => {
-    const stdout = await planOf(HOME_LAB);
+  it('comes first for containers and local disks, with every setting that they need under --verbose', async () => {
+    const stdout = await planOf(HOME_LAB, '--verbose');
     expect(stdout.replaceAll(/\s+/g, ' '))
       .to.match(
         /^None of 3 running guests can move\. 2 dns \(101\), proxy \(102\)\. For each: it is a container /,
       )
       .and.match(
-        / To let 3 guests move, set `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\)\. $/,
+        / To let 3 guests move, set `migration.containers: Restart` \(.*?\) and `migration.localDisks: true` \(.*?\)\. /,
       );
     expect(stdout).to.include('router (100): it has disks on local storage');
     expect(stdout.split('\n').filter((line) => line.length > 80)).to.deep.equal([]);
+  });
+
+  it('names no setting to change in a balanced cluster', async () => {
+    expect(await planOf(HOME_LAB))
+      .to.include('None of 3 running guests can move.')
+      .and.not.include('To let');
   });
 
   it('is all of them once those settings are made', async () => {

@@ -30,9 +30,9 @@ async function outputOf(world: PolicyWorld, command: string): Promise<string> {
   const server = await startPolicyServer();
   server.put(world.policy());
   const clock = { ...world.clock };
-  const { stdout } = await runKubectlCslb(server, [command, '--namespace', 'lab'], { clock }).finally(() =>
-    server.close(),
-  );
+  const { stdout } = await runKubectlCslb(server, [...command.split(' '), '--namespace', 'lab'], {
+    clock,
+  }).finally(() => server.close());
   return stdout.replaceAll(/\s+/g, ' ');
 }
 
@@ -86,7 +86,7 @@ describe('what can move, according to the operator', () => {
       .and.not.include('ContainerNeedsRestart');
   });
 
-  for (const command of ['status', 'plan']) {
+  for (const command of ['status', 'plan --verbose']) {
     it(`is shown by kubectl cslb ${command}`, async () => {
       expect(await outputOf(await worldWith(8), command)).to.include(
         `Only 2 of 10 running guests can move. 8 containers ${RESTART}`,

@@ -1,4 +1,5 @@
-import type { MaintainedNode } from '../../../api/generated/node-maintenance.ts';
+import { findCondition } from '../../../api/condition-updates.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
@@ -71,13 +72,23 @@ async function returnRunning(engine: LocalEngine, home: string, say: Say): Promi
   const { message: _, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
   const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
   await record.store((status) => withNode(status, returning));
+  let shown: string | undefined;
   await repeatUntil(engine, async () => {
     await returnGuests(context, returning, await readQuorateInventory(context.migrations), 'Request');
+    const wait = entryOf(record.status, home)?.state === 'Returning' ? waitMessage(record.status) : undefined;
+    if (wait !== undefined && wait !== shown) say(`Waiting: ${wait}`);
+    shown = wait;
     return entryOf(record.status, home)?.state === 'Done';
   });
   const { message } = entryOf(record.status, home) ?? {};
   if (message !== undefined) say(message);
   await record.store((status) => withNode(status, inState(returning, 'Done', context.clock.now())));
+}
+
+/** Returns what the maintenance waits for. The caller reports a stall. */
+function waitMessage({ conditions }: NodeMaintenanceStatus): string | undefined {
+  const ready = findCondition(conditions, 'Ready');
+  return ready?.status === 'False' && !findCondition(conditions, 'Stalled') ? ready.message : undefined;
 }
 
 /** Moves the stopped guests that a drain has taken along. Only the plan for a drain moves a stopped guest. */

@@ -44,10 +44,12 @@ describe('the conditions of a policy', () => {
     ];
     const updates = evaluatedConditions({ ...balanced, problems }, acting, undefined);
     expect(messageOf(updates, 'Stalled')).to.equal(
-      "In spec.placement, rule 'r1' has 4 guests for 3 nodes; rule 'r2' has 4 guests for 3 nodes; rule 'r3' has 4 guests for 3 nodes; and 2 more.",
+      "In spec.placement, rule 'r1' has 4 guests for 3 nodes; rule 'r2' has 4 guests for 3 nodes; rule 'r3' has 4 guests for 3 nodes; and 2 more. Correct that.",
     );
     expect(messageOf(updates, 'Ready'))
-      .to.match(/^In spec\.placement, rule 'r1' .*; and 2 more\. The imbalance of .* is within/)
+      .to.match(
+        /^In spec\.placement, rule 'r1' .*; and 2 more\. Correct that\. The imbalance of .* is within/,
+      )
       .and.to.match(/In spec\.placement, rule 'web' names x+…\.$/);
   });
 

@@ -62,7 +62,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
       world.proxmox.addGuest(vmid, 'pve1', { template: true, status: 'stopped', memoryBytes: 0 });
     await world.run(10 * MINUTE_MS);
     expect(messageOf(world, 'Ready'))
-      .to.match(/stuck too.* To let \d+ guests move, set `migration.localDisks: true`/)
+      .to.match(/To let \d+ guests move, set `migration.localDisks: true`.*stuck too/)
       .and.not.include('spec.strategy');
     world.apply('lab', { spec: { migration: { localDisks: true } } });
     await world.run(1_000);

@@ -90,10 +90,10 @@ describe('a policy that drains nodes', () => {
     expect(conditionOf(world, 'Stalled')).to.equal('True RuleConflict');
     expect(conditionOf(world, 'Balanced')).to.equal('False StrategyExhausted');
     const why = 'drainNodes has nodes that are not in the cluster: PVE1 (did you mean pve1?).';
-    expect(messageOf(world, 'Stalled')).to.equal(`In spec.placement, ${why}`);
+    expect(messageOf(world, 'Stalled')).to.equal(`In spec.placement, ${why} Correct that.`);
     const load = 'The imbalance of 75.0% is within the tolerance of 100.0%.';
     expect(messageOf(world, 'Balanced')).to.equal(`${why} ${load}`);
-    expect(messageOf(world, 'Ready')).to.equal(`In spec.placement, ${why} ${load}`);
+    expect(messageOf(world, 'Ready')).to.equal(`In spec.placement, ${why} Correct that. ${load}`);
     const event = world.events.find(({ reason }) => reason === 'StrategyExhausted');
     expect(event?.message).to.equal(`${why} ${load}`);
     expect(world.proxmox.requests).to.deep.equal([]);

@@ -21,7 +21,9 @@ describe('a policy whose planning is delegated', () => {
       },
     };
     await world.run(HOUR, () => conditionOf(world, 'Ready') === 'False ProgressingWithRetry');
-    expect(messageOf(world, 'Ready')).to.equal('The plan takes too much memory.');
+    expect(messageOf(world, 'Ready')).to.equal(
+      'The plan takes too much memory. This is tried again until it succeeds.',
+    );
     world.planner = cachingPlanner;
     expect(await world.run(HOUR, () => isBalanced(world))).to.equal(true);
   });

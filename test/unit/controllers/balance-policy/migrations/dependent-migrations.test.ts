@@ -83,7 +83,7 @@ describe('planned migrations that depend on each other', () => {
     );
     await world.run(5_000);
     expect(messageOf(world, 'Ready')).to.equal(
-      "1 migration in flight, 2 to come. qemu/402 'vm-402' waits: pve1 has no room for its memory.",
+      "1 migration in flight, 2 to come. qemu/402 'vm-402' waits: pve1 has no room for its memory. It is checked again once the earlier migrations have ended.",
     );
   });
 

@@ -1,0 +1,49 @@
+import { expect } from 'chai';
+import { runKubectlCslb } from '../../../support/commands/run-kubectl-cslb.ts';
+import { startPolicyServer } from '../../../support/kubernetes/policy-server.ts';
+import { createPolicyWorld } from '../../../support/policies/policy-world.ts';
+
+/** Returns the output for three nodes whose containers may not restart. pve1 has the most of them. */
+async function outputOf(spec: object, ...args: readonly string[]): Promise<string> {
+  const world = createPolicyWorld(3, 0);
+  for (const vmid of [...world.proxmox.guests.keys()]) world.proxmox.removeGuest(vmid);
+  for (let index = 0; index < 12; index += 1)
+    world.proxmox.addGuest(100 + index, index < 10 ? 'pve1' : `pve${index - 8}`, { type: 'lxc' });
+  world.apply('lab', { spec: { strategy: 'Optimize', ignoreBelow: '0%', ...spec } });
+  await world.run(60_000);
+  const server = await startPolicyServer();
+  server.put(world.policy());
+  const { stdout } = await runKubectlCslb(server, [...args, '--namespace', 'lab'], {
+    clock: { ...world.clock },
+  }).finally(() => server.close());
+  return stdout.replaceAll(/\s+/g, ' ');
+}
+
+describe('the verdict of kubectl cslb plan', () => {
+  it('says that a cluster is balanced, and advises restarts only with --verbose', async () => {
+    const spec = { tolerance: '100%' };
+    expect(await outputOf(spec, 'plan'))
+      .to.match(/^lab is balanced\./)
+      .and.not.match(/restart/i);
+    expect(await outputOf(spec, 'plan', '--verbose')).to.include('`migration.containers: Restart`');
+  });
+
+  it('says why a cluster stays imbalanced and what to set, before the figures', async () => {
+    expect(await outputOf({ tolerance: '1%' }, 'plan'))
+      .to.match(/^lab is not balanced, and no migration would help\./)
+      .and.match(/Optimize finds no migration .* set `migration.containers: Restart` .* The imbalance of/);
+  });
+
+  for (const [situation, spec, phrase] of [
+    ['a dry run', { mode: 'DryRun' }, 'This is a dry run'],
+    ['a suspension', { suspend: true }, 'To resume: kubectl cslb resume lab --namespace lab'],
+    ['a closed window', { windows: [{ schedule: '0 3 1 6 *', duration: '1h' }] }, 'The next one opens at'],
+    ['an exclusion that matches nothing', { exclusions: { nodes: ['pve9'] } }, 'pve9'],
+  ] as const)
+    it(`names ${situation} once, as status does`, async () => {
+      for (const command of ['plan', 'status']) {
+        const output = await outputOf({ tolerance: '100%', ...spec }, command);
+        expect(output.split(phrase), output).to.have.length(2);
+      }
+    });
+});
