@@ -156,8 +156,8 @@ export async function whyAwaited(
   const booted = isBooting ? ', and their balloon drivers report' : '';
   if (guests.length > 0)
     return {
-      cause: 'Guests have just moved or started.',
-      until: untilEvent(`Waiting until guests have run for ${PROOF}${booted}: ${named}.`),
+      cause: 'Waiting',
+      until: untilEvent(`until guests have run for ${PROOF}${booted}: ${named}.`),
     };
   const doubt = await readDoubt(context);
   return doubt === undefined ? undefined : { cause: `Waiting, because ${doubt}.`, until: UNTIL_CHECKED };

@@ -286,19 +286,19 @@ describe('whyAwaited', () => {
       'names the unproven guests',
       [watched({ heartbeat: true })],
       {},
-      'Guests have just moved or started. Waiting until guests have run for 90 s: 101 on pve2.',
+      'Waiting until guests have run for 90 s: 101 on pve2.',
     ],
     [
       'says that a VM has to report after its boot',
       [watched({ migration: undefined, heartbeat: true })],
       {},
-      'Guests have just moved or started. Waiting until guests have run for 90 s, and their balloon drivers report: 101 on pve2.',
+      'Waiting until guests have run for 90 s, and their balloon drivers report: 101 on pve2.',
     ],
     [
       'expects no report from a booted VM without a balloon driver',
       [watched({ migration: undefined })],
       {},
-      'Guests have just moved or started. Waiting until guests have run for 90 s: 101 on pve2.',
+      'Waiting until guests have run for 90 s: 101 on pve2.',
     ],
     [
       'names a guest in doubt',
