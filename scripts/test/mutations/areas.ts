@@ -1,7 +1,41 @@
 import type { MutationScope } from './run-mutants.ts';
 
-/** The files in which each safety guard decides, and the unit tests that have to notice a change there. */
+/** The files in which the main job and each safety guard decide, and the unit tests that have to notice a change there. */
 export const AREAS: Readonly<Record<string, MutationScope>> = {
+  'main-job': {
+    sources: [
+      'src/controllers/balance-policy/policy-reconciler.ts',
+      'src/policy/evaluation/schedule.ts',
+      'src/policy/evaluation/evaluate-policy.ts',
+      'src/policy/evaluation/assess-policy.ts',
+      'src/policy/evaluation/propose.ts',
+      'src/policy/evaluation/approval.ts',
+      'src/policy/evaluation/decide-activity.ts',
+      'src/policy/stop-reason.ts',
+      'src/migrations/follow-migrations.ts',
+      'src/migrations/quorum.ts',
+      'src/migrations/run/run.ts',
+      'src/migrations/run/continue-run.ts',
+      'src/migrations/run/run-order.ts',
+      'src/migrations/run/preflight.ts',
+      'src/migrations/run/request-migration.ts',
+      'src/migrations/send-once.ts',
+      'src/migrations/outcome/settle-migrations.ts',
+      'src/migrations/outcome/read-findings.ts',
+      'src/migrations/outcome/lost-response.ts',
+      'src/migrations/outcome/evaluate-migration.ts',
+      'src/migrations/outcome/evaluate-guest.ts',
+      'src/migrations/outcome/arrival.ts',
+      'src/migrations/outcome/record-outcome.ts',
+      'src/migrations/record/migration-record.ts',
+    ],
+    tests: [
+      'test/unit/guards/{maintenance-limits,pauses,preflight,running-plan}.test.ts',
+      'test/unit/controllers/balance-policy/**/*.test.ts',
+      'test/unit/migrations/{outcome,record,run}/*.test.ts',
+      'test/unit/policy/evaluation/*.test.ts',
+    ],
+  },
   watch: {
     sources: [
       'src/migrations/outcome/guest-state.ts',
@@ -14,7 +48,19 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/watch/watch-guests.ts',
       'src/migrations/watch/weigh-harm.ts',
     ],
-    tables: ['test/unit/migrations/watch/*.test.ts', 'test/unit/migrations/outcome/guest-state.test.ts'],
+    tests: ['test/unit/migrations/watch/*.test.ts', 'test/unit/migrations/outcome/guest-state.test.ts'],
+  },
+  'crash-or-stop': {
+    sources: [
+      'src/proxmox/guests/down-cause.ts',
+      'src/proxmox/nodes/shutdowns.ts',
+      'src/proxmox/tasks/power-tasks.ts',
+    ],
+    tests: [
+      'test/unit/proxmox/guests/down-cause.test.ts',
+      'test/unit/proxmox/nodes/{interrupted-guests,power-history}.test.ts',
+      'test/unit/proxmox/recorded-tasks.test.ts',
+    ],
   },
   canary: {
     sources: [
@@ -22,7 +68,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/record/node-trust.ts',
       'src/migrations/watch/awaited-guests.ts',
     ],
-    tables: ['test/unit/migrations/watch/*.test.ts', 'test/unit/maintenance/state/harm.test.ts'],
+    tests: ['test/unit/migrations/watch/*.test.ts', 'test/unit/maintenance/state/harm.test.ts'],
   },
   gates: {
     sources: [
@@ -30,7 +76,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/gates/gate-outcome.ts',
       'src/maintenance/maintenance-step.ts#awaitBoot,stepOfActiveNode',
     ],
-    tables: ['test/unit/api/gates.test.ts', 'test/unit/maintenance/{gate-outcome,maintenance-step}.test.ts'],
+    tests: ['test/unit/api/gates.test.ts', 'test/unit/maintenance/{gate-outcome,maintenance-step}.test.ts'],
   },
   fitness: {
     sources: [
@@ -38,7 +84,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/state/node-defects.ts',
       'src/proxmox/nodes/node-fitness.ts',
     ],
-    tables: [
+    tests: [
       'test/unit/maintenance/state/{fitness,node-defects}.test.ts',
       'test/unit/proxmox/nodes/node-fitness.test.ts',
     ],
@@ -54,21 +100,16 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/maintenance/drain/room-shortage.ts',
       'src/maintenance/drain/shutdown-consent.ts',
     ],
-    tables: [
+    tests: [
       'test/unit/maintenance/drain/{decide-drain,failed-targets,guest-fate,guest-remedies,least-downtime}.test.ts',
       'test/unit/maintenance/drain/{long-copies,plan-guests,room-shortage,shutdown-consent}.test.ts',
     ],
   },
   'daily-limit': {
-    sources: [
-      'src/balancing/daily-limit.ts',
-      'src/migrations/record/daily-migrations.ts',
-      'src/policy/evaluation/decide-activity.ts#dailyLimitReached',
-    ],
-    tables: [
+    sources: ['src/balancing/daily-limit.ts', 'src/migrations/record/daily-migrations.ts'],
+    tests: [
       'test/unit/balancing/daily-limit.test.ts',
       'test/unit/migrations/record/daily-migrations.test.ts',
-      'test/unit/policy/evaluation/decide-activity.test.ts',
     ],
   },
 };

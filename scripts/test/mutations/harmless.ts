@@ -1,9 +1,59 @@
 import type { HarmlessMutants } from './compare-survivors.ts';
 
 const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
+const NARROWS = 'It narrows a type. The other case cannot occur here, or lacks the field that is compared.';
 
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
+  {
+    file: 'src/policy/evaluation/schedule.ts',
+    mutants: ['evaluationDelayMs: status.nextEvaluationTime === undefined -> false'],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/policy/evaluation/decide-activity.ts',
+    mutants: ['windowClosing: first -> true', 'windowClosing: deadline !== undefined -> true'],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/run/run.ts',
+    mutants: ['dropLateExchange: run === undefined -> false', 'removeFromRun: run -> true'],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/run/preflight.ts',
+    mutants: [
+      "checkInProxmox: reading.kind === 'Present' -> true",
+      "checkInProxmox: examination?.kind === 'Examined' -> true",
+    ],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/outcome/settle-migrations.ts',
+    mutants: ["evaluateRequest: verdict.kind === 'Ended' -> true"],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/outcome/evaluate-migration.ts',
+    mutants: [
+      'evaluateMigration: lead === undefined -> false',
+      'outcomeOf: only !== undefined -> true',
+      "isStartedOnTarget: target.kind === 'Present' -> true",
+    ],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/outcome/evaluate-guest.ts',
+    mutants: [
+      "evaluateTask: source.kind === 'Present' -> true",
+      "isRunning: reading.kind === 'Present' -> true",
+      "evaluateOnSource: source.kind === 'Present' -> true",
+      "haStateOf: reading.kind === 'Present' -> true",
+      "lockOf: reading.kind === 'Absent' -> false",
+      'haRejection: exitStatus === undefined -> false',
+    ],
+    reason: NARROWS,
+  },
   {
     file: 'src/migrations/record/watch-record.ts',
     mutants: ['hasAcceptanceExpired: acceptedTime !== undefined -> true'],
@@ -54,6 +104,16 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     file: 'src/migrations/watch/weigh-harm.ts',
     mutants: ['withHarm: last -> true'],
     reason: 'It narrows a type. A hint without an earlier incident has returned above.',
+  },
+  {
+    file: 'src/proxmox/guests/down-cause.ts',
+    mutants: ['readHandoverTime: endtime !== undefined -> true'],
+    reason: 'It narrows a type. A task that has succeeded has an end.',
+  },
+  {
+    file: 'src/migrations/record/node-trust.ts',
+    mutants: ['hasBootedSince: bootTime !== undefined -> true'],
+    reason: COMPARES_UNDEFINED,
   },
   {
     file: 'src/migrations/record/node-trust.ts',

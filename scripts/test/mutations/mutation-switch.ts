@@ -8,20 +8,22 @@ export interface ActiveMutant {
   readonly maxEvaluations: number;
 }
 
-/** Returns what instrumented code calls during one test. `reached` collects the IDs of the evaluated conditions. */
+export type MutationSwitch = ReturnType<typeof createSwitch>;
+
+/** Returns what instrumented code calls during one test, and what the test has evaluated. */
 export function createSwitch(active?: ActiveMutant) {
-  const reached = new Set<number>();
+  const [wasTrue, wasFalse] = [new Set<number>(), new Set<number>()];
   let evaluations = 0;
 
   /** Returns the constant that replaces the condition, or undefined if the condition is to be evaluated. */
   function constant(id: number): boolean | undefined {
-    reached.add(id);
     evaluations += 1;
     if (active && evaluations > active.maxEvaluations) throw new Error('The test is in an endless loop.');
     return active?.id === id && active.mutation !== 'inverted' ? active.mutation === 'true' : undefined;
   }
 
   function value(id: number, evaluated: unknown): unknown {
+    if (!active) (evaluated ? wasTrue : wasFalse).add(id);
     return active?.id === id ? !evaluated : evaluated;
   }
 
@@ -29,5 +31,10 @@ export function createSwitch(active?: ActiveMutant) {
     return (...args: unknown[]) => constant(id) ?? value(id, original(...args));
   }
 
-  return { reached, evaluations: () => evaluations, constant, value, predicate };
+  /** Whether a mutation would have changed a result of the condition. */
+  function isChangedBy(id: number, mutation: Mutation): boolean {
+    return (mutation !== 'true' && wasTrue.has(id)) || (mutation !== 'false' && wasFalse.has(id));
+  }
+
+  return { evaluations: () => evaluations, isChangedBy, constant, value, predicate };
 }

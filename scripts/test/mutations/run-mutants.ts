@@ -1,68 +1,94 @@
 import { globSync, readFileSync, realpathSync } from 'node:fs';
 import { registerHooks } from 'node:module';
+import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import Mocha from 'mocha';
+import { descending, unique } from '../../../src/lib/collections.ts';
+import { tierOf } from '../tiers.ts';
 import { type Condition, findConditions, instrument, type Mutation } from './conditions.ts';
-import { type ActiveMutant, createSwitch } from './mutation-switch.ts';
+import { type ActiveMutant, createSwitch, type MutationSwitch } from './mutation-switch.ts';
 
 /** Runs tests against mutants. The sources are changed only in memory, as this process loads them. */
 
 export interface MutationScope {
   /** The files to mutate. `FILE#one,other` selects top-level functions. */
   readonly sources: readonly string[];
-  /** The globs of the test files. Their tests run many times and without Mocha's hooks, so they must share no state. */
-  readonly tables: readonly string[];
+  /** The globs of the test files. Their core tests run many times and without Mocha's hooks, so they must share no state. */
+  readonly tests: readonly string[];
 }
 
 interface SourceCondition extends Condition {
   readonly file: string;
+  readonly scope: MutationScope;
 }
 
-export interface TriedMutant extends SourceCondition {
+export interface Mutant extends SourceCondition {
   readonly mutation: Mutation;
+}
+
+export interface TriedMutant extends Mutant {
   readonly isKilled: boolean;
 }
 
 interface UnchangedRun {
   readonly test: Mocha.Test;
-  readonly reached: ReadonlySet<number>;
-  readonly evaluations: number;
+  readonly seen: MutationSwitch;
+  /** The CPU time, which unlike the elapsed time does not depend on other processes. */
   readonly milliseconds: number;
+  /** The functions, as `FILE#name`, in which the test has killed a mutant. */
+  readonly killedIn: Set<string>;
+  /** How many mutants it has let pass. */
+  misses: number;
 }
 
-/** A mutant fails a test in which it evaluates this many times more conditions than the unchanged code. */
-const ENDLESS_FACTOR = 100;
+/** A mutant fails a test in which it evaluates so many more conditions than the unchanged code. */
+const ENDLESS = { factor: 10, extra: 5_000 } as const;
 
-/** A process can call this once, and only before it has imported any of the sources. */
-export async function runMutants({ sources, tables }: MutationScope): Promise<readonly TriedMutant[]> {
-  const conditions = instrumentOnLoad(sources);
-  const tests = await loadTests(tables);
-  const baseline = await runUnchanged(tests);
-  const tried: TriedMutant[] = [];
+/**
+ * Yields each mutant once it has been tried. A process can call this once, and only before it has imported any of
+ * the sources.
+ *
+ * @param maxMsFor After how many milliseconds of passed tests a mutant counts as a survivor. By default, all tests of
+ *   its scope have to pass.
+ */
+export async function* runMutants(
+  scopes: readonly MutationScope[],
+  maxMsFor: (mutant: Mutant) => number = () => Number.POSITIVE_INFINITY,
+): AsyncGenerator<TriedMutant> {
+  const conditions = instrumentOnLoad(scopes);
+  const filesOf = new Map(scopes.map((scope) => [scope, findTestFiles(scope)]));
+  const baseline = await runUnchanged(await loadTests(unique([...filesOf.values()].flat())));
   // A mutant may abandon a promise that fails later. Only a failed test counts.
   process.on('unhandledRejection', () => undefined);
   for (const [id, condition] of conditions.entries()) {
-    const reaching = baseline.filter(({ reached }) => reached.has(id));
-    for (const mutation of condition.mutations)
-      tried.push({ ...condition, mutation, isKilled: await failsAny(reaching, id, mutation) });
+    const own = baseline.filter(({ test }) => filesOf.get(condition.scope)?.includes(test.file ?? ''));
+    const place = `${condition.file}#${condition.within}`;
+    // The inverted condition comes last, because the killer of either constant nearly always kills it too.
+    for (const mutation of condition.mutations.toReversed()) {
+      const mutant = { ...condition, mutation };
+      const killer = await findKiller(
+        likeliestKillers(own, id, mutation, place),
+        id,
+        mutation,
+        maxMsFor(mutant),
+      );
+      killer?.killedIn.add(place);
+      yield { ...mutant, isKilled: killer !== undefined };
+    }
   }
   // A test that cannot be repeated would have passed for the killer of every mutant.
-  await runUnchanged(tests);
-  return tried;
+  await runUnchanged(baseline.filter(({ killedIn }) => killedIn.size > 0).map(({ test }) => test));
 }
 
 /** Returns the conditions of all sources. A condition's position is its ID. */
-function instrumentOnLoad(sources: readonly string[]): readonly SourceCondition[] {
+function instrumentOnLoad(scopes: readonly MutationScope[]): readonly SourceCondition[] {
+  const chosen = scopes.flatMap((scope) => scope.sources.flatMap((source) => conditionsOf(source, scope)));
   const all: SourceCondition[] = [];
   const instrumented = new Map<string, string>();
-  for (const [file = '', selection] of sources.map((each) => each.split('#'))) {
-    const source = readFileSync(file, 'utf8');
-    const names = selection?.split(',');
-    const conditions = findConditions(file, source).filter(({ within }) => names?.includes(within) ?? true);
-    const missing = names?.find((name) => !conditions.some(({ within }) => within === name));
-    if (missing) throw new Error(`${file} has no function ${missing} with a condition.`);
-    instrumented.set(pathToFileURL(realpathSync(file)).href, instrument(source, conditions, all.length));
-    all.push(...conditions.map((condition) => ({ ...condition, file })));
+  for (const [file, conditions] of Map.groupBy(chosen, ({ file }) => file)) {
+    const source = instrument(readFileSync(file, 'utf8'), conditions, all.length);
+    instrumented.set(pathToFileURL(realpathSync(file)).href, source);
+    all.push(...conditions);
   }
   registerHooks({
     load(url, context, nextLoad) {
@@ -73,49 +99,100 @@ function instrumentOnLoad(sources: readonly string[]): readonly SourceCondition[
   return all;
 }
 
-async function loadTests(tables: readonly string[]): Promise<readonly Mocha.Test[]> {
-  const unmatched = tables.find((glob) => globSync(glob).length === 0);
+function conditionsOf(source: string, scope: MutationScope): readonly SourceCondition[] {
+  const [file = '', selection] = source.split('#');
+  const names = selection?.split(',');
+  const found = findConditions(file, readFileSync(file, 'utf8'));
+  const conditions = found.filter(({ within }) => names?.includes(within) ?? true);
+  const missing = names?.find((name) => !conditions.some(({ within }) => within === name));
+  if (missing) throw new Error(`${file} has no function ${missing} with a condition.`);
+  return conditions.map((condition) => ({ ...condition, file, scope }));
+}
+
+function findTestFiles({ tests }: MutationScope): readonly string[] {
+  const unmatched = tests.find((glob) => globSync(glob).length === 0);
   if (unmatched) throw new Error(`No test file matches ${unmatched}.`);
+  return globSync([...tests]).map((file) => resolve(file));
+}
+
+async function loadTests(files: readonly string[]): Promise<readonly Mocha.Test[]> {
   const mocha = new Mocha();
-  mocha.files = globSync([...tables]);
+  mocha.files = [...files];
   switchTo(undefined);
   await mocha.loadFilesAsync();
   const tests: Mocha.Test[] = [];
   mocha.suite.eachTest((test) => tests.push(test));
-  return tests;
+  return tests.filter((test) => tierOf(test.file ?? '', test.fullTitle()) === 'core');
 }
 
-/** Returns the conditions that each test reaches, the fastest test first. Throws if a test fails. */
+/** Returns what each test evaluates. Throws if a test fails. */
 async function runUnchanged(tests: readonly Mocha.Test[]): Promise<readonly UnchangedRun[]> {
   const runs: UnchangedRun[] = [];
   for (const test of tests) {
-    const { reached, evaluations } = switchTo(undefined);
-    const start = performance.now();
+    const seen = switchTo(undefined);
+    const start = process.threadCpuUsage();
     await run(test).catch((cause) => {
       throw new Error(`This test fails without a mutation: ${test.fullTitle()}`, { cause });
     });
-    runs.push({ test, reached, evaluations: evaluations(), milliseconds: performance.now() - start });
+    runs.push({
+      test,
+      seen,
+      milliseconds: process.threadCpuUsage(start).user / 1_000,
+      killedIn: new Set(),
+      misses: 0,
+    });
   }
-  return runs.sort((one, other) => one.milliseconds - other.milliseconds);
+  return runs;
 }
 
-async function failsAny(runs: readonly UnchangedRun[], id: number, mutation: Mutation): Promise<boolean> {
-  try {
-    for (const { test, evaluations } of runs) {
-      switchTo({ id, mutation, maxEvaluations: evaluations * ENDLESS_FACTOR });
-      await run(test);
+/**
+ * Returns the tests that reach the mutant, in the order that is likely to find a killer soonest. A test is
+ * promising if it has killed before, best in the same function, or if it is among few that see both results of the
+ * condition.
+ */
+function likeliestKillers(runs: readonly UnchangedRun[], id: number, mutation: Mutation, place: string) {
+  const seeingBoth = new Set(
+    runs.filter(({ seen }) => seen.isChangedBy(id, 'true') && seen.isChangedBy(id, 'false')),
+  );
+  const promiseOf = (run: UnchangedRun) =>
+    (Number(run.killedIn.has(place)) / 2 +
+      (seeingBoth.has(run) ? 3 / Math.sqrt(seeingBoth.size) : 0) +
+      (run.killedIn.size + 0.5) / (run.misses + 5)) /
+    (run.milliseconds + 0.2);
+  const affected = runs.filter(({ seen }) => seen.isChangedBy(id, mutation)).sort(descending(promiseOf));
+  // The tests of one `describe` are alike, so each that passes makes the next less promising.
+  const likely = [...Map.groupBy(affected, ({ test }) => test.parent).values()]
+    .flatMap((alike) => alike.map((run, position) => ({ run, promise: promiseOf(run) / (position + 1) })))
+    .sort(descending(({ promise }) => promise))
+    .map(({ run }) => run);
+  // A constant with the usual result can still drop a value or a side effect.
+  const others = runs.filter(
+    ({ seen }) => seen.isChangedBy(id, 'inverted') && !seen.isChangedBy(id, mutation),
+  );
+  return [...likely, ...others];
+}
+
+async function findKiller(runs: readonly UnchangedRun[], id: number, mutation: Mutation, maxMs: number) {
+  let spentMs = 0;
+  for (const each of runs) {
+    if (spentMs >= maxMs) break;
+    spentMs += each.milliseconds;
+    switchTo({ id, mutation, maxEvaluations: each.seen.evaluations() * ENDLESS.factor + ENDLESS.extra });
+    try {
+      await run(each.test);
+      each.misses += 1;
+    } catch {
+      return each;
     }
-    return false;
-  } catch {
-    return true;
   }
+  return undefined;
 }
 
 async function run({ fn, ctx }: Mocha.Test): Promise<void> {
   if (fn) await Reflect.apply(fn, ctx, []);
 }
 
-function switchTo(mutant: ActiveMutant | undefined) {
+function switchTo(mutant: ActiveMutant | undefined): MutationSwitch {
   const mutationSwitch = createSwitch(mutant);
   Object.assign(globalThis, { mutationSwitch });
   return mutationSwitch;

@@ -20,7 +20,6 @@ import type { ClusterState } from '../../../src/physical-cluster/cluster-directo
 import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
-import { isBug } from '../commands/bugs.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
 import { statusProblems } from '../crds/crd-status.ts';
 import { createFakeApiClient, type FakeApiClient, type FakeObject } from '../kubernetes/fake-api-client.ts';
@@ -40,7 +39,7 @@ import { type CrashPoint, createKillableCalls, type KillableProcess } from './ki
 import { createMaintenanceObjects, keyOf, type MaintenanceObjects, namesOf } from './maintenance-objects.ts';
 import { CHECKPOINTS, checkpointData, createOwnNamespace } from './own-namespace.ts';
 import { PROXMOX_CALLS } from './proxmox-calls.ts';
-import { createReconcileQueue } from './reconcile-queue.ts';
+import { createReconcileQueue, rethrowingBugs } from './reconcile-queue.ts';
 import { cachingPlanner } from './remembering-planner.ts';
 import { requestViolations } from './request-violations.ts';
 
@@ -263,12 +262,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
       const swept = await controllers.nodes.reconcile(SWEEP_KEY, context);
       return polled.kind === 'Done' ? swept : polled;
     }
-    const result = await drive(clock, dispatch()).catch(
-      (error: unknown) => ({ kind: 'Retry', error }) as const,
-    );
-    if ('error' in result && isBug(result.error)) throw result.error;
-    if (bugs.length > 0) throw bugs.shift();
-    return result;
+    return await rethrowingBugs(drive(clock, dispatch()), bugs);
   }
 
   function restart(): void {

@@ -1,6 +1,7 @@
 import type { ReconcileResult } from '../../../src/kubernetes/runtime/controller.ts';
 import { exponentialBackoff } from '../../../src/lib/backoff.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
+import { isBug } from '../commands/bugs.ts';
 
 /**
  * A work queue for tests that drive reconciles themselves. It holds each key once, at its earliest due time.
@@ -63,4 +64,19 @@ export function createReconcileQueue(clock: Clock): ReconcileQueue {
       failures.clear();
     },
   };
+}
+
+/**
+ * Returns the result of a reconcile, which is a retry after an expected error. Throws after a programming error.
+ *
+ * @param logged The bugs that the reconciler has caught itself.
+ */
+export async function rethrowingBugs(
+  reconcile: Promise<ReconcileResult>,
+  logged: unknown[],
+): Promise<ReconcileResult> {
+  const result = await reconcile.catch((error: unknown) => ({ kind: 'Retry', error }) as const);
+  if ('error' in result && isBug(result.error)) throw result.error;
+  if (logged.length > 0) throw logged.shift();
+  return result;
 }

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
-import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-maintenance.ts';
+import type {
+  NodeMaintenanceSpec,
+  NodeMaintenanceStatus,
+} from '../../../src/api/generated/node-maintenance.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
-import type { MigrationRecord } from '../../../src/migrations/record/migration-record.ts';
 import { examined } from '../../support/balancing/cluster-model.ts';
 import {
   createSmallWorld,
@@ -20,6 +22,7 @@ import {
   inFlight,
   operatorTime,
   possibleHarm,
+  proxmoxTime,
 } from '../../support/guards/earlier-work.ts';
 import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
 import {
@@ -70,7 +73,7 @@ async function requestsOfDrain({ given, policy = {}, spec, seconds = 1 }: Drain)
   return (await requestsWithin(world, seconds)).toSorted();
 }
 
-function remember(world: PolicyWorld, status: MigrationRecord): void {
+function remember(world: PolicyWorld, status: NodeMaintenanceStatus): void {
   world.api.put({ ...world.maintenance(), status });
 }
 
@@ -286,6 +289,45 @@ describe('a maintenance that drains a node', () => {
       expect(await requestsOfDrain({ ...drain, given })).to.deep.equal(requests);
       // A maintenance that has to wait starts no plan, which it would only drop again.
       expect(events.map(({ reason }) => reason)).to.not.include('MigrationsDropped');
+    });
+  }
+
+  for (const [failed, other] of [
+    ['pve4', 'pve6'],
+    ['pve6', 'pve4'],
+  ] as const) {
+    const policy = {
+      placement: { rules: [{ ...pin(301, failed), nodes: ['pve4', 'pve6'] }, pin(302, 'pve5')] },
+    };
+    const requests = [`301 pve3 ${other}`, B];
+
+    it(`sends no guest to ${failed} if its reboot has left a defect, even an accepted one`, async () => {
+      const given: Drain['given'] = (proxmox, world) => {
+        const defect = { kind: 'Reset', time: proxmoxTime(proxmox, -900) } as const;
+        const nodes = [
+          { name: failed, state: 'Done', since: defect.time, defect },
+          { name: 'pve3', state: 'Waiting', since: defect.time },
+        ] as const;
+        remember(world, { nodes });
+      };
+      const spec = {
+        action: 'Reboot',
+        onlyIf: 'Always',
+        nodes: [failed, 'pve3'],
+        nodesThatMayBeDegraded: [failed],
+      };
+      expect(await requestsOfDrain({ given, policy, spec })).to.deep.equal(requests);
+    });
+
+    it(`does not send a guest to ${failed} again, where its migration has failed once`, async () => {
+      const given: Drain['given'] = (proxmox, world) => {
+        const entry = ended(proxmox, 900, { vmid: 301, target: failed, outcome: 'Failed' });
+        remember(world, {
+          history: [entry],
+          failingTargets: [{ node: failed, since: entry.endTime, failures: 1 }],
+        });
+      };
+      expect(await requestsOfDrain({ given, policy })).to.deep.equal(requests);
     });
   }
 

@@ -3,6 +3,7 @@ import type { BalancePolicyStatus } from '../../../src/api/generated/balance-pol
 import { APPROVE, RETRY_NODES, STOPPED } from '../../../src/api/resource.ts';
 import type { OtherMigrations } from '../../../src/migrations/migration-context.ts';
 import type { Activity } from '../../../src/policy/status/activity.ts';
+import { MAX_STORED_MIGRATIONS } from '../../../src/policy/status/plan-status.ts';
 import {
   BALANCERS,
   type Balancer,
@@ -284,6 +285,28 @@ describe('before it executes a plan, the operator also', () => {
     expect(await run(40)).to.deep.equal([FIRST]);
     expect(status().lastEvaluationTime).to.equal(lastEvaluationTime);
     expect(conditionOf(world, 'Ready')).to.equal('True Migrating');
+  });
+
+  it('brings a guest home that a deleted maintenance has displaced', async () => {
+    const { remember, run } = byOperator({ ...ONLY_FIRST, tolerance: '100%' });
+    remember({ displaced: [{ vmid: 101, home: 'pve4', ties: ['BackupJob'], maintenanceUid: 'deleted' }] });
+    expect(await run(1)).to.deep.equal([FIRST]);
+  });
+
+  it('proposes no more migrations for approval than the status can list', async () => {
+    const { proxmox, run, status } = byOperator({
+      ...{
+        mode: 'Approve',
+        strategy: 'Optimize',
+        tolerance: '100%',
+        maxMigrations: MAX_STORED_MIGRATIONS + 1,
+      },
+      placement: { drainNodes: ['pve3'] },
+    });
+    for (let at = 0; at < MAX_STORED_MIGRATIONS; at += 1)
+      proxmox.addGuest(1_000 + at, 'pve3', { status: 'stopped' });
+    await run(1);
+    expect(status().plan?.migrationCount).to.equal(MAX_STORED_MIGRATIONS);
   });
 
   it('requests no migration without quorum', async () => {

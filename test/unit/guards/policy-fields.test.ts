@@ -63,6 +63,15 @@ const SLOWED = {
   change: cpuSpeed('pve4', '10%'),
 };
 
+/** If pve3 fails, HA starts its guest on pve4, the only node without HA guests. It fits only there, and only alone. */
+function withOneRefuge(proxmox: FakeProxmoxCluster): void {
+  changeGuest(proxmox, 301, { memoryBytes: gib(86) });
+  for (const vmid of [102, 201, 301, 501, 601]) changeGuest(proxmox, vmid, { haManaged: true });
+  showGuest(proxmox, 301, { memoryMaxBytes: gib(86) });
+  showGuest(proxmox, 101, { memoryMaxBytes: gib(16) });
+  for (const node of ['pve5', 'pve6']) showNode(proxmox, node, using(40));
+}
+
 /** The compiler asks for each field of a policy. A text says why a field has no row here. */
 const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> = {
   'clusterRef.name': 'It restricts no migration.',
@@ -300,14 +309,7 @@ const EFFECTS: Readonly<Record<FieldPath<BalancePolicySpec>, Effect | string>> =
   'placement.overcommit.cpu': { change: { placement: { overcommit: { cpu: '10%' } } }, after: [] },
   'placement.failures': {
     ...ALONE,
-    given(proxmox) {
-      // If pve3 fails, HA starts its guest on the only node without HA guests, where it fits only alone.
-      changeGuest(proxmox, 301, { memoryBytes: gib(86) });
-      for (const vmid of [102, 201, 301, 501, 601]) changeGuest(proxmox, vmid, { haManaged: true });
-      showGuest(proxmox, 301, { memoryMaxBytes: gib(86) });
-      showGuest(proxmox, 101, { memoryMaxBytes: gib(16) });
-      for (const node of ['pve5', 'pve6']) showNode(proxmox, node, using(40));
-    },
+    given: withOneRefuge,
     spec: { strategy: 'Optimize', exclusions: { vmids: [102, 103, 104, 201, 202, 203, 204, 301, 501, 601] } },
     change: { placement: { failures: 1 } },
   },
@@ -342,9 +344,7 @@ describe('the fields of a policy', () => {
   ] as const) {
     it(`placement.failures: ${failures} gives SurvivesNodeLoss ${survives} if a guest fits on one other node`, async () => {
       const { proxmox, run, status } = byOperator({ mode: 'DryRun', placement: { failures } });
-      changeGuest(proxmox, 301, { memoryBytes: gib(86) });
-      showGuest(proxmox, 301, { memoryMaxBytes: gib(86) });
-      for (const node of ['pve5', 'pve6']) showNode(proxmox, node, using(40));
+      withOneRefuge(proxmox);
       await run(1);
       expect(findCondition(status().conditions, 'SurvivesNodeLoss')?.status).to.equal(survives);
     });

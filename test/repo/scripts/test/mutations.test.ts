@@ -45,7 +45,7 @@ describe('runMutants', () => {
     return total;
   }`;
   const PROGRAM = `import { runMutants } from '${import.meta.resolve('../../../../scripts/test/mutations/run-mutants.ts')}';
-    for (const { text, mutation, isKilled } of await runMutants({ sources: ['count.mts'], tables: ['*.test.mjs'] }))
+    for await (const { text, mutation, isKilled } of runMutants([{ sources: ['count.mts'], tests: ['*.test.mjs'] }]))
       if (!isKilled) console.log(text, '->', mutation);`;
   let cwd: string;
   before(() => {

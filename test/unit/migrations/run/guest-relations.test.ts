@@ -40,13 +40,15 @@ describe('the relations between guests that share a rule', () => {
       rule('AntiAffinity', { tags: ['db'] }),
       rule('Affinity', { vmids: [105, 106] }),
       rule('Affinity', { vmids: [101, 105] }, 'Preferred'),
+      rule('AntiAffinity', { vmids: [101, 103] }, 'Preferred'),
       rule('Pin', { vmids: [101, 106] }),
       rule('Spread', { vmids: [102, 106] }),
     ],
   };
-  const relations = guestRelations(indexCluster(model, settings({ placement })));
+  const readRelations = () => guestRelations(indexCluster(model, settings({ placement })));
 
   it("follow from the policy's and HA's rules, whether a rule selects guests by VMID or by tag", () => {
+    const relations = readRelations();
     const apart = ' of the same AntiAffinity or Spread rule';
     const together = ' of the same Affinity rule';
     const pairs: readonly (readonly [number, number, share: boolean, notAtOnce: string | undefined])[] = [
@@ -61,6 +63,7 @@ describe('the relations between guests that share a rule', () => {
       // A Pin names many guests that have nothing to do with each other.
       [101, 106, false, undefined],
       [102, 103, false, undefined],
+      [101, 103, true, apart],
     ];
     for (const [left, right, share, notAtOnce] of pairs) {
       expect(relations.shareRule(left, right), `${left} and ${right} share a rule`).to.equal(share);
@@ -69,7 +72,29 @@ describe('the relations between guests that share a rule', () => {
   });
 
   it('never relate a guest to itself', () => {
+    const relations = readRelations();
     expect(relations.shareRule(101, 101)).to.equal(false);
     expect(relations.concurrencyConflict(101, 101)).to.equal(undefined);
+  });
+});
+
+describe('the relations between Kubernetes nodes', () => {
+  const member = (vmid: number, name: string, isControlPlane: boolean) =>
+    guest(vmid, 'pve1', {
+      kubernetesNode: { name: `node-${vmid}`, cluster: name, isControlPlane, groups: [] },
+    });
+  const guests = [
+    member(101, 'a', true),
+    member(102, 'a', true),
+    member(103, 'b', true),
+    member(104, 'a', false),
+  ];
+
+  it('let only one control-plane node of a cluster migrate at a time', () => {
+    const { concurrencyConflict } = guestRelations(
+      indexCluster(cluster({ nodes: [node('pve1')], guests }), settings()),
+    );
+    const conflicting = guests.filter(({ vmid }) => concurrencyConflict(101, vmid) !== undefined);
+    expect(conflicting.map(({ vmid }) => vmid)).to.deep.equal([102]);
   });
 });

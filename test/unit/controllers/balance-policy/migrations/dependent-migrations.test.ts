@@ -242,6 +242,17 @@ describe('an approved swap of guests, whose first migration goes to the busier n
     expect(world.policy().status).to.not.have.property('lastHandledApproval');
   });
 
+  for (const [bandwidthLimit, tasks] of [
+    ['1Gi', EXCHANGE.slice(0, 1)],
+    ['1Mi', []],
+  ] as const) {
+    it(`${tasks.length > 0 ? 'begins' : 'waits'} in a window of ten minutes at a bandwidthLimit of ${bandwidthLimit}`, async () => {
+      const world = await begin(EXCHANGE, GUESTS, { ...windowOf('10m'), migration: { bandwidthLimit } });
+      await world.run(1_000);
+      expect(tasksOf(world)).to.deep.equal(tasks);
+    });
+  }
+
   it('is dropped if, after an earlier migration, the window closes too soon to finish the swap', async () => {
     const migration = { concurrency: { total: 1, perNode: 1 } };
     const world = await begin(['403 pve2 pve5', ...EXCHANGE], GUESTS, { ...windowOf('140s'), migration });
