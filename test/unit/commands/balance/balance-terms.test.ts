@@ -1,5 +1,5 @@
-import { describeWait } from '../../../../src/api/wait.ts';
 import { expect } from 'chai';
+import { describeWait } from '../../../../src/api/wait.ts';
 import { balanceTerms } from '../../../../src/commands/files/advice-terms.ts';
 import { type Activity, waitDuring } from '../../../../src/policy/status/activity.ts';
 
