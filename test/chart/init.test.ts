@@ -147,18 +147,6 @@ describe('kubectl cslb init', () => {
       expect(cluster.writes().filter(({ path }) => path.endsWith('/migrate'))).to.deep.equal([]);
     });
 
-    it('says that an even cluster is balanced, and advises no restarts', async () => {
-      const guests = ['pve1', 'pve2', 'pve3', 'pve4'].map(
-        (node, at) =>
-          ({ vmid: 201 + at, type: 'lxc', name: `ct-${at}`, node, cpus: 1, memory: '1Gi' }) as const,
-      );
-      const { stdout, stderr } = await init(await start({ scenario: { guests } }), await createNamespace());
-      expect(stdout, stderr).to.include('lab is balanced.').and.include('This is a dry run');
-      expect(stdout + stderr)
-        .to.include('"mode":"Approve"')
-        .and.not.include('Restart');
-    });
-
     it("has a plan for the home lab's cluster once the tutorial's policy allows restarts and copies", async () => {
       const { nodes, storages, guests } = parse(
         blocksOf('docs/guides/home-lab.md', 'yaml scenario')[0] ?? '',

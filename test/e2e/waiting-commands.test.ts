@@ -45,6 +45,16 @@ describe('a kubectl cslb command that waits for the operator', () => {
       .and.include(`kubectl cslb plan lab --namespace ${lab.namespace}`);
   });
 
+  it('says that an even cluster is balanced, and advises no restarts, if init finds only containers', async () => {
+    const size = { type: 'lxc', cpus: 1, memory: '1Gi' } as const;
+    const guests = [1, 2, 3, 4].map((at) => ({ ...size, vmid: 200 + at, name: `ct${at}`, node: `pve${at}` }));
+    const { stdout, stderr } = await init(await start({ scenario: { guests } }), '2m');
+    expect(stdout, stderr).to.include('lab is balanced.').and.include('This is a dry run');
+    expect(stdout + stderr)
+      .to.include('"mode":"Approve"')
+      .and.not.include('Restart');
+  });
+
   it('shows once why the policy of init is not Ready, and says what to do at the timeout', async () => {
     const fault = { path: '^/nodes/pve[234]/status', times: 1_000, effect: 'answer', status: 500 } as const;
     const { code, stderr } = await init(await start({ scenario: { events: [{ at: '0s', fault }] } }), '20s');
