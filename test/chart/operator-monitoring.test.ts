@@ -231,15 +231,20 @@ describe('the operator chart, without a cluster,', () => {
     });
   }
 
+  async function notes(metrics: object): Promise<string | undefined> {
+    const values = `--set-json=metrics=${JSON.stringify(metrics)}`;
+    const { stdout } = await runHelm(['install', CHART, chartFolder(CHART), '--dry-run=client', values]);
+    return stdout.split('\nNOTES:\n').at(1);
+  }
+
   it('warns in its notes if the alerts are on without a monitor', async () => {
-    const notes = async (...keys: readonly string[]) => {
-      const values = keys.map((key) => `--set=metrics.${key}.enabled=true`);
-      return (await runHelm(['install', CHART, chartFolder(CHART), '--dry-run=client', ...values])).stdout
-        .split('\nNOTES:\n')
-        .at(1);
-    };
-    expect(await notes('prometheusRule')).to.include(ADVICE);
-    expect(await notes('prometheusRule', 'serviceMonitor')).to.not.include('WARNING');
+    expect(await notes({ prometheusRule: on })).to.include(ADVICE);
+    expect(await notes({ prometheusRule: on, serviceMonitor: on })).to.not.include('WARNING');
+  });
+
+  it('does not warn in its notes if it skips the alerts together with their monitor', async () => {
+    const skipped = { ...on, renderMode: 'skipIfMissing' };
+    expect(await notes({ prometheusRule: skipped, serviceMonitor: skipped })).to.not.include('WARNING');
   });
 });
 

@@ -160,12 +160,13 @@ true
 {{- end -}}
 {{- end -}}
 
-{{- /* A sentence if the alerts are on and the chart renders no monitor, or else nothing. The user may scrape in another way, so this is no error. */ -}}
+{{- /* A sentence if the chart renders the alerts and no monitor, or else nothing. The user may scrape in another way, so this is no error. */ -}}
 {{- define "pve-cslb-operator.scrapeWarning" -}}
 {{- $metrics := .Values.metrics -}}
 {{- $service := include "pve-cslb-operator.rendersForeign" (dict "context" . "values" $metrics.serviceMonitor "api" "monitoring.coreos.com/v1/ServiceMonitor" "key" "metrics.serviceMonitor") -}}
 {{- $pod := include "pve-cslb-operator.rendersForeign" (dict "context" . "values" $metrics.podMonitor "api" "monitoring.coreos.com/v1/PodMonitor" "key" "metrics.podMonitor") -}}
-{{- if and $metrics.prometheusRule.enabled (not $service) (not $pod) -}}
+{{- $alerts := include "pve-cslb-operator.rendersForeign" (dict "context" . "values" $metrics.prometheusRule "api" "monitoring.coreos.com/v1/PrometheusRule" "key" "metrics.prometheusRule") -}}
+{{- if and $alerts (not $service) (not $pod) -}}
 The chart creates no monitor for its alerts. Unless Prometheus scrapes the operator in another way, set metrics.serviceMonitor.enabled=true.
 {{- end -}}
 {{- end -}}
