@@ -1,11 +1,12 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
-import type { Cluster } from '../../balancing/model/cluster.ts';
+import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
-import { placementDigest, specDigest } from '../spec-digest.ts';
+import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
 
 /** Remembers that a search has found nothing for a harmless CPU spread, so that it is not repeated at every interval. */
 
-/** After this time the search runs again, because a lock or the ban on a return may have ended. */
+/** After this time the search runs again, because the ban on a return may have ended. */
 const MAX_AGE_MS = 3_600_000;
 
 export interface SpreadCache {
@@ -20,7 +21,7 @@ interface Subject {
   readonly monotonicTime: number;
 }
 
-/** Returns the spread that was accepted recently, for the same spec and with each guest on the same node. */
+/** Returns the spread that was accepted recently, for the same spec, placement and passing obstacles. */
 export function recallSpread({ acceptedSpread }: SpreadCache, subject: Subject): number | undefined {
   if (acceptedSpread === undefined || subject.monotonicTime - acceptedSpread.monotonicTime >= MAX_AGE_MS)
     return undefined;
@@ -38,5 +39,14 @@ export function rememberSpread(cache: SpreadCache, subject: Subject, { plan, coo
 }
 
 function digestOfSubject({ spec, cluster }: Subject): string {
-  return `${specDigest(spec)} ${placementDigest(cluster)}`;
+  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)}`;
+}
+
+/** Returns a digest of the guests that a lock or a task keeps in place, and of the nodes that have just booted. */
+function obstacleDigest(cluster: Cluster): string {
+  const busy = cluster.guests.filter(
+    ({ lock, activeTask, mayAwaitBackup }) => lock ?? activeTask ?? mayAwaitBackup,
+  );
+  const booted = onlineNodes(cluster).filter(({ uptimeSeconds }) => uptimeSeconds < TARGET_UPTIME_SECONDS);
+  return digestOf([busy.map(({ vmid }) => vmid).sort(), booted.map(({ name }) => name).sort()]);
 }

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { REQUESTED_AT } from '../../../src/api/resource.ts';
 import { balancedClusters, HOUR_MS, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
 import { equalVms, oneBusyVm } from '../../support/closed-loop/uneven-clusters.ts';
+import { nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
 
 describe('a spread that no placement can end', () => {
   const start = balancedClusters();
@@ -61,5 +62,37 @@ describe('a spread that no placement can end', () => {
     world.proxmox.control.setDemand(101, { cpu: 1.9 });
     await world.pass(20 * MINUTE_MS);
     expect(world.migrations().map(({ vmid }) => vmid)).to.include(101);
+  });
+});
+
+describe('a CPU spread that only a passing obstacle keeps', () => {
+  const start = balancedClusters();
+  const busy = { cpus: 8, demand: { cpu: 6, memory: '2Gi' } };
+  const twoBusyVms = () =>
+    ordinaryCluster([vm(100, 'pve1', 4, busy), vm(101, 'pve1', 4, busy), vm(102, 'pve2', 4)], {
+      nodes: nodes(2, 16, '64Gi'),
+    });
+
+  it('is balanced at the next interval once a backup has unlocked the busy VMs', async () => {
+    const world = await start(twoBusyVms());
+    for (const vmid of [100, 101]) world.proxmox.control.lockGuest(vmid, 'backup');
+    await world.pass(MINUTE_MS);
+    expect(world.fruitlessSearches()).to.equal(1);
+
+    for (const vmid of [100, 101]) world.proxmox.control.unlockGuest(vmid);
+
+    expect(await world.pass(6 * MINUTE_MS, () => world.migrations().length > 0)).to.equal(true);
+  });
+
+  it('is balanced soon after a node that has just booted may receive guests', async () => {
+    const world = await start(twoBusyVms());
+    world.proxmox.control.setNodeOffline('pve2');
+    world.proxmox.control.setNodeOnline('pve2');
+    await world.pass(2 * MINUTE_MS);
+    world.edit({ annotations: { [REQUESTED_AT]: 'now' } });
+    await world.pass(MINUTE_MS);
+    expect(world.fruitlessSearches()).to.equal(1);
+
+    expect(await world.pass(10 * MINUTE_MS, () => world.migrations().length > 0)).to.equal(true);
   });
 });
