@@ -20,6 +20,8 @@ export interface MissingMemory {
   /** The guest that would leave the node, and the one that would come back in an exchange. */
   readonly guests: readonly NamedGuest[];
   readonly lacks: readonly { readonly node: string; readonly bytes: number }[];
+  /** Whether a lack is measured with the guests at their recent peaks, as it is halfway through an exchange. */
+  readonly countsPeaks: boolean;
 }
 
 export interface LoadFindings {
@@ -38,12 +40,13 @@ export function describeLoadFindings({ dominantGuest, missingMemory = [] }: Load
 /** A lack is rounded up to this step, so that freeing the stated amount is enough. */
 const LACK_STEP_BYTES = 2 ** 30 / 10;
 
-function describeMissingMemory({ node, guests, lacks }: MissingMemory): string {
+function describeMissingMemory({ node, guests, lacks, countsPeaks }: MissingMemory): string {
   const cure = `${guests.length === 1 ? 'moving' : 'exchanging'} ${guests.map(nameOf).join(' for ')}`;
   const amounts = lacks.map(
     (lack) => `${formatBytes(Math.ceil(lack.bytes / LACK_STEP_BYTES) * LACK_STEP_BYTES)} on ${lack.node}`,
   );
-  return `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that: free ${amounts.join(' and ')}.`;
+  const delay = countsPeaks ? ' Memory that a running guest gives up counts only after an hour.' : '';
+  return `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that: free ${amounts.join(' and ')}.${delay}`;
 }
 
 function describeDominant(guest: DominantGuest): string {

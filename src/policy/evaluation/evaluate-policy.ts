@@ -18,7 +18,7 @@ import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
 import { halfwayLimits, stillHalfway, withHalfwayMigrations } from './halfway-guests.ts';
 import { propose } from './propose.ts';
-import { endOfWait, nextEvaluation } from './schedule.ts';
+import { endOfWait, HALFWAY_RETRY_MS, nextEvaluation } from './schedule.ts';
 
 /**
  * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
@@ -101,6 +101,8 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     stillHalfway(unfinished, cluster, live.settings),
     acts ? halfwayLimits(live, proposal.migrations).keys() : [],
   );
+  const isStuckHalfway = halfwayGuests.length > 0 && proposal.migrations.length === 0;
+  const retry = isStuckHalfway ? now + HALFWAY_RETRY_MS : next;
   await record.store(() => ({
     ...status,
     ...(halfwayGuests.length > 0 && { halfwayGuests }),
@@ -109,7 +111,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     // Mark the approval as used in the same status write that starts the run. An approval is valid for one
     // run, even if that run fails.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
-    nextEvaluationTime: formatTimeAfter(Math.min(next, endOfWait(activity, now))),
+    nextEvaluationTime: formatTimeAfter(Math.min(next, retry, endOfWait(activity, now))),
     ...(continues && { balancingSince, ...(balancingResources && { balancingResources }) }),
     inFlight: status.migrations?.length ?? 0,
     // Trim the history, because `historyLimit` may have been lowered since the entries were stored.

@@ -6,6 +6,8 @@ import type { Activity } from '../status/activity.ts';
 import type { PolicyMemory } from './evaluation-context.ts';
 
 const INTERVAL_JITTER = 0.1;
+/** How soon a policy plans again if an unfinished exchange has left a node too full, and no guest could leave it. */
+export const HALFWAY_RETRY_MS = 60_000;
 
 /**
  * Returns the milliseconds until the policy's next evaluation, or 0 if it should be evaluated now. The result

@@ -42,7 +42,12 @@ export function findWayOut({ plan, cluster, settings }: LivePlan, now: number): 
   const remedy =
     plan.skipped.some(({ block }) => isAboutPermission(block)) &&
     remedyFor(findBoundGuests(cluster, settings), settings);
+  const forbidsExchange =
+    plan.strategy === 'Optimize' &&
+    settings.maxMigrations === 1 &&
+    plan.fullNodes.some(({ resource }) => resource === 'cpu');
   const advice = present([
+    forbidsExchange && 'To allow an exchange of guests, raise maxMigrations above 1.',
     plan.result.gainsTooLittle && 'To migrate for that gain, lower minimumGain.',
     plan.skipped.some(({ block }) => block === 'Overcommitted') &&
       'To let nodes take more, raise placement.overcommit.',

@@ -79,6 +79,17 @@ describe('a node that is out of CPU while all nodes are full', () => {
     expect(moves(world)).to.deep.equal(['100 to pve2: OK', '102 to pve1: OK']);
   });
 
+  it('stays as it is with maxMigrations 1, and the status says to raise that', async () => {
+    const world = await start(fullCluster(), { maxMigrations: 1 });
+
+    await world.pass(MINUTE_MS);
+
+    expect(moves(world)).to.deep.equal([]);
+    expect(world.condition('Ready')?.message).to.include(
+      'To allow an exchange of guests, raise maxMigrations',
+    );
+  });
+
   describe('stays as it is, and the status says how much memory the cure lacks', () => {
     const lack = (amount: string) =>
       `pve1 is out of CPU, and exchanging 100 'vm-100' for 102 'vm-102' would relieve it, but memory is missing for that: free ${amount} on pve2.`;
@@ -89,14 +100,16 @@ describe('a node that is out of CPU while all nodes are full', () => {
       await world.pass(10 * MINUTE_MS);
 
       expect(moves(world)).to.deep.equal([]);
-      expect(world.condition('Ready')?.message).to.include(lack('3.3Gi'));
+      expect(world.condition('Ready')?.message).to.include(lack('3.3Gi')).and.not.include('after an hour');
     });
 
     it('if a node would exceed 96 % halfway, until that memory is freed @extended', async () => {
       const world = await start(fullCluster({ vmGib: 10 }));
       await world.pass(10 * MINUTE_MS);
       expect(moves(world)).to.deep.equal([]);
-      expect(world.condition('Ready')?.message).to.include(lack('1.4Gi'));
+      expect(world.condition('Ready')?.message).to.include(
+        `${lack('1.4Gi')} Memory that a running guest gives up counts only after an hour.`,
+      );
 
       world.proxmox.control.setDemand(202, { memory: (75 - 1.4) * GIB });
       await world.pass(1.2 * HOUR_MS, () => moves(world).length === 2);
@@ -147,6 +160,19 @@ describe('a node that is out of CPU while all nodes are full', () => {
       world.proxmox.cluster.tasks.onStart(() => world.proxmox.control.lockGuest(102, 'backup'));
 
       expect(await movesAfterFirst(world)).to.deep.equal(['100 to pve1: OK']);
+    });
+
+    it('is finished within two minutes, whatever the interval, once a backup lets the guests move again', async () => {
+      const world = await start(fullCluster(), { interval: '30m' });
+      await world.pass(MINUTE_MS, () => moves(world).length === 1);
+      const job = { node: 'pve2', type: 'vzdump', id: '', user: 'root@pam', durationMs: 4 * MINUTE_MS };
+      world.proxmox.control.runTask(job);
+      await world.pass(job.durationMs);
+      expect(moves(world)).to.deep.equal(['100 to pve2: OK']);
+
+      await world.pass(2 * MINUTE_MS);
+
+      expect(moves(world)).to.deep.equal(['100 to pve2: OK', '102 to pve1: OK']);
     });
 
     it('is finished by the next operator if this one is killed @extended', async () => {

@@ -16,6 +16,7 @@ const MAX_NODES = 2;
 interface Lack {
   readonly node: number;
   readonly bytes: number;
+  readonly countsPeaks?: boolean;
 }
 
 /** A unit leaves the busy node for the target, and another may come back. */
@@ -45,6 +46,7 @@ export function findMissingMemory(present: Assignment): readonly MissingMemory[]
         node: nameOf(source),
         guests: guests.map(({ vmid, name }) => ({ vmid, name })),
         lacks: best.lacks.map(({ node, bytes }) => ({ node: nameOf(node), bytes })),
+        countsPeaks: best.lacks.some(({ countsPeaks }) => countsPeaks),
       };
     });
 }
@@ -123,7 +125,8 @@ function withFirstArrival(problem: Problem, { node, bytes }: Lack, unit: number)
     at(memoryBudget.taken, unit) - belowThreshold * (nodes[node]?.stats.memoryTotalBytes ?? 0);
   const halfwayLack = -halfwayRoomBytes(problem, node, freeBytes, [unit]);
   const freeLack = at(memoryBudget.demand, unit) - freeBytes;
-  return { node, bytes: Math.max(bytes, Math.min(usualLack, halfwayLack), freeLack) };
+  const countsPeaks = halfwayLack > 0 && halfwayLack < usualLack;
+  return { node, bytes: Math.max(bytes, Math.min(usualLack, halfwayLack), freeLack), countsPeaks };
 }
 
 function memoryThreshold(problem: Problem, node: number): number {
