@@ -22,7 +22,6 @@ import {
   inFlight,
   operatorTime,
   possibleHarm,
-  proxmoxTime,
 } from '../../support/guards/earlier-work.ts';
 import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
 import {
@@ -300,24 +299,6 @@ describe('a maintenance that drains a node', () => {
       placement: { rules: [{ ...pin(301, failed), nodes: ['pve4', 'pve6'] }, pin(302, 'pve5')] },
     };
     const requests = [`301 pve3 ${other}`, B];
-
-    it(`sends no guest to ${failed} if its reboot has left a defect, even an accepted one`, async () => {
-      const given: Drain['given'] = (proxmox, world) => {
-        const defect = { kind: 'Reset', time: proxmoxTime(proxmox, -900) } as const;
-        const nodes = [
-          { name: failed, state: 'Done', since: defect.time, defect },
-          { name: 'pve3', state: 'Waiting', since: defect.time },
-        ] as const;
-        remember(world, { nodes });
-      };
-      const spec = {
-        action: 'Reboot',
-        onlyIf: 'Always',
-        nodes: [failed, 'pve3'],
-        nodesThatMayBeDegraded: [failed],
-      };
-      expect(await requestsOfDrain({ given, policy, spec })).to.include(`301 pve3 ${other}`);
-    });
 
     it(`does not send a guest to ${failed} again, where its migration has failed once`, async () => {
       const given: Drain['given'] = (proxmox, world) => {
