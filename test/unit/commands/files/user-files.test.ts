@@ -98,6 +98,10 @@ describe("a user's file", () => {
       expect(expandHome('~root/state.json', { HOME: labs.folder })).to.equal('~root/state.json');
     });
 
+    it('is not taken for the home directory if it is only ~, as in `policy: ~`', () => {
+      expect(expandHome('~', { HOME: labs.folder })).to.equal('~');
+    });
+
     it('stays as it is if the file exists in a directory that is named ~', () => {
       mkdirSync(join(labs.folder, '~'));
       save('~/state.json', '{}');
