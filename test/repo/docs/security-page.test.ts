@@ -11,7 +11,7 @@ describe('docs/operations/security.md', () => {
     const commands = pages.flatMap((page) =>
       readFileSync(new URL(page, ROOT), 'utf8')
         .replaceAll(/ \\\n\s*/g, ' ')
-        .match(/kubectl create secret .*/g),
+        .match(/kubectl create secret generic .*/g),
     );
     // Secrets for Kubernetes clusters already contain the address.
     const secrets = commands.filter((command) => command && !command.includes('pve-cslb.io/kubernetes'));
