@@ -134,8 +134,11 @@ function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, 
   const position = describePosition(maintenance);
   const wait = waitOf(maintenance);
   const started = viewMaintenance(maintenance).nodes.filter(({ name }) => isStarted(name));
+  const ready = findCondition(conditions, 'Ready');
   const lineOf = ({ name, state, message, isFailed, isMessageQuoted }: (typeof started)[number]) => {
-    const isSaid = isFailed || (isMessageQuoted && findCondition(conditions, 'Ready')?.status === 'False');
+    // A harmed guest stalls the maintenance, and the command's ending describes the harm.
+    const isHarmed = name === node && ready?.reason === 'GuestHarmed';
+    const isSaid = isFailed || isHarmed || (isMessageQuoted && ready?.status === 'False');
     return [`node ${name}`, present([`${name} ${state}.`, !isSaid && message]).join(' ')] as const;
   };
   // The node in progress comes last, because the one before it has finished first.

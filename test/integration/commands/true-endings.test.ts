@@ -21,6 +21,13 @@ describe('the ending of cslb reboot', function () {
     expect(text).to.include('Run this command again, and name only pve1.').and.not.include('Complete');
   });
 
+  it('describes a container that has not started on its target once, and exits with 3', async () => {
+    const { cslb, control } = await open(FULL_WITH_CONTAINERS);
+    for (const node of ['pve2', 'pve3']) control.failStarts(node);
+    const { code, text } = await cslb(['reboot', 'pve1', ...CONSENT]);
+    expect([code, text.match(/Repair the cause/g)?.length], text).to.deep.equal([3, 1]);
+  });
+
   /** Pauses a reboot of pve1 and pve2 in the turn of pve1. */
   async function pauseBeforeSecondNode() {
     const lab = await open(FULL_WITH_CONTAINERS);
