@@ -4,7 +4,7 @@ import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { descending } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
-import { asSentence } from '../../lib/text/sentence.ts';
+import { asPhrase, asSentence } from '../../lib/text/sentence.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
@@ -68,6 +68,14 @@ export function whyAwaitingAttempt(
   return { ...waitForAttempt(context, cause, time), details };
 }
 
+/** Returns the failure of the guest's last migration as a phrase, for as long as it delays the next attempt. */
+export function whyJustFailed({ record, clock }: MaintenanceContext, vmid: number): string | undefined {
+  const { cooldowns = [], history = [] } = record.status;
+  const last = lastFailure(history.filter((entry) => entry.vmid === vmid));
+  if (!last || !cooldownEndTimes(cooldowns, clock.now()).has(vmid)) return undefined;
+  return present(['its migration has failed', last.message && `(${asPhrase(last.message)})`]).join(' ');
+}
+
 function waitForAttempt({ host: { terms } }: MaintenanceContext, cause: string, time: number): Wait {
   return {
     reason: 'GuestsLeft',
@@ -85,9 +93,8 @@ function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | undefined
 }
 
 function describeFailure({ vmid, name, target, message }: HistoryEntry): string {
-  return asSentence(
-    present([`The migration of ${vmid} ${name} to ${target} has failed`, message]).join(': '),
-  );
+  const failure = `The migration of ${vmid} ${name} to ${target} has failed.`;
+  return present([failure, message && asSentence(message)]).join(' ');
 }
 
 /**
@@ -97,6 +104,19 @@ function describeFailure({ vmid, name, target, message }: HistoryEntry): string 
 export function forgiveFailures({ record, memory, peers }: MaintenanceContext): void {
   const { cooldowns, failingTargets } = peers.migrations();
   memory.retried = { ids: (record.status.history ?? []).map(({ id }) => id), cooldowns, failingTargets };
+}
+
+/**
+ * Lets the guests whose migrations have failed migrate again at once. A failing target is still avoided, because a
+ * container that does not start there stays down.
+ */
+export async function retryFailedGuests({ record, memory }: MaintenanceContext): Promise<void> {
+  memory.retried = {
+    ids: (record.status.history ?? []).map(({ id }) => id),
+    cooldowns: [],
+    failingTargets: [],
+  };
+  await record.store(({ cooldowns: _, ...status }) => status);
 }
 
 /** Returns the other owners' migrations without the failures that a retry has forgiven. */

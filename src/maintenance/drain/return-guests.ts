@@ -4,6 +4,7 @@ import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { isSuspended } from '../../api/suspension.ts';
 import { untilTime, type Wait } from '../../api/wait.ts';
 import { tieBlock } from '../../balancing/constraints/node-ties.ts';
+import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
@@ -32,6 +33,7 @@ import {
 import { inState } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
 import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
+import { whyJustFailed } from './failure-wait.ts';
 import { returnSettings, withTermsOf } from './inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
@@ -145,8 +147,9 @@ export async function returnGuests(
   const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   return await finish(
     ({ vmid, home, isStopped }) =>
+      whyJustFailed(context, vmid) ??
       reasons.get(vmid) ??
-      (onlineNodes(cluster).some((each) => each.name === home) ? undefined : `${home} is not available`) ??
+      whyHomeIsClosed(home, back) ??
       tieAgainstReturn(vmid, home, back) ??
       (isStopped ? 'it is stopped' : `capacity or a rule keeps it off ${home}`),
   );
@@ -157,6 +160,12 @@ function tieAgainstReturn(vmid: number, node: string, back: LivePlan): string | 
   const guest = back.cluster.guests.find((each) => each.vmid === vmid && each.status !== 'stopped');
   const block = guest && tieBlock(guest, node, indexCluster(back.cluster, back.settings));
   return block && describeTargetBlock(block, node);
+}
+
+function whyHomeIsClosed(home: string, { cluster, settings }: LivePlan): string | undefined {
+  const node = onlineNodes(cluster).find(({ name }) => name === home);
+  const why = node ? whyNotATarget(node, settings) : 'is not available';
+  return why && `${home} ${why}`;
 }
 
 function describeStaying(

@@ -106,6 +106,30 @@ describe('cslb reboot --return', function () {
     expect(text).not.to.include('There is no maintenance');
   });
 
+  it('with --end brings a guest back at once whose return has just failed', async () => {
+    const { cslb, absent, control } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    await cslb(['drain', 'pve1', ...CONSENT]);
+    control.failNextMigration(202, 'migration aborted', "can't lock file - got timeout");
+    const failed = await cslb('drain --end --return');
+    expect([failed.code, absent()], failed.text).to.deep.equal([3, [202]]);
+    expect(failed.text).to.match(/media \(202\) stays on pve3: its migration has failed .*got timeout/);
+    const { code, text } = await cslb('drain --end --return');
+    expect([code, absent()], text).to.deep.equal([0, []]);
+  });
+
+  it('with --end says until when a home receives no guests, and brings the guest back after that @extended', async () => {
+    const { cslb, absent, control, clock, migrationsOf } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    control.failStarts('pve2', { vmid: 101 });
+    await cslb(['drain', 'pve1', ...CONSENT], { stopsWhen: () => migrationsOf(101) === 2 });
+    await clock.advance(60_000);
+    const { text } = await cslb('drain --end --return');
+    const [, time = ''] = /stays on pve3: pve2 receives no guests until (\S+Z), because/.exec(text) ?? [];
+    expect(time, text).not.to.equal('');
+    await clock.advance(Date.parse(time) - clock.now() + 1_000);
+    const later = await cslb('drain --end --return');
+    expect([later.code, absent()], later.text).to.deep.equal([0, []]);
+  });
+
   for (const [stored, hasAnnotation, tier] of [
     ['in an annotation', true, ''],
     ['only in the history', false, ' @extended'],

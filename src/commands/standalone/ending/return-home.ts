@@ -6,6 +6,7 @@ import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { unique } from '../../../lib/collections.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { retryFailedGuests } from '../../../maintenance/drain/failure-wait.ts';
 import { drainSettings, movingOnly } from '../../../maintenance/drain/inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations } from '../../../maintenance/drain/maintenance-migrations.ts';
 import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
@@ -30,6 +31,7 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
   const { record, context } = engine;
   const readAbsent = async () =>
     absentGuests(homesOf(record.status), (await readQuorateInventory(context.migrations)).cluster);
+  await retryFailedGuests(context);
   let absent = await readAbsent();
   for (let before = Number.POSITIVE_INFINITY; absent.length < before; absent = await readAbsent()) {
     before = absent.length;
