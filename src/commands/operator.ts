@@ -123,7 +123,7 @@ async function runOperator(
       const observer = metrics.proxmoxClient;
       const proxmox = createProxmoxClient({ ...connection, openAccount, clock, logger, observer });
       const openCacheAccount: OpenAccount = (maxBytes) => cacheMemory.open(tenant, maxBytes);
-      return createProxmoxCluster(proxmox, openAccount, { openCacheAccount, clock });
+      return createProxmoxCluster(proxmox, openAccount, { openCacheAccount, clock, logger });
     },
     openKubernetes: (credentials, tenant) =>
       openTenantClient({ kubeConfig: connectInline(credentials), ...access }, (maxBytes) =>

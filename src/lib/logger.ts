@@ -1,3 +1,5 @@
+import { isOperatorError } from './errors.ts';
+
 /**
  * The part of pino's loggers that we use. Keep messages constant, and put everything that varies into
  * `fields`.
@@ -17,3 +19,8 @@ export const silentLogger: Logger = {
   error: () => undefined,
   child: () => silentLogger,
 };
+
+/** Logs a programming error with its stack. Call it wherever work goes on after any error, so that no bug is silent. */
+export function logIfUnexpected(logger: Logger, error: unknown): void {
+  if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
+}

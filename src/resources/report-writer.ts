@@ -15,7 +15,7 @@ import { ApiError } from '../kubernetes/client/api-error.ts';
 import type { NewKubernetesObject, ObjectMeta } from '../kubernetes/client/kubernetes-object.ts';
 import type { Clock } from '../lib/clock.ts';
 import { isOperatorError, messageOf } from '../lib/errors.ts';
-import type { Logger } from '../lib/logger.ts';
+import { type Logger, logIfUnexpected } from '../lib/logger.ts';
 import type { ControllerClient } from './controller-client.ts';
 import { GUEST_REPORTS, type StoredPolicy } from './kinds.ts';
 import { type ReportContents, reportContents } from './report-contents.ts';
@@ -88,6 +88,7 @@ export function createReportWriter(options: WriterOptions) {
         const message = handleWriteError(error, job.memory);
         logger[logged.has(message) ? 'debug' : 'warn']({ error: messageOf(error) }, message);
         logged.add(message);
+        logIfUnexpected(logger, error);
       }
     }
     // Nothing was awaited since the loop ended, so no job is lost: the next `write` starts a new loop.

@@ -6,6 +6,7 @@ import { WORK_ENDED } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOperatorError } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
+import { logIfUnexpected } from '../../lib/logger.ts';
 import type { ClusterSource } from '../../physical-cluster/find-cluster.ts';
 import type { ObjectMemory } from '../../physical-cluster/object-memory.ts';
 import type { StoredMaintenance, StoredPolicy } from '../../resources/kinds.ts';
@@ -119,7 +120,7 @@ export async function storeFailure<S>(
     memory.announcedFailure = announced;
     announce.failed(failure);
     logger[level]({ reason, detail: message }, logMessage);
-    if (!isOperatorError(error)) logger.error({ err: error }, 'Unexpected error');
+    logIfUnexpected(logger, error);
   }
   if (isLate) return { kind: 'Retry', failure: 'Failed', withinMs: LATE_DEPENDENCY_POLL_MS };
   return {

@@ -1,6 +1,7 @@
 import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
 import { pursues } from '../../balancing/model/goals.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
+import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../proxmox/proxmox-cluster.ts';
 import type { MigrationContext } from '../migration-context.ts';
@@ -17,6 +18,8 @@ export interface Planning extends ExaminationSource {
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
   readonly budget: ExaminationBudget;
+  /** The operator's log. A command has none. */
+  readonly logger?: Logger;
   makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
@@ -40,12 +43,17 @@ export function commandPlanning(
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
 export function operatorPlanning(
-  context: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'signal'>,
+  context: Pick<MigrationContext, 'proxmox' | 'memory' | 'clock' | 'logger' | 'signal'>,
   planner: Planner,
   tenant: string,
 ): Planning {
   const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.memory.examinations };
-  return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget };
+  return {
+    ...commandPlanning(context, planner, tenant),
+    loads: context.proxmox,
+    budget,
+    logger: context.logger,
+  };
 }
 
 /** A plan with its input. */

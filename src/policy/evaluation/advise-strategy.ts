@@ -11,6 +11,7 @@ import {
   OPTIMIZE_STAYS,
 } from '../../balancing/optimize-advice.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { logIfUnexpected } from '../../lib/logger.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
@@ -94,7 +95,7 @@ async function compareWithOptimize(
   live: LivePlan,
   { planning, request: { spec, isRequested }, cache, planFor }: AdviceSources,
 ): Promise<Comparison> {
-  const { budget, clock, signal } = planning;
+  const { budget, clock, logger, signal } = planning;
   const now = clock.monotonic();
   const subject = { specDigest: specDigest(spec), placementDigest: placementDigest(live.cluster) };
   const cached = cache.strategyAdvice;
@@ -121,6 +122,7 @@ async function compareWithOptimize(
     const message = `Optimize could not be compared: ${asPhrase(messageOf(error))}`;
     const unknown = remember({ message, verdict: 'Other' }, MIN_AGE_MS);
     if (signal.aborted) throw error;
+    if (logger) logIfUnexpected(logger, error);
     return unknown;
   }
 }

@@ -52,10 +52,12 @@ interface Entry {
  * `update` and `resume`.
  *
  * @param examineInBackground Never called for two guests concurrently.
+ * @param onError Gets the error that has ended a batch of background reads.
  */
 export function createExaminationCache(
   examineInBackground: (guest: GuestOnNode) => Promise<GuestExamination>,
   openAccount?: OpenAccount,
+  onError: (error: unknown) => void = () => undefined,
 ) {
   const entries = new Map<number, Entry>();
   const deduplicate = createListDeduplicator();
@@ -107,9 +109,7 @@ export function createExaminationCache(
   function start(): void {
     if (running !== undefined || queue.length === 0) return;
     running = readQueue()
-      // A cluster-wide error ends this batch of reads. Ignore it here, because health probes and policy
-      // evaluations report such errors.
-      .catch(() => undefined)
+      .catch(onError)
       .finally(() => {
         running = undefined;
       });

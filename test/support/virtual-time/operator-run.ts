@@ -80,7 +80,7 @@ export function startOperatorRun(options: OperatorRunOptions): OperatorRun {
         createDirectTransport,
       );
       const counted = traffic.ofProxmox(mortal<ProxmoxClient>(real, killed.signal));
-      return createProxmoxCluster(pausable(counted, awake));
+      return createProxmoxCluster(pausable(counted, awake), undefined, { logger });
     },
     openKubernetes: noOtherCluster,
     ...(elector ? { elector } : {}),

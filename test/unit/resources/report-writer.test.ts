@@ -115,6 +115,20 @@ describe('the reports of why each guest stays', () => {
     expect(await evaluate(guests(400))).to.deep.equal(['update proxmox/lab-0', 'delete proxmox/lab-600']);
   });
 
+  it('are written again after a programming error, which is logged with its stack', async () => {
+    const bugs: unknown[] = [];
+    const bug = new TypeError('a bug');
+    logger = createRecordingLogger((error) => bugs.push(error));
+    start();
+    const { create } = client;
+    Object.assign(client, { create: () => Promise.reject(bug) });
+    await evaluate(guests(1));
+    Object.assign(client, { create });
+    await evaluate(guests(1));
+    expect(bugs).to.deep.equal([bug]);
+    expect(counts()).to.deep.equal([1]);
+  });
+
   it('cover every VMID after each split and merge, but not after a failed write', async () => {
     const ranges = () => stored().map(({ metadata }) => metadata.annotations?.['pve-cslb.io/vmids']);
     client.failNth('create', 2, apiError(undefined));

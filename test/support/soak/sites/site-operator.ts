@@ -14,6 +14,7 @@ import {
 import { createClient } from '../../../../src/proxmox/client/client.ts';
 import { createRedaction } from '../../../../src/proxmox/client/redaction.ts';
 import { createProxmoxCluster } from '../../../../src/proxmox/proxmox-cluster.ts';
+import { ProcessEnded } from '../../commands/bugs.ts';
 import type { FakeApiClient } from '../../kubernetes/fake-api-client.ts';
 import { OPERATOR_TOKEN } from '../../lab/balance-scenario.ts';
 import { mortal, noOtherCluster } from '../../virtual-time/operator-run.ts';
@@ -73,7 +74,7 @@ export function startSiteOperator(
           transport: mortal(transport, killed.signal),
           authenticate: () => createTokenAuthentication(TOKEN, backoff),
         });
-        return createProxmoxCluster(client);
+        return createProxmoxCluster(client, undefined, { logger });
       },
       openKubernetes: noOtherCluster,
       planner,
@@ -89,7 +90,7 @@ export function startSiteOperator(
   }
 
   let run = start();
-  const kill = () => run.killed.abort(new Error('the operator was killed'));
+  const kill = () => run.killed.abort(new ProcessEnded('the operator was killed'));
   return {
     ...{ errors, link, kill },
     leapWall: clock.leapWall,

@@ -19,10 +19,15 @@ function apartFrom(partnerNode: string): Cluster['ha'] {
 
 function lab(openAccount?: OpenAccount) {
   const proxmox = { reads: 0, examine: async (): Promise<GuestExamination> => examined() };
-  const cache = createExaminationCache(() => {
-    proxmox.reads += 1;
-    return proxmox.examine();
-  }, openAccount);
+  const errors: unknown[] = [];
+  const cache = createExaminationCache(
+    () => {
+      proxmox.reads += 1;
+      return proxmox.examine();
+    },
+    openAccount,
+    (error) => errors.push(error),
+  );
   const update = (minute: number, changes: Partial<Cluster> = {}) =>
     cache.update(cluster({ nodes: NODES, guests: [VM], ha: apartFrom('pve2'), ...changes }), minute * MINUTE);
   /** Returns the number of reads so far and of cached guests. */
@@ -31,7 +36,7 @@ function lab(openAccount?: OpenAccount) {
     await cache.refresh();
     return [proxmox.reads, cache.examinations().size];
   }
-  return { proxmox, cache, update, evaluate };
+  return { proxmox, cache, errors, update, evaluate };
 }
 
 describe('the cache of examinations', () => {
@@ -92,6 +97,14 @@ describe('the cache of examinations', () => {
     await evaluate(0);
     expect(await cache.readThrough(VM, async () => UNREAD)).to.equal(UNREAD);
     expect(cache.examinations().size).to.equal(0);
+  });
+
+  it('hands over the error of a background read, and does not reject', async () => {
+    const { proxmox, errors, evaluate } = lab();
+    const bug = new TypeError('a bug');
+    proxmox.examine = () => Promise.reject(bug);
+    await evaluate(0);
+    expect(errors).to.deep.equal([bug]);
   });
 
   it('ends a batch if the cluster fails', async () => {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { OperatorError } from '../../../../../src/lib/errors.ts';
 import { conditionOf, messageOf } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
 
@@ -116,10 +117,20 @@ describe('a policy whose strategy Cslb is stuck', () => {
   it('stays Ready if the comparison fails', async () => {
     const world = withNewNode();
     onSearch(world, () => {
-      throw new Error('The planning thread has ended.');
+      throw new OperatorError('PlanningFailed', 'The planning thread has ended.');
     });
     await world.run(1_000);
     expect(conditionOf(world, 'Ready')).to.equal('True StrategyExhausted');
     expect(messageOf(world, 'Ready')).to.include('Optimize could not be compared: The planning thread');
+  });
+
+  it('stays Ready after a programming error in the comparison, and logs that error', async () => {
+    const world = withNewNode();
+    const bug = new TypeError('a bug');
+    onSearch(world, () => {
+      throw bug;
+    });
+    expect(await world.run(1_000).catch((error) => error)).to.equal(bug);
+    expect(conditionOf(world, 'Ready')).to.equal('True StrategyExhausted');
   });
 });
