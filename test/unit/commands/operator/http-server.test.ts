@@ -2,6 +2,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import {
+  type HttpReply,
   type HttpRoutes,
   type HttpServer,
   serve,
@@ -65,10 +66,23 @@ describe('the HTTP server of the operator', () => {
     }
   });
 
-  it('does not wait for idle connections at the stop', async () => {
-    const url = await start({ '/a': () => text(200, 'first') });
-    // The client keeps this connection alive.
-    await (await fetch(`${url}/a`)).text();
-    await server.close();
+  it('ends a connection at the stop, even if its response is still pending', async () => {
+    const arrival = Promise.withResolvers<void>();
+    const reply = Promise.withResolvers<HttpReply>();
+    const url = await start({
+      '/a'() {
+        arrival.resolve();
+        return reply.promise;
+      },
+    });
+    const result = fetch(`${url}/a`).then(
+      () => 'answered',
+      () => 'cut off',
+    );
+    await arrival.promise;
+    const closed = server.close();
+    reply.resolve(text(200, 'late'));
+    expect(await result).to.equal('cut off');
+    await closed;
   });
 });
