@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { createBalanceWorld, stateFileText } from '../../support/commands/balance-world.ts';
-import { failingTarget, incidents } from '../../support/guards/earlier-work.ts';
+import { failingTarget, holdByCommand, incidents } from '../../support/guards/earlier-work.ts';
 import {
   addGuests,
   atFirstRequest,
@@ -88,6 +88,14 @@ describe('the first request of cslb reboot', () => {
       });
     }
   }
+
+  it('is not sent while another command keeps a node empty', async () => {
+    const { proxmox, run, output } = killableReboot();
+    holdByCommand(proxmox, 'pve6');
+    await run({}, 150);
+    expect([requestsOf(proxmox), proxmox.power.requests]).to.deep.equal([[], []]);
+    expect(output()).to.match(/only\s+one\s+node\s+may\s+be\s+down/);
+  });
 
   it('has the bandwidth limit of --policy', async () => {
     const reboot = killableReboot(policySpec({ migration: { bandwidthLimit: '50Mi' } }));

@@ -22,6 +22,7 @@ import {
   inFlight,
   operatorTime,
   possibleHarm,
+  proxmoxTime,
 } from '../../support/guards/earlier-work.ts';
 import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
 import {
@@ -61,7 +62,7 @@ interface Drain {
   readonly seconds?: number;
 }
 
-async function requestsOfDrain({ given, policy = {}, spec, seconds = 1 }: Drain): Promise<readonly string[]> {
+async function startDrain({ given, policy = {}, spec }: Drain): Promise<PolicyWorld> {
   const world = createSmallWorld();
   world.proxmox.addGuest(302, 'pve3');
   showOtherPolicy(world, {}, merged(POLICY, policy));
@@ -69,7 +70,15 @@ async function requestsOfDrain({ given, policy = {}, spec, seconds = 1 }: Drain)
   // A new maintenance waits some seconds for policies that are applied with it.
   await world.clock.advance(15_000);
   given?.(world.proxmox, world);
-  return (await requestsWithin(world, seconds)).toSorted();
+  return world;
+}
+
+async function requestsOfDrain(drain: Drain): Promise<readonly string[]> {
+  return (await requestsWithin(await startDrain(drain), drain.seconds ?? 1)).toSorted();
+}
+
+function reasonsOf(world: PolicyWorld): readonly string[] {
+  return (world.maintenance().status?.conditions ?? []).map(({ reason }) => reason);
 }
 
 function remember(world: PolicyWorld, status: NodeMaintenanceStatus): void {
@@ -309,6 +318,44 @@ describe('a maintenance that drains a node', () => {
         });
       };
       expect(await requestsOfDrain({ given, policy })).to.deep.equal(requests);
+    });
+  }
+
+  it('requests neither a migration nor the lock without quorum, and says why', async () => {
+    const world = await startDrain({ given: (proxmox) => Object.assign(proxmox, { quorate: false }) });
+    expect(await requestsWithin(world, 1)).to.deep.equal([]);
+    expect(world.proxmox.calls).to.not.include('takeRebootLock');
+    expect(reasonsOf(world)).to.include('NotQuorate');
+  });
+
+  it('starts no further plan while a migration of its user runs that no status lists', async () => {
+    const world = await startDrain({ spec: SERIAL });
+    const { proxmox, events } = world;
+    for (const vmid of [301, 302]) proxmox.course(vmid, { milliseconds: 1_000 });
+    atFirstRequest(proxmox, () =>
+      proxmox.startForeign(101, 'pve2', { user: proxmox.user, milliseconds: 600_000 }),
+    );
+    expect(await requestsWithin(world, 90)).to.have.lengthOf(1);
+    expect(events.filter(({ reason }) => reason === 'MigrationsDropped')).to.have.lengthOf(1);
+    expect(reasonsOf(world)).to.include('ForeignMigrations');
+  });
+
+  for (const hasDefect of [false, true]) {
+    it(`sends ${hasDefect ? 'no guest to a rebooted node with an accepted defect' : 'a guest to a rebooted node'}`, async () => {
+      const spec = {
+        action: 'Reboot',
+        onlyIf: 'Always',
+        nodes: ['pve4', 'pve3'],
+        nodesThatMayBeDegraded: ['pve4'],
+      };
+      const world = await startDrain({ spec });
+      const status = () => world.maintenance().status ?? {};
+      const isDone = () => status().nodes?.some(({ state }) => state === 'Done') === true;
+      expect(await world.run(900_000, isDone)).to.equal(true);
+      const defect = { kind: 'Reset', time: proxmoxTime(world.proxmox, 0) } as const;
+      const nodes = (status().nodes ?? []).map((node) => (node.name === 'pve4' ? { ...node, defect } : node));
+      if (hasDefect) remember(world, { ...status(), nodes });
+      expect((await requestsWithin(world, 120)).includes(A)).to.equal(!hasDefect);
     });
   }
 

@@ -139,6 +139,11 @@ const CHANGES_IN_KUBERNETES: Readonly<Record<string, (balancer: OperatorBalancer
     showOtherPolicy(world, failingTarget(proxmox, 'pve3')),
   'its own status lists the next target as failing': ({ world, proxmox }) =>
     world.editStatus('lab', (status) => ({ ...status, ...failingTarget(proxmox, 'pve3') })),
+  'a maintenance records that the next guest is tied to another node': ({ world }) =>
+    world.editStatus('lab', (status) => ({
+      ...status,
+      displaced: [{ vmid: 201, home: 'pve6', ties: ['BackupJob'], maintenanceUid: 'deleted' }],
+    })),
   'a migration of another policy uses up the limit': ({ world, proxmox }) =>
     showOtherPolicy(world, { migrations: [inFlight(proxmox)] }),
 };
