@@ -30,7 +30,13 @@ export const HARMLESS: readonly HarmlessMutants[] = [
   },
   {
     file: 'src/migrations/outcome/settle-migrations.ts',
-    mutants: ["evaluateRequest: verdict.kind === 'Ended' -> true"],
+    mutants: [
+      "evaluateRequest: verdict.kind === 'Ended' -> true",
+      "findTask: source.kind === 'Absent' -> false",
+      "pollTask: reading.kind === 'Stopped' -> true",
+      "pollTask: reading.kind === 'Stopped' -> true",
+      "pollHaMigration: request.by === 'HA' -> true",
+    ],
     reason: NARROWS,
   },
   {
@@ -53,6 +59,61 @@ export const HARMLESS: readonly HarmlessMutants[] = [
       'haRejection: exitStatus === undefined -> false',
     ],
     reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/outcome/settle-migrations.ts',
+    mutants: ["pollHaMigration: verdict.kind === 'Undecided' -> true"],
+    reason: 'What is remembered of a migration is dropped when its outcome is recorded.',
+  },
+  {
+    file: 'src/migrations/outcome/read-findings.ts',
+    mutants: ['readGuestFindings: handoverTime !== undefined -> true'],
+    reason: COMPARES_UNDEFINED,
+  },
+  {
+    file: 'src/migrations/outcome/read-findings.ts',
+    mutants: [
+      "readHaRequest: reading?.kind === 'Stopped' -> true",
+      "readHaRequest: reading.kind !== 'Pruned' -> true",
+    ],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/outcome/lost-response.ts',
+    mutants: ['evaluateLostResponse: ownTask -> true'],
+    reason: 'It narrows a type. Without a task of our own, `matchesTarget` is undefined.',
+  },
+  {
+    file: 'src/migrations/outcome/evaluate-guest.ts',
+    mutants: ["evaluateGuest: reading.kind === 'Present' -> true"],
+    reason:
+      'It narrows a type. An absent guest has neither a lock nor an HA state, and so counts as settled.',
+  },
+  {
+    file: 'src/migrations/outcome/evaluate-guest.ts',
+    mutants: ["stateOf: reading.kind === 'Absent' -> false", "hasArrived: request.by === 'HA' -> true"],
+    reason: NARROWS,
+  },
+  {
+    file: 'src/migrations/record/migration-record.ts',
+    mutants: ['withEntry: entry.id === id -> true'],
+    reason: 'It is a shortcut. Without the entry, the rest returns an equal status.',
+  },
+  {
+    file: 'src/migrations/run/continue-run.ts',
+    mutants: ['startMigrations: memory.run -> true'],
+    reason: 'It narrows a type. Each step that ends the run returns from the function.',
+  },
+  {
+    file: 'src/policy/evaluation/schedule.ts',
+    mutants: ["endOfWait: 'until' in activity -> true"],
+    reason: COMPARES_UNDEFINED,
+  },
+  {
+    file: 'src/policy/evaluation/approval.ts',
+    mutants: ['backfillSpecDigest: plan.specDigest !== undefined -> false'],
+    reason:
+      "It is a shortcut. A plan of the present generation has the present spec's digest, so nothing would be written.",
   },
   {
     file: 'src/migrations/record/watch-record.ts',

@@ -77,7 +77,7 @@ async function handlePollError(
   const proxmoxTime = await context.proxmox.readTime(context.signal);
   if (message !== undefined)
     await recordEnd(context, entry, { outcome: 'Unknown', message, endTime: proxmoxTime });
-  else if (entry.state !== 'Overdue') await recordProgress(context, entry, proxmoxTime);
+  else await recordProgress(context, entry, proxmoxTime);
 }
 
 /**

@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
 import {
+  latestPastTime,
   type MigrationRecord,
+  restoreRemovedEntries,
   withEnd,
   withEntry,
   withIntent,
@@ -47,5 +49,33 @@ describe('the entry of a migration', () => {
       (status) => withTask(status, 'one', TASK).migrations?.[0]?.state,
     );
     expect(states).to.deep.equal(['Running', 'Overdue']);
+  });
+
+  it('has no field for an earlier task if the guest had none', () => {
+    expect(intended().migrations?.[0]).to.not.have.property('afterUpid');
+  });
+
+  it('has no reason and no memory in the history if it was adopted without them', () => {
+    const migrations = (intended().migrations ?? []).map(({ reason: _, memory: __, ...entry }) => entry);
+    const status: MigrationRecord = { migrations };
+    expect(withEnd(status, 'one', END, 1).history?.[0]).to.not.have.any.keys('reason', 'memory');
+  });
+
+  it('gets its task without a change to the other entries', () => {
+    const migrations = (intended().migrations ?? []).flatMap((entry) => [entry, { ...entry, id: 'two' }]);
+    expect(withTask({ migrations }, 'two', TASK).migrations.map(({ upid }) => upid)).to.deep.equal([
+      undefined,
+      TASK.upid,
+    ]);
+  });
+});
+
+describe('a record without migrations', () => {
+  it('gets no empty list if there is nothing to restore', () => {
+    expect(restoreRemovedEntries({}, [])).to.deep.equal({});
+  });
+
+  it('has no latest time', () => {
+    expect(latestPastTime([], msAt(0))).to.equal(undefined);
   });
 });

@@ -1,15 +1,20 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { indexCluster } from '../../../../src/balancing/rules/cluster-index.ts';
 import type { EndedMove } from '../../../../src/migrations/migration-memory.ts';
 import type { GuestMove } from '../../../../src/migrations/record/companions.ts';
 import type { GuestRelations } from '../../../../src/migrations/run/run-order.ts';
 import {
+  guestRelations,
   mayStillBecomePossible,
+  migrationReadiness,
   NO_RELATIONS,
   type Readiness,
   type RunState,
   readinessOf,
 } from '../../../../src/migrations/run/run-order.ts';
+import { cluster, NO_HA, settings } from '../../../support/balancing/cluster-model.ts';
+import { planned } from '../../../support/migrations/migration-owner.ts';
 
 const NOW = 1_000_000;
 
@@ -196,5 +201,33 @@ describe('a run of a plan', () => {
       ),
       { numRuns: 500 },
     );
+  });
+});
+
+describe('the readiness of guests that HA moves together', () => {
+  for (const [situation, state, kind] of [
+    ['another guest is on its way to their node', { inFlight: [move('103 pve3 pve1')] }, 'Now'],
+    ['a companion is on its way to their node', { inFlight: [move('102 pve3 pve1')] }, 'Waits'],
+    ['a companion has failed to reach their node', { ended: [ended('102 pve3 pve1', false)] }, 'Never'],
+  ] as const) {
+    it(`is ${kind} if ${situation}`, () => {
+      expect(migrationReadiness(planned('101 pve1 pve2 102'), stateOf(state)).kind).to.equal(kind);
+    });
+  }
+});
+
+describe('two guests in HA rules', () => {
+  const rule = { kind: 'ResourceAffinity', name: 'rule', vmids: [101, 102], affinity: 'Positive' } as const;
+  const relationsOf = (rules: typeof NO_HA.rules) =>
+    guestRelations(indexCluster(cluster({ ha: { ...NO_HA, rules } }), settings()));
+
+  it('share no rule if they only prefer the same nodes', () => {
+    const relations = relationsOf([{ ...rule, kind: 'NodeAffinity', nodes: [], strict: false }]);
+    expect(relations.shareRule(101, 102)).to.equal(false);
+  });
+
+  it('may not migrate at once if any of their rules keeps them apart', () => {
+    const relations = relationsOf([rule, { ...rule, affinity: 'Negative' }]);
+    expect(relations.concurrencyConflict(101, 102)).to.include('AntiAffinity');
   });
 });

@@ -131,3 +131,20 @@ describe("the end of a policy's wait", () => {
     expect(endOfWait({ kind: 'Watching', until: NOW - 1_000 }, NOW)).to.equal(Number.POSITIVE_INFINITY);
   });
 });
+
+describe('the next evaluation of a policy with an unfinished exchange', () => {
+  for (const [activity, delayMs] of [
+    ['Settling', 0],
+    ['Idle', 60_000],
+  ] as const) {
+    it(`is due in ${delayMs} ms while the activity is ${activity}`, () => {
+      const status = {
+        activity,
+        halfwayGuests: [],
+        observedGeneration: 2,
+        nextEvaluationTime: '2026-01-01T00:01:00Z',
+      };
+      expect(evaluationDelayMs(policy(status), { knownApproval: undefined }, NOW)).to.equal(delayMs);
+    });
+  }
+});

@@ -1,0 +1,101 @@
+import { expect } from 'chai';
+import type { PlannedMigration } from '../../../../src/balancing/model/plan.ts';
+import type { Run } from '../../../../src/migrations/migration-memory.ts';
+import { plannedStatus, runPreflight } from '../../../../src/migrations/run/preflight.ts';
+import { gib } from '../../../support/balancing/cluster-model.ts';
+import { optimize } from '../../../support/balancing/placement-settings.ts';
+import { changeGuest, showNode, using } from '../../../support/guards/small-cluster.ts';
+import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
+
+async function check({ context, proxmox, plan }: Owner, migration: PlannedMigration, run: Partial<Run> = {}) {
+  const { cluster } = await proxmox.readInventory(context.signal);
+  return await runPreflight(context, plan([migration], run), migration, [], cluster);
+}
+
+async function verdictOf(...question: Parameters<typeof check>): Promise<string> {
+  const result = await check(...question);
+  return result.kind === 'Clear' ? result.kind : result.reason;
+}
+
+const MOVE = planned('101 pve1 pve2');
+
+describe('the preflight check of a migration whose plan counted on room on its target', () => {
+  const LACK = 'guest 201 has not made room on pve2';
+  const relieveAbove = { memory: 0.5, cpu: 1 };
+  const leaving = planned('201 pve2 pve3');
+  const left = (traits: object): Partial<Run> => ({
+    ended: [{ ...leaving, succeeded: true, endTime: 0, ...traits }],
+  });
+  const cases: readonly (readonly [string, Partial<Run>, number, string])[] = [
+    ['the earlier guest is still there', {}, 48, LACK],
+    ['the guest fits all the same', {}, 30, 'Clear'],
+    ['the earlier guest has left', left({}), 48, 'Clear'],
+    ['only another guest has left', left({ vmid: 202 }), 48, LACK],
+    ['the earlier guest has left only another node', left({ source: 'pve4' }), 48, LACK],
+    ['the earlier guest leaves another node', { planned: [planned('102 pve1 pve3'), MOVE] }, 48, 'Clear'],
+    ['the strategy is Cslb', { settings: optimize({ strategy: 'Cslb', relieveAbove }) }, 48, 'Clear'],
+  ];
+  for (const [situation, run, usedGib, verdict] of cases) {
+    it(`says '${verdict}' if ${situation}`, async () => {
+      const owner = createOwner();
+      showNode(owner.proxmox, 'pve2', using(usedGib));
+      const usual = { planned: [leaving, MOVE], settings: optimize({ relieveAbove }) };
+      expect(await verdictOf(owner, MOVE, { ...usual, ...run })).to.equal(verdict);
+    });
+  }
+});
+
+describe('the preflight check of the first half of an exchange', () => {
+  for (const [situation, migration, usedGib, verdict] of [
+    ['its target stays within the limit', MOVE, 30, /^Clear$/],
+    ['its target would exceed the limit', MOVE, 48, /too little memory left for an exchange/],
+    ['its target is offline', MOVE, undefined, /offline/],
+    ['it was planned without memory', planned('101 pve1 pve2', 0), 60, /^the guest is running$/],
+  ] as const) {
+    it(`says ${verdict} if ${situation}`, async () => {
+      const owner = createOwner();
+      if (usedGib === undefined) owner.proxmox.offline.add('pve2');
+      else showNode(owner.proxmox, 'pve2', using(usedGib));
+      const halfwayLimits = new Map([[migration, gib(50)]]);
+      expect(await verdictOf(owner, migration, { halfwayLimits })).to.match(verdict);
+    });
+  }
+});
+
+describe('the preflight check of guests that HA moves together', () => {
+  const GROUP = planned('101 pve1 pve2 102');
+
+  function withGroup(): Owner {
+    const owner = createOwner();
+    owner.proxmox.together = [101, 102];
+    for (const vmid of [101, 102]) changeGuest(owner.proxmox, vmid, { haManaged: true });
+    return owner;
+  }
+
+  it('counts them as running, even if the plan lists no memory', () => {
+    expect(plannedStatus(planned('101 pve1 pve2 102', 0))).to.equal('running');
+  });
+
+  it('accepts a stopped companion in a drain', async () => {
+    const owner = withGroup();
+    changeGuest(owner.proxmox, 102, { status: 'stopped', haState: 'stopped' });
+    const settings = optimize({ placement: { drainNodes: ['pve1'] } });
+    expect(await verdictOf(owner, GROUP, { settings })).to.equal('Clear');
+  });
+
+  for (const [vmid, hasHeartbeat] of [
+    [101, true],
+    [102, false],
+  ] as const) {
+    it(`notes ${hasHeartbeat ? 'a' : 'no'} heartbeat of guest 101 if only guest ${vmid} reports one`, async () => {
+      const owner = withGroup();
+      const { proxmox } = owner;
+      const { readGuest } = proxmox;
+      proxmox.readGuest = async (place, signal) => ({
+        ...(await readGuest(place, signal)),
+        ...(place.vmid === vmid && { heartbeatTime: proxmox.now() }),
+      });
+      expect(await check(owner, GROUP)).to.include({ hasHeartbeat });
+    });
+  }
+});
