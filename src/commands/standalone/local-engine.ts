@@ -1,4 +1,5 @@
 import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { createMaintenanceContext } from '../../maintenance/drain/maintenance-migrations.ts';
@@ -50,8 +51,25 @@ export function wordsOf({
   return [action.toLowerCase(), ...(nodes.join() === '*' ? [] : nodes)];
 }
 
-/** Connects the steps of a maintenance to a state file. */
-export function createLocalEngine(run: LocalRun, record: FiledRecord) {
+/** Returns the command that brings the guests of an ended maintenance back. */
+export function returnCommand({ commandFor }: LocalRun, { action }: NodeMaintenanceSpec): string {
+  return commandFor([action.toLowerCase(), '--end', '--return']);
+}
+
+/**
+ * Connects the steps of a maintenance to a state file.
+ *
+ * @param stage Once a maintenance has ended, only the return of its guests is left to retry.
+ */
+export function createLocalEngine(run: LocalRun, record: FiledRecord, stage: 'Open' | 'Ended' = 'Open') {
+  const { spec } = record.object;
+  const retry =
+    stage === 'Ended'
+      ? { retryCommand: returnCommand(run, spec) }
+      : {
+          retryCommand: run.commandFor([...wordsOf(spec), '--retry']),
+          retryOptions: describeHookFlags(spec.gates),
+        };
   const { proxmox, identity, clock, logger, signal, leadership, holds, state, policy } = run;
   const { name, uid } = record.object.metadata;
   const migrationMemory = createMigrationMemory();
@@ -67,8 +85,7 @@ export function createLocalEngine(run: LocalRun, record: FiledRecord) {
       key: `cslb/${name}`,
       terms: {
         program: 'cslb',
-        retryCommand: run.commandFor([...wordsOf(record.object.spec), '--retry']),
-        retryOptions: describeHookFlags(record.object.spec.gates),
+        ...retry,
         settings: run.terms,
       },
       findOwnGuests: run.findOwnGuests,

@@ -8,6 +8,8 @@ import {
   FULL_UNTIL_ROOM_IS_MADE,
   FULL_WITH_CONTAINERS,
 } from '../../support/maintenance/full-clusters.ts';
+import { outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { container } from '../../support/maintenance/ordinary-clusters.ts';
 import { patchNightLabs } from '../../support/maintenance/patch-night-lab.ts';
 
 const CONSENT = ['--yes', '--restart-containers', '--copy-local-disks'];
@@ -115,6 +117,25 @@ describe('cslb reboot --return', function () {
     expect(failed.text).to.match(/media \(202\) stays on pve3: its migration has failed .*got timeout/);
     const { code, text } = await cslb('drain --end --return');
     expect([code, absent()], text).to.deep.equal([0, []]);
+  });
+
+  it('with --end advises itself during a backoff, and not a retry that would drain the node again @extended', async () => {
+    const guests = [1, 2].flatMap((node) =>
+      [1, 2].map((at) => container(10 * node + 100 + at, `pve${node}`, 2)),
+    );
+    const { cslb, cluster, control, clock, reboots } = await open(outdatedCluster(guests));
+    await cslb(['reboot', 'pve1', 'pve2', ...CONSENT], { stopsWhen: () => reboots().length === 2 });
+    await clock.advance(600_000);
+    const failing = new Set([111, 112, 121]);
+    for (const vmid of failing) control.failNextMigration(vmid, 'migration aborted');
+    control.lockGuest(122, 'backup');
+    cluster.onTask(({ vmid = 0 }) => {
+      if (failing.delete(vmid) && failing.size === 0) control.unlockGuest(122);
+    });
+    const { text } = await cslb('reboot --end --return');
+    expect(text, text)
+      .to.include('press Ctrl-C and run `cslb reboot --end --return')
+      .and.not.include('--retry');
   });
 
   it('with --end says until when a home receives no guests, and brings the guest back after that @extended', async () => {

@@ -27,7 +27,7 @@ import { flagOf } from '../../maintain/gates/gate-options.ts';
 import { noteLines, paragraphs } from '../../terminal/table.ts';
 import { windDown } from '../drive-maintenance.ts';
 import { createFiledRecord, parseMaintenance, withoutStop } from '../filed-maintenance.ts';
-import { createLocalEngine, type LocalEngine, type LocalRun } from '../local-engine.ts';
+import { createLocalEngine, type LocalEngine, type LocalRun, returnCommand } from '../local-engine.ts';
 import { describeLeftovers, type Leftovers } from './leftovers.ts';
 import { returnHome } from './return-home.ts';
 
@@ -88,12 +88,8 @@ export async function closeCompleteReboot(
   await state.storeEndedMaintenance(record.object);
 }
 
-function withWayHome(
-  { commandFor }: LocalRun,
-  { spec }: StoredMaintenance,
-  away: readonly string[],
-): readonly string[] {
-  const command = commandFor([spec.action.toLowerCase(), '--end', '--return']);
+function withWayHome(run: LocalRun, { spec }: StoredMaintenance, away: readonly string[]): readonly string[] {
+  const command = returnCommand(run, spec);
   return ['These guests are away from their node:', ...away, `To move them back: \`${command}\`.`];
 }
 
@@ -169,7 +165,7 @@ async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say
     return false;
   }
   const record = createFiledRecord(atRest(ended, clock.now()), state.storeEndedMaintenance, clock);
-  const engine = createLocalEngine(run, record);
+  const engine = createLocalEngine(run, record, 'Ended');
   await (returns ? returnHome(engine, say) : engine.watchGuests());
   const { cluster } = await proxmox.readInventory(signal);
   const away = describeAway(engine, cluster);
