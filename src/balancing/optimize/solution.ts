@@ -89,9 +89,11 @@ export function solve(options: SolveOptions): Solution {
   const isSlight = hardlyNarrowsCpu(rest, options);
   const searched = { ...rest, problem: { ...rest.problem, threshold: present.problem.threshold } };
   if (searched.found && !isSlight) {
-    // A plan that `maxMigrations` cuts short may leave a strained node to its later part.
-    const mayDelayRelief = isSteady && !isUrgent && !searched.found.isWhole;
-    return (mayDelayRelief ? relieve() : undefined) ?? searched;
+    // A plan that `maxMigrations` cuts short may leave a contended node to its later part.
+    const { isWhole, reached } = searched.found;
+    const staysContended = busiestCpuShare(reached) > (settings.contentionThreshold ?? 1);
+    const delaysRelief = isSteady && !isUrgent && !isWhole && staysContended;
+    return (delaysRelief ? relieve() : undefined) ?? searched;
   }
   // A part of a plan that gains too little may still be worth its migrations.
   const narrows = !isSteady || isSlight;
