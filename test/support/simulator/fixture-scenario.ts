@@ -159,7 +159,7 @@ export function fixtureScenario(release: Release): ScenarioDocument {
     ],
     pools: [{ name: 'prod', comment: 'production guests', storages: ['ceph-vm'] }, { name: 'prod/edge' }],
     mappings: [{ name: 'gpu-a', type: 'pci', nodes: ['pve1', 'pve3'], liveMigration: true }],
-    replication: [{ guest: 110, target: 'pve3' }],
+    replication: [{ guest: 110, target: 'pve3', schedule: '*/15' }],
     ha: {
       groups: [{ name: 'prefer-1', nodes: ['pve1:2', 'pve2:1'], nofailback: true, comment: 'prefer pve1' }],
       rules: [
