@@ -7,6 +7,7 @@ import {
   BOTH,
   FIRST,
   NODE_COUNT,
+  ONLY_FIRST,
   showNode,
   using,
   WITHOUT_PVE4,
@@ -25,6 +26,39 @@ describe('the status after an evaluation', () => {
     expect(status().plan).to.not.have.property('specDigest');
     expect(proxmox.calls).to.not.include('seesAllGuests');
   });
+
+  for (const [situation, vmids, isSoon] of [
+    ['no guest can leave', [101, 102, 103, 104], true],
+    ['the plan relieves', [102, 103, 104], false],
+  ] as const) {
+    it(`schedules the next ${isSoon ? 'in a minute' : 'after the interval'} if an exchange has overfilled a node that ${situation}`, async () => {
+      const exclusions = { ...ONLY_FIRST.exclusions, vmids };
+      const { proxmox, remember, run, status } = byOperator({
+        ...ONLY_FIRST,
+        exclusions,
+        mode: 'DryRun',
+        interval: '30m',
+      });
+      showNode(proxmox, 'pve1', using(95));
+      remember({ halfwayGuests: [{ vmid: 101, node: 'pve1' }] });
+      const expected = operatorTime(proxmox, isSoon ? 60 : 1_800);
+      await run(1);
+      expect(status().nextEvaluationTime).to.equal(expected);
+    });
+  }
+
+  for (const [mode, continues] of [
+    ['Automatic', true],
+    ['Approve', false],
+  ] as const) {
+    it(`${continues ? 'notes' : 'does not note'} that balancing goes on after a partial plan in the mode ${mode}`, async () => {
+      const { world, run, status } = byOperator({ mode, strategy: 'Optimize', maxMigrations: 1 });
+      await run(1);
+      world.apply('lab', { annotations: { [APPROVE]: status().plan?.id ?? '' } });
+      expect(await run(1)).to.have.lengthOf(1);
+      expect('balancingSince' in status()).to.equal(continues);
+    });
+  }
 
   it('keeps a displaced guest, and drops counts of migrations that are older than a day', async () => {
     const { proxmox, remember, run, status } = byOperator({ mode: 'DryRun' });
