@@ -54,7 +54,8 @@ describe('an operator that is interrupted while it balances', () => {
     for (let at = 1; at <= calls; at += 1) {
       const world = begin();
       world.crashAt({ at, when: 'Late' });
-      const isTold = () => messageOf(world, 'Ready') === 'The time was up.';
+      const isTold = () =>
+        messageOf(world, 'Ready') === 'The time was up. This is tried again until it succeeds.';
       if (await world.run(HOUR_MS, () => isTold() || (isBalanced(world) && inFlight(world).length === 0))) {
         told += isTold() ? 1 : 0;
       }
