@@ -9,8 +9,8 @@ const MAX_BALANCING_MS = 8 * HOUR_MS;
 /** For how long a guest does not return to a node that it has left. */
 const BAN_MS = 24 * HOUR_MS;
 
-/** Equal VMs on Proxmox VE 8, full nodes that only an exchange relieves, and mixed guests with KSM. */
-const CORE_SEEDS = [12, 81, 1];
+/** Equal VMs on Proxmox VE 8, full nodes that only an exchange relieves, and large guests on small nodes with KSM. */
+const CORE_SEEDS = [12, 81, 17];
 /** A saturated node whose relief comes last in a long plan for the balance. */
 const REGRESSION_SEEDS = [31];
 const SEEDS_PER_RUN = Number(process.env.CLOSED_LOOP_SEEDS ?? 24);
