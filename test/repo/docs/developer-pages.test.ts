@@ -39,16 +39,13 @@ describe('the documentation', () => {
 });
 
 describe('README.md', () => {
-  it('has the results of docs/benchmarks.md, with the simple rule and the mixes that were not used for tuning', () => {
-    const resultsOf = (page: string, label: string) =>
-      read(page)
-        .split('\n')
-        .filter((line) => line.startsWith(`| ${label}`))
-        .map((line) => line.match(/[\d.]+ \/ \d+/g) ?? []);
-    const measured = (label: string) => resultsOf('docs/benchmarks.md', label)[0] ?? [];
-    const balancers = ['none', 'simple rule', '`Optimize`'].map(measured);
-    const traces = [0, 1, 2].map((trace) => balancers.map((results) => results[trace]));
-    const shown = resultsOf('README.md', '').filter((results) => results.length > 0);
-    expect(shown).to.deep.equal([...traces, measured('**all nine**'), measured('**24 other mixes**')]);
+  it('has the results of docs/benchmarks.md for no balancing, the simple rule and both strategies', () => {
+    const resultsOf = (page: string) => {
+      const [table = ''] = /^\| Clusters \|.*\n(?:\|.*\n)+/m.exec(read(page)) ?? [];
+      return table.replaceAll(' %', '%');
+    };
+    expect(resultsOf('README.md'))
+      .to.include('| No balancing | Simple rule | `Cslb` (default) | `Optimize` |')
+      .and.equal(resultsOf('docs/benchmarks.md'));
   });
 });
