@@ -128,7 +128,7 @@ describe('bad input has a reason of its own, moves nothing, and the operator rec
       (current) => stateOf(current, 'Ready') === 'False DuplicateCluster',
     );
     expect(conditionOf(younger, 'Ready')?.message).to.match(
-      new RegExp(`PveCluster '${lab.namespace}/older' is older .* delete this one`),
+      new RegExp(`PveCluster '${lab.namespace}/older' is older .* delete this PveCluster`),
     );
     await lab.policyWhen(
       'younger',

@@ -196,7 +196,7 @@ describe('the operator with the strategy Optimize', () => {
     );
     const stalled = policy.status?.conditions?.find(({ type }) => type === 'Stalled');
     expect(stalled?.message).to.equal(
-      "In spec.placement, rule 'many' keeps 5 guests apart, but only 4 nodes may have them.",
+      "In spec.placement, rule 'many' keeps 5 guests apart, but only 4 nodes may have them. Correct that.",
     );
     expect(pve.migrateRequests()).to.be.above(0);
   });
