@@ -156,7 +156,7 @@ describe('kubectl cslb init', () => {
         await start({ scenario: { nodes, storages, guests } }),
         namespace,
       );
-      expect(stdout, stderr).to.include('None of 7 running guests can move');
+      expect(stdout.replaceAll('\n', ' '), stderr).to.include('None of 7 running guests can move');
       expect(stderr)
         .to.include('\n  migration: {containers: Restart, localDisks: true}\n')
         .and.include('{"spec":{"migration":{"containers":"Restart","localDisks":true}}}')
