@@ -68,6 +68,14 @@ export function retainedMemoryBytes(guest: Guest): number {
   return memoryRetainedBytes === 0 || status === 'stopped' || hasHugepages(guest) ? 0 : memoryRetainedBytes;
 }
 
+/**
+ * Returns the part of `retainedMemoryBytes` that really appears on a target: the merged pages of a VM that has a ceiling,
+ * as on Proxmox VE 9. On version 8, most of that figure is only doubt.
+ */
+export function mergedMemoryBytes(guest: Guest): number {
+  return guest.memoryCeilingBytes === undefined ? 0 : retainedMemoryBytes(guest);
+}
+
 /** Converts the load that a guest brings to a target into the load that it puts on its own node. */
 export function heldLoad(guest: Guest, load: Load): Load {
   return { ...load, memoryBytes: load.memoryBytes - retainedMemoryBytes(guest) };

@@ -34,6 +34,7 @@ import { fullResources, overfullOf } from './state/full-nodes.ts';
 import {
   ignoresSpreads,
   isWithinTolerance,
+  predictedImbalance,
   searchedImbalance,
   spreadImbalance,
   usedSharesOf,
@@ -186,7 +187,7 @@ function describePlan(
     imbalance: now.imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(after.assignment, migrations)),
     migrations: describeMigrations(problem, migrations),
-    predicted: after.imbalance,
+    predicted: predictedImbalance(after.assignment),
     skipped,
     cutShort: wasUp(),
     problems: [

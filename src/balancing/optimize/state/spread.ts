@@ -1,9 +1,11 @@
-import { comparedNodeLoad } from '../../load/load.ts';
+import { sumBy } from '../../../lib/collections.ts';
+import { comparedNodeLoad, mergedMemoryBytes } from '../../load/load.ts';
 import type { BalanceSettings, Imbalance, Utilization } from '../../model/plan.ts';
 import { resourceIndex, slotOf } from '../problem/problem.ts';
 import { cpuSpeedOf } from '../problem/resource-load.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
+import { unitGuests } from '../problem/unit.ts';
 import type { Assignment } from './assignment.ts';
 
 /** Returns the spread of a resource. Drained nodes are ignored. */
@@ -73,6 +75,19 @@ export function spreadImbalance(assignment: Assignment): Imbalance {
     deviation: undefined,
     resources,
   };
+}
+
+/** Returns the imbalance that a plan predicts. Unlike its rating, it counts the pages that a migration separates. */
+export function predictedImbalance(assignment: Assignment): Imbalance {
+  const { problem, place } = assignment;
+  const memory = resourceIndex(problem, 'memory');
+  const rated = assignment.rated.slice();
+  for (const [unit, moved] of problem.units.entries()) {
+    if (memory === -1 || at(place, unit) === at(problem.origin, unit)) continue;
+    const slot = slotOf(problem, at(place, unit), memory);
+    rated[slot] = at(rated, slot) + sumBy(unitGuests(moved), mergedMemoryBytes);
+  }
+  return spreadImbalance({ ...assignment, rated });
 }
 
 /** Returns the imbalance without the resources that the search ignores, such as CPU under bursty load. */
