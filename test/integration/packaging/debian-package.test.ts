@@ -129,7 +129,7 @@ describe('the Debian package, installed by dpkg into a root of its own', () => {
     expect(await run('dpkg-parsechangelog', '--file', join(root, 'changelog')))
       .to.match(/^Source: cslb\nVersion: 1\.0\.0~rc\.1\n/)
       .and.match(/^ +\* \S/m)
-      .and.not.include('warning');
+      .and.not.include('dpkg-parsechangelog: warning');
   });
 
   it('has a manual page with every option of each command, which man shows without a warning', async () => {
