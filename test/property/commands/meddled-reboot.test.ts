@@ -35,7 +35,12 @@ describe('cslb reboot that is killed at any call, and in which a person then ste
         expectRunningOrNamed(night.proxmox, code === 0, text);
         // A command that is killed just before its request, and stays away past the timeout, needs a retry.
         if (code === 3 && text.replaceAll(/\s+/g, ' ').includes('it has not gone down')) return;
-        expect(code, text).to.equal(0);
+        const firsts = night.steps.map(({ text: step }) => step).filter((step) => step.startsWith('before'));
+        const unpatched = NODES.filter((node) => !firsts.join().includes(node));
+        // A first step that has run counts as missing too, if the command was killed before it could note that.
+        const namesUnpatched = acts.reboots && text.includes('Ended without your steps for');
+        expect(code, text).to.equal(unpatched.length > 0 || namesUnpatched ? 3 : 0);
+        for (const node of unpatched) expect(text).to.include(`Ended without your steps for ${node}`);
         const seconds = night.steps.map(({ text: step }) => step).filter((step) => step.startsWith('after'));
         for (const node of NODES) expect(seconds.join(), text).to.include(node);
       }),
