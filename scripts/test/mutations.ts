@@ -1,28 +1,18 @@
 // Inverts and deletes each condition of the main job and of the safety guards in turn, and checks that a unit test fails:
 //
-//   npm run test:mutations -- [--all] [AREA...]
+//   npm run test:mutations -- [AREA...]
 //
-// mutations/areas.ts names the areas with their files, mutations/harmless.ts the mutants that may survive, and
-// mutations/unnoticed.ts those that only --all tries.
+// mutations/areas.ts names the areas with their files, and mutations/harmless.ts the mutants that may survive.
 import { parseArgs } from 'node:util';
 import { AREAS } from './mutations/areas.ts';
-import {
-  compareSurvivors,
-  isListed,
-  type ListedMutants,
-  staleEntries,
-} from './mutations/compare-survivors.ts';
+import { compareSurvivors, type HarmlessMutants, isListed } from './mutations/compare-survivors.ts';
 import { HARMLESS } from './mutations/harmless.ts';
 import { type Mutant, type MutationScope, runMutants, type TriedMutant } from './mutations/run-mutants.ts';
-import { UNNOTICED } from './mutations/unnoticed.ts';
 
 /** A harmless mutant would pass every test that it affects, so it gets only the likeliest killers. */
 const MAX_MS_IF_HARMLESS = 50;
 
-const { values, positionals: names } = parseArgs({
-  options: { all: { type: 'boolean' } },
-  allowPositionals: true,
-});
+const { positionals: names } = parseArgs({ allowPositionals: true });
 const unknown = names.find((name) => !Object.hasOwn(AREAS, name));
 if (unknown !== undefined) {
   console.error(`There is no area ${unknown}. Choose from ${Object.keys(AREAS).join(', ')}.`);
@@ -33,10 +23,9 @@ const { chosen = [], skipped = [] } = Object.groupBy(Object.entries(AREAS), ([na
 );
 const hasFile = ({ sources }: MutationScope, file: string) =>
   sources.some((source) => source.split('#')[0] === file);
-const isChosen = ({ file }: ListedMutants) => !skipped.some(([, area]) => hasFile(area, file));
+const isChosen = ({ file }: HarmlessMutants) => !skipped.some(([, area]) => hasFile(area, file));
 
 function maxMsFor(mutant: Mutant): number {
-  if (isListed(mutant, UNNOTICED) && !values.all) return 0;
   return isListed(mutant, HARMLESS) ? MAX_MS_IF_HARMLESS : Number.POSITIVE_INFINITY;
 }
 
@@ -49,20 +38,13 @@ for (const [name, area] of chosen) {
   console.log(`${name}: ${own.filter(({ isKilled }) => isKilled).length} of ${own.length} mutants killed`);
 }
 
-const { unnoticed = [], others = [] } = Object.groupBy(
-  mutants.filter(({ isKilled }) => !isKilled),
-  (mutant) => (isListed(mutant, UNNOTICED) ? 'unnoticed' : 'others'),
-);
-const problems = [
-  ...compareSurvivors(others, HARMLESS.filter(isChosen)),
-  ...staleEntries(unnoticed, UNNOTICED.filter(isChosen)),
-];
-if (problems.length === 0)
-  console.log(`Survivors: ${others.length} harmless, and ${unnoticed.length} without a known killer.`);
+const survivors = mutants.filter(({ isKilled }) => !isKilled);
+const problems = compareSurvivors(survivors, HARMLESS.filter(isChosen));
+if (problems.length === 0) console.log(`All ${survivors.length} survivors are listed as harmless.`);
 else {
   console.error(problems.join('\n'));
   console.error(
-    'For a survivor, add a test, remove the condition, or give the reason in scripts/test/mutations/harmless.ts. Remove a stale entry from its list.',
+    'For a survivor, add a test, remove the condition, or give the reason in scripts/test/mutations/harmless.ts. Remove a stale entry from that list.',
   );
   process.exitCode = 1;
 }

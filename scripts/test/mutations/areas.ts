@@ -30,7 +30,8 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/record/migration-record.ts',
     ],
     tests: [
-      'test/unit/guards/{maintenance-limits,pauses,planning-limits,preflight,running-plan,stored-status}.test.ts',
+      'test/unit/guards/{later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
+      'test/unit/guards/{preflight,reported-state,running-plan,stored-status}.test.ts',
       'test/unit/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',
       'test/unit/policy/evaluation/*.test.ts',

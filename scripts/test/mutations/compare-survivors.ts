@@ -1,19 +1,16 @@
 import type { Mutant } from './run-mutants.ts';
 
-export interface ListedMutants {
+/** Mutants of one file that no test can or should notice, for one reason. */
+export interface HarmlessMutants {
   readonly file: string;
   /** Each as the command prints it: `function: condition -> mutation`. A line number would change with every edit. */
   readonly mutants: readonly string[];
-}
-
-/** Mutants of one file that no test can or should notice, for one reason. */
-export interface HarmlessMutants extends ListedMutants {
   readonly reason: string;
 }
 
 type Survivor = Pick<Mutant, 'file' | 'line' | 'within' | 'text' | 'mutation'>;
 
-export function isListed(mutant: Survivor, lists: readonly ListedMutants[]): boolean {
+export function isListed(mutant: Survivor, lists: readonly HarmlessMutants[]): boolean {
   return lists.some(({ file, mutants }) => file === mutant.file && mutants.includes(nameOf(mutant)));
 }
 
@@ -22,7 +19,7 @@ export function compareSurvivors(
   survivors: readonly Survivor[],
   harmless: readonly HarmlessMutants[],
 ): readonly string[] {
-  const unused = [...entriesOf(harmless)];
+  const unused = harmless.flatMap(({ file, mutants }) => mutants.map((name) => `${file} ${name}`));
   const unlisted: string[] = [];
   for (const survivor of survivors) {
     const position = unused.indexOf(entryOf(survivor));
@@ -30,19 +27,6 @@ export function compareSurvivors(
     else unused.splice(position, 1);
   }
   return [...unlisted, ...unused.map((entry) => `STALE ${entry}`)];
-}
-
-/** Returns a line for each entry that names no survivor. */
-export function staleEntries(
-  survivors: readonly Survivor[],
-  lists: readonly ListedMutants[],
-): readonly string[] {
-  const found = new Set(survivors.map(entryOf));
-  return entriesOf(lists).flatMap((entry) => (found.has(entry) ? [] : `STALE ${entry}`));
-}
-
-function entriesOf(lists: readonly ListedMutants[]): readonly string[] {
-  return lists.flatMap(({ file, mutants }) => mutants.map((name) => `${file} ${name}`));
 }
 
 function entryOf(survivor: Survivor): string {

@@ -2,9 +2,20 @@ import type { HarmlessMutants } from './compare-survivors.ts';
 
 const COMPARES_UNDEFINED = 'It narrows a type. The comparison that follows is false for a missing value.';
 const NARROWS = 'It narrows a type. The other case cannot occur here, or lacks the field that is compared.';
+const STORES_UNDEFINED = 'It narrows a type. A field that is undefined is not stored.';
 
 /** The mutants that change no decision. */
 export const HARMLESS: readonly HarmlessMutants[] = [
+  {
+    file: 'src/controllers/balance-policy/policy-reconciler.ts',
+    mutants: ['fail: evaluation -> true'],
+    reason: STORES_UNDEFINED,
+  },
+  {
+    file: 'src/policy/evaluation/evaluate-policy.ts',
+    mutants: ['storeEvaluation: balancingResources -> true'],
+    reason: STORES_UNDEFINED,
+  },
   {
     file: 'src/policy/evaluation/schedule.ts',
     mutants: ['evaluationDelayMs: status.nextEvaluationTime === undefined -> false'],

@@ -106,19 +106,23 @@ async function runSteps(reconcile: PolicyReconcile, context: PolicyContext): Pro
   return { kind: 'RequeueAfter', milliseconds: delayMs };
 }
 
-/** Reports the stall first, because reading the loads can take long if the harm comes from a hung node. */
+/**
+ * Reports the stall first, because reading the loads can take long if the harm comes from a hung node. The second
+ * report adds the nodes that are short of memory.
+ */
 async function stallForHarm(
   reconcile: PolicyReconcile,
   context: PolicyContext,
   harm: Wait,
 ): Promise<ReconcileResult> {
-  const describe = () => describeHarmStall(harm, context.memory.fullNodes ?? []);
-  const message = describe();
-  const result = await fail(reconcile, new OperatorError('GuestHarmed', message));
+  const report = () =>
+    fail(
+      reconcile,
+      new OperatorError('GuestHarmed', describeHarmStall(harm, context.memory.fullNodes ?? [])),
+    );
+  await report();
   await refreshWhileStalled(context);
-  return describe() === message
-    ? result
-    : await fail(reconcile, new OperatorError('GuestHarmed', describe()));
+  return await report();
 }
 
 /** Like the steps below, returns the milliseconds until the next reconcile. */

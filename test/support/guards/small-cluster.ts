@@ -36,6 +36,17 @@ export const ONLY_FIRST = {
   exclusions: { nodes: ['pve2', 'pve3', 'pve5', 'pve6'], vmids: [102, 103, 104] },
 } as const;
 
+/** The settings with which the cluster is balanced, and a preferred rule still asks for `FIRST`. */
+export const FIRST_BY_PREFERENCE = {
+  ...ONLY_FIRST,
+  tolerance: '100%',
+  placement: {
+    rules: [
+      { name: 'near', type: 'Pin', guests: { vmids: [101] }, nodes: ['pve4'], enforcement: 'Preferred' },
+    ],
+  },
+} as const;
+
 export function addGuests(proxmox: FakeProxmoxCluster): void {
   for (const [vmid, size] of Object.entries(GUESTS))
     proxmox.addGuest(Number(vmid), `pve${vmid[0]}`, { memoryBytes: gib(size) });

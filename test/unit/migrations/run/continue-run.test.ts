@@ -3,7 +3,7 @@ import { followMigrations } from '../../../../src/migrations/follow-migrations.t
 import { NO_OTHER_MIGRATIONS } from '../../../../src/migrations/migration-context.ts';
 import { BUSY_CLUSTER_POLL_MS, continueRun } from '../../../../src/migrations/run/continue-run.ts';
 import { describeNothingStarted, endRunIfStopped } from '../../../../src/migrations/run/run.ts';
-import { inFlight, possibleHarm } from '../../../support/guards/earlier-work.ts';
+import { incidents, inFlight, possibleHarm, watchedGuest } from '../../../support/guards/earlier-work.ts';
 import { atFirstRequest, requestsOf } from '../../../support/guards/small-cluster.ts';
 import { createOwner, type Owner, planned } from '../../../support/migrations/migration-owner.ts';
 
@@ -35,6 +35,17 @@ describe('a run that cannot start its next migration', () => {
       reads.push(readsOf(owner));
     }
     expect(reads).to.deep.equal([1, 1, 2]);
+  });
+
+  it('reads the cluster only every ten seconds while a proven guest is on trial on its target', async () => {
+    const owner = createOwner({ purpose: 'Maintenance' });
+    const { proxmox, stored, context, plan } = owner;
+    const onTrial = { ...watchedGuest(proxmox), vmid: 201, node: 'pve2', target: 'pve2', proven: true };
+    stored.watch = { ...incidents(proxmox, 'pve2', [901]), watchedGuests: [onTrial] };
+    plan([planned(A)]);
+    await continueRun(context);
+    await continueRun(context);
+    expect([requestsOf(proxmox), readsOf(owner)]).to.deep.equal([[], 1]);
   });
 
   it("goes on without delay once another owner's migration has ended", async () => {
