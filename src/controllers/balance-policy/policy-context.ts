@@ -51,7 +51,7 @@ export function createPolicyContext(
   let commandNode: LockedNode | undefined;
   const activeNode = () => activeMaintenanceNode(peers().maintenances) ?? commandNode;
   const watch = reconcile.guestWatches.of(clusterKey, cluster);
-  const retryPhrase = `\`kubectl cslb run ${name} -n ${namespace} --retry-nodes\``;
+  const retryCommand = `kubectl cslb run ${name} -n ${namespace} --retry-nodes`;
   return {
     ...reconcile,
     ...cluster,
@@ -64,7 +64,7 @@ export function createPolicyContext(
       const inventory = withHarmfulNodes(
         await proxmox.readInventory(signal, until),
         watch.lists(),
-        retryPhrase,
+        `\`${retryCommand}\``,
       );
       const known = withKubernetesNodes(inventory.cluster, kubernetesNodes.get(clusterKey));
       const byCommands = nodesHeldByCommands(inventory);
@@ -97,6 +97,7 @@ export function createPolicyContext(
       notes: (live) => describeControlPlanesTogether(live.cluster, live.settings),
       approveCommand: (planId) =>
         `kubectl annotate --overwrite --namespace ${namespace} bpol ${name} ${APPROVE}=${planId}`,
+      retryCommand,
       howToResume: () => howToResume(record.object),
       reportGuests: (live, plan) => reports.write(record.object, { ...live, plan }, memory.reports),
     },

@@ -23,7 +23,7 @@ import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
 export function whyBackingOff(context: MaintenanceContext, proxmoxTime: number): Wait | undefined {
   const { record, memory } = context;
   const history = (record.status.history ?? []).filter(({ id }) => !memory.retried?.ids.includes(id));
-  const backoff = failureBackoff({ history }, proxmoxTime);
+  const backoff = failureBackoff({ ...record.status, history }, proxmoxTime);
   const last = lastFailure(history);
   if (!backoff || !last) return undefined;
   const cause = `The last ${backoff.failures} migrations have failed. ${describeFailure(last)}`;

@@ -13,10 +13,12 @@ const MAX_BACKOFF_MS = 21_600_000;
  * Returns the backoff that is in effect because of consecutive failed migrations, or undefined if there is
  * none. When the backoff ends, one more plan is tried, and another failure doubles the delay. If all failures
  * involve the same target node, there is no backoff and plans avoid that node (`failing-targets.ts`).
+ * A retry ends the backoff, because it leaves no target that counts as failing.
  *
  * @returns The number of failures, and when the backoff ends, in epoch milliseconds on the Proxmox clock.
  */
-export function failureBackoff({ history = [] }: MigrationRecord, proxmoxTime: number) {
+export function failureBackoff({ history = [], failingTargets }: MigrationRecord, proxmoxTime: number) {
+  if (failingTargets?.length === 0) return undefined;
   const attempted = history.filter(({ outcome }) => outcome !== 'NotStarted' && outcome !== 'Superseded');
   const succeeded = attempted.findIndex(({ outcome }) => outcome === 'Succeeded');
   const failures = succeeded < 0 ? attempted.length : succeeded;

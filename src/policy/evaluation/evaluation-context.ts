@@ -38,6 +38,8 @@ export interface PolicyHost {
   notes(live: LivePlan): readonly string[];
   /** Returns the command that approves the plan. */
   approveCommand(planId: string): string;
+  /** The command that retries the nodes to which migrations have failed. */
+  readonly retryCommand: string;
   /** Returns a sentence that says how to resume the suspended policy. */
   howToResume(): string;
   /** Publishes why each guest moves or stays. */

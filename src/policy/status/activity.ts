@@ -11,7 +11,13 @@ export type Activity =
   | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
   | { readonly kind: 'DryRun' }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
-  | { readonly kind: 'MigrationsFailing'; readonly failures: number; readonly until: number }
+  | {
+      readonly kind: 'MigrationsFailing';
+      readonly failures: number;
+      readonly until: number;
+      /** The command that ends the backoff. `cslb balance` has none. */
+      readonly retryCommand?: string | undefined;
+    }
   /** A guest may have been harmed, and others are still watched. `until` is Proxmox time. */
   | { readonly kind: 'Watching'; readonly until: number }
   | { readonly kind: 'CooldownsFull' }
@@ -84,6 +90,7 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
       return {
         cause: `The last ${activity.failures} migrations failed, see ${terms.history}.`,
         until: untilTime(activity.until, (time) => `The policy pauses until ${time}.`),
+        advice: activity.retryCommand && `Once the cause is fixed, retry now: \`${activity.retryCommand}\`.`,
       };
     case 'Watching':
       return {

@@ -46,6 +46,13 @@ describe('the backoff of a policy whose migrations fail', () => {
     expect(pauseMinutes('NotStarted', 'Failed', 'Failed', 'Failed')).to.equal(10);
   });
 
+  it('is over once a retry has cleared the failing targets', () => {
+    const failed = history('Failed', 'Failed', 'Failed');
+    const failingTargets = [{ node: 'pve2', since: new Date(NOW).toISOString(), failures: 1 }];
+    expect(failureBackoff({ ...failed, failingTargets }, NOW)).to.include({ failures: 3 });
+    expect(failureBackoff({ ...failed, failingTargets: [] }, NOW)).to.equal(undefined);
+  });
+
   it('is over once its time has passed, or if the history is empty', () => {
     const failed = history('Failed', 'Failed', 'Failed');
     expect(failureBackoff(failed, NOW + 599_999)).to.include({ failures: 3 });

@@ -19,6 +19,7 @@ describe('decideActivity for an empty plan after two migrations', () => {
       const policy = {
         spec: { mode: 'Auto', windows: [], maxMigrationsPerDay },
         status: { dailyMigrations: [{ time: timeAt(0), count: 2 }] },
+        requests: {},
       };
       const context = {
         record: { policy },
