@@ -28,8 +28,9 @@ export interface ResourceEntry {
  */
 export const clusterResources = list(schema<ResourceEntry>(object({ type: text() })), { maxItems: 100_000 });
 
-export function isGuest({ type }: ResourceEntry): boolean {
-  return type === 'qemu' || type === 'lxc';
+/** An entry of an unknown type counts if it has a VMID, so that it is reported as unreadable, and not lost. */
+export function isGuest({ type, vmid }: ResourceEntry): boolean {
+  return type === 'qemu' || type === 'lxc' || vmid !== undefined;
 }
 
 const NODE_IDENTITY = { node: NODE_NAME, status: text() };

@@ -30,6 +30,7 @@ describe('inventory', () => {
       ['no memory while running', { mem: undefined }, 'mem'],
       ['a memory of 0 while running', { mem: 0 }, 'mem'],
       ['no size of its memory while running', { maxmem: 0 }, 'maxmem'],
+      ['a type nobody knows', { type: 'qemo' }, 'type'],
       ['a list as name', { name: ['web'] }, 'name'],
       ['a node nobody knows', { node: 'pve9' }, 'pve9'],
       ['status unknown on an online node', { status: 'unknown' }, 'statistics'],
