@@ -1,14 +1,8 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { ExplainedGuest } from '../balancing/diagnostics/explained-guests.ts';
+import { guestLabel } from '../balancing/model/guest-name.ts';
 import type { StoredPolicy } from '../resources/kinds.ts';
 import type { ClusterView, MigrationView } from './cluster-view.ts';
-
-/** Returns a label such as `web-1 (104)`. */
-export function guestLabel({ vmid, name }: { readonly vmid: number; readonly name?: string }): string {
-  // Ignore a name that is just the VMID. That placeholder is used if the guest's node has been offline for a
-  // while.
-  return name && name !== String(vmid) ? `${name} (${vmid})` : `guest ${vmid}`;
-}
 
 /** Whether a migration moves the guest, either directly or because Proxmox HA moves it along with another. */
 export function movesGuest(

@@ -1,5 +1,6 @@
 import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
+import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { ascending, partition } from '../lib/collections.ts';
 import { abbreviateList } from '../lib/text/listing.ts';
 import { movedGuests } from '../migrations/record/companions.ts';
@@ -68,7 +69,7 @@ function listByNode(lead: string, places: readonly GuestPlace[]): readonly strin
   return [...Map.groupBy(places, ({ node }) => node)]
     .sort(([one], [other]) => one.localeCompare(other, 'en'))
     .map(([node, guests]) => {
-      const named = guests.map(({ vmid, name, home }) => `${vmid} ${name} (from ${home})`);
+      const named = guests.map(({ vmid, name, home }) => `${vmidAndName({ vmid, name })} (from ${home})`);
       return `${lead} ${node}: ${abbreviateList(named, MAX_NAMED_GUESTS)}.`;
     });
 }

@@ -2,6 +2,7 @@ import type { HistoryEntry } from '../api/generated/balance-policy.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../api/maintenance-actions.ts';
 import { isInMaintenance, traitsOfState } from '../api/node-states.ts';
+import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { maxBy } from '../lib/collections.ts';
 import { formatDuration, parseDuration } from '../lib/duration.ts';
 import { abbreviateList, present } from '../lib/text/listing.ts';
@@ -40,7 +41,7 @@ export function shutDownGuests(maintenance: Maintenance): readonly string[] {
 }
 
 function nameGuest(vmid: number, preview: NodeMaintenanceStatus['preview']): string {
-  return present([String(vmid), preview?.guests.find((guest) => guest.vmid === vmid)?.name]).join(' ');
+  return vmidAndName(preview?.guests.find((guest) => guest.vmid === vmid) ?? { vmid });
 }
 
 /** Names every guest that the maintenance has down now. A container is down for its whole migration. */
@@ -49,7 +50,7 @@ export function downGuests(maintenance: Maintenance): readonly string[] {
     .filter(wasRunning)
     .flatMap(movedGuests)
     .filter(({ type }) => type === 'lxc');
-  return [...shutDownGuests(maintenance), ...restarting.map(({ vmid, name }) => `${vmid} ${name}`)];
+  return [...shutDownGuests(maintenance), ...restarting.map(vmidAndName)];
 }
 
 /** Returns a rebooted node's kernels, such as "6.8.12-4-pve → 6.14.8-2-pve". Undefined before its boot. */
@@ -136,7 +137,10 @@ function describeLongestDowntime(nodes: readonly MaintainedNode[], history: read
       downtime,
       cause: `guests that the reboot of ${name} shut down`,
     })),
-    ...history.map(({ vmid, name, downtime }) => ({ downtime, cause: `the migration of ${vmid} ${name}` })),
+    ...history.map(({ vmid, name, downtime }) => ({
+      downtime,
+      cause: `the migration of ${vmidAndName({ vmid, name })}`,
+    })),
   ].flatMap(({ downtime, cause }) => {
     const milliseconds = parseDuration(downtime ?? '');
     return milliseconds === undefined ? [] : [{ downtime, cause, milliseconds }];

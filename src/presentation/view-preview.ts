@@ -1,6 +1,7 @@
 import type { PreviewedGuest, PreviewStatus } from '../api/generated/node-maintenance.ts';
 import { adviceFor, isWhollyRead, needsPerson } from '../api/remedies.ts';
 import { describeContainerDowntime } from '../balancing/constraints/copy-time.ts';
+import { vmidAndName } from '../balancing/model/guest-name.ts';
 import { formatBytes } from '../lib/bytes.ts';
 import { asSentence } from '../lib/text/sentence.ts';
 
@@ -67,7 +68,7 @@ export function viewPreview({
         ...words,
         guests: guests
           .filter((guest) => guest.node === name && guest.outcome === outcome)
-          .map((guest) => nameOf(guest) + describeWay(guest)),
+          .map((guest) => vmidAndName(guest) + describeWay(guest)),
       }))
       .filter((outcome) => outcome.guests.length > 0),
     causes: causesOf(guests.filter(({ node }) => node === name)),
@@ -96,10 +97,6 @@ function describeWay({ via, outcome, copiedBytes, copySeconds }: PreviewedGuest)
 
 function causesOf(guests: readonly PreviewedGuest[]): readonly string[] {
   return [...Map.groupBy(guests, ({ reason }) => reason)].flatMap(([reason, some]) =>
-    reason === undefined ? [] : asSentence(`${some.map(nameOf).join(', ')}: ${reason}`),
+    reason === undefined ? [] : asSentence(`${some.map(vmidAndName).join(', ')}: ${reason}`),
   );
-}
-
-function nameOf({ vmid, name }: PreviewedGuest): string {
-  return `${vmid} ${name}`.trimEnd();
 }

@@ -3,6 +3,7 @@ import { descending, partition, sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { FailoverAnswer, FailoverProblem } from '../model/failover-verdict.ts';
+import { vmidAndName } from '../model/guest-name.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { assessOutage, type ClusterServices } from '../outage/assess-outage.ts';
 import { findUnknowns } from './doubts.ts';
@@ -212,7 +213,7 @@ function placementProblems(model: FailoverModel, placement: LossPlacement): read
 function describeUnplaced({ guest, haNode, obstacle }: UnplacedGuest): string {
   const attempt = haNode === undefined ? [] : [`HA ${obstacle ? 'moves it to' : 'starts it on'} ${haNode}`];
   const why = [...attempt, ...(obstacle ? [obstacle.why] : [])].join(', but ');
-  return `${guest.vmid} ${guest.name} (${formatBytes(requiredMemoryBytes(guest))}${why === '' ? '' : `; ${why}`})`;
+  return `${vmidAndName(guest)} (${formatBytes(requiredMemoryBytes(guest))}${why === '' ? '' : `; ${why}`})`;
 }
 
 function disarmedProblems(model: FailoverModel, loss: Loss): readonly FailoverProblem[] {

@@ -1,6 +1,7 @@
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { examined, type Guest } from '../model/cluster.ts';
 import type { FailoverProblem } from '../model/failover-verdict.ts';
+import { vmidAndName } from '../model/guest-name.ts';
 import { type FailoverModel, runningOn } from './model/failover-model.ts';
 import type { LossPlacement } from './model/verdict.ts';
 import { neededVolumes } from './recovery/restart.ts';
@@ -56,7 +57,7 @@ function storageProblem(name: string, running: readonly Guest[]): FailoverProble
     return {
       answer: 'No',
       cause: 'Storage',
-      message: `storage ${name} is lost with its server, which stops ${countOf(users.length, 'guest')} in the cluster: ${abbreviateList(users.map((guest) => `${guest.vmid} ${guest.name}`))}`,
+      message: `storage ${name} is lost with its server, which stops ${countOf(users.length, 'guest')} in the cluster: ${abbreviateList(users.map(vmidAndName))}`,
       remedy: `serve ${name} from outside the cluster, or move these guests to replicated storage`,
     };
   }

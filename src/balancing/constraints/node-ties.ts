@@ -3,6 +3,7 @@ import type { GuestBlock } from '../model/block.ts';
 import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import { isDrained } from '../model/exclusions.ts';
 import type { NodeTie } from '../model/guest-examination.ts';
+import { guestLabel } from '../model/guest-name.ts';
 import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } from '../model/plan.ts';
 import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -175,7 +176,7 @@ export function tieWarnings(
         ...hiddenNetworkDetails(guest, settings.ignoredTies),
       ];
       if (details.length === 0) return [];
-      return `Check ${guest.name} (${guest.vmid}) after it moves to ${target}: ${unique(details).join('; ')}.`;
+      return `Check ${guestLabel(guest)} after it moves to ${target}: ${unique(details).join('; ')}.`;
     });
 }
 

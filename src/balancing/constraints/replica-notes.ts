@@ -5,6 +5,7 @@ import { shortenMessage } from '../../lib/text/shortened-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import type { ReplicaDoubt } from '../model/guest-examination.ts';
+import { guestLabel } from '../model/guest-name.ts';
 import { type Plan, targetsOf } from '../model/plan.ts';
 
 /**
@@ -99,7 +100,7 @@ function describeJobs(
 
 /** The error comes last, because a stored note is cut off. */
 function describeJob(job: ReadJob, consequence: string): string {
-  const subject = `The replication of ${job.guest.name} (${job.guest.vmid}) to ${job.target}`;
+  const subject = `The replication of ${guestLabel(job.guest)} to ${job.target}`;
   if (job.kind === 'NeverSynced') return `${subject} has not completed a run yet, so ${consequence}.`;
   return present([
     `${subject} fails, so ${consequence}.`,

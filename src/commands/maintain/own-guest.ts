@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import type { PreviewStatus } from '../../api/generated/node-maintenance.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { containerConfig, guestPath, vmConfig } from '../../proxmox/responses/guest-responses.ts';
 import { type BoundReader, ifReadable } from '../../proxmox/responses/reader.ts';
 import type { ProcessIo } from '../command.ts';
@@ -71,5 +72,5 @@ export function describeOwnDowntime(
   const sequel = gates?.length
     ? 'Your steps then wait until you run it again, so better run it on another machine.'
     : 'The operator goes on without it.';
-  return `Warning: this command seems to run in ${own.vmid} ${own.name}, and ends when that guest goes down. ${sequel}`;
+  return `Warning: this command seems to run in ${vmidAndName(own)}, and ends when that guest goes down. ${sequel}`;
 }

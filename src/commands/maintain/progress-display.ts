@@ -1,8 +1,10 @@
 import { findCondition } from '../../api/condition-updates.ts';
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { entryOf } from '../../maintenance/state/node-entries.ts';
 import {
   describePosition,
   shutDownGuests,
@@ -44,11 +46,14 @@ export function createProgressDisplay(io: CommandIo) {
     (screen?.above(io.stdout) ?? io.stdout).write(`${lines.join('\n')}\n`);
   }
 
-  function once(subject: string, text: string): void {
+  /** Prints a line with whatever of the text and its notes is new. New notes repeat the text. */
+  function once(subject: string, text: string, notes?: string): void {
     const texts = getOrCreate(printed, subject, () => new Set<string>());
-    if (texts.has(text)) return;
-    texts.add(text);
-    line(text);
+    const newNotes = notes && !texts.has(notes) ? notes : undefined;
+    if (texts.has(text) && !newNotes) return;
+    const parts = present([text, newNotes]);
+    for (const part of parts) texts.add(part);
+    line(parts.join(' '));
   }
 
   function printMigration(entry: HistoryEntry): void {
@@ -69,7 +74,7 @@ export function createProgressDisplay(io: CommandIo) {
     const gone = now.filter((guest) => !down.includes(guest));
     down = now;
     if (back.length > 0) line(`No longer down for the reboot: ${named(back)}.`);
-    for (const [subject, text] of changesOf(maintenance)) once(subject, text);
+    for (const change of changesOf(maintenance)) once(...change);
     if (gone.length > 0) line(`Down for the reboot: ${named(gone)}.`);
   }
 
@@ -127,8 +132,10 @@ function noteOf(maintenance: StoredMaintenance): string {
   return waitOf(maintenance) ?? nodes.find(({ name }) => name === node)?.message ?? '';
 }
 
+type Change = readonly [subject: string, text: string, notes?: string | undefined];
+
 /** Returns the current text for each subject. */
-function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, string])[] {
+function changesOf(maintenance: StoredMaintenance): readonly Change[] {
   const { nodes = [], node, conditions } = maintenance.status ?? {};
   const isStarted = (name: string) => nodes.some((each) => each.name === name && each.state !== 'Waiting');
   const position = describePosition(maintenance);
@@ -139,7 +146,9 @@ function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, 
     // A harmed guest stalls the maintenance, and the command's ending describes the harm.
     const isHarmed = name === node && ready?.reason === 'GuestHarmed';
     const isSaid = isFailed || isHarmed || (isMessageQuoted && ready?.status === 'False');
-    return [`node ${name}`, present([`${name} ${state}.`, !isSaid && message]).join(' ')] as const;
+    const said = isSaid ? undefined : message;
+    const [why, notes] = entryOf({ nodes }, name)?.reason ? [said] : [undefined, said];
+    return [`node ${name}`, present([`${name} ${state}.`, why]).join(' '), notes] as const;
   };
   // The node in progress comes last, because the one before it has finished first.
   return [
@@ -153,8 +162,8 @@ function changesOf(maintenance: StoredMaintenance): readonly (readonly [string, 
 function describeMigration({ vmid, name, target, outcome, downtime, message }: HistoryEntry): string {
   if (outcome !== 'Succeeded')
     return present([
-      `The migration of ${vmid} ${name} to ${target} did not succeed (${outcome}).`,
+      `The migration of ${vmidAndName({ vmid, name })} to ${target} did not succeed (${outcome}).`,
       message,
     ]).join(' ');
-  return `${vmid} ${name} has moved to ${target}${downtime === undefined ? '' : `, downtime ${downtime}`}.`;
+  return `${vmidAndName({ vmid, name })} has moved to ${target}${downtime === undefined ? '' : `, downtime ${downtime}`}.`;
 }

@@ -6,6 +6,7 @@ import type {
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isWhollyRead, needsPerson } from '../../api/remedies.ts';
 import { describeContainerDowntime } from '../../balancing/constraints/copy-time.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { isPermission, type MovePermission, PERMISSIONS } from '../../balancing/model/permissions.ts';
 import { minBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
@@ -233,7 +234,7 @@ export function describeShorterWay(
   { preview, used }: MaintenanceProposal,
   { spec, accepted }: Wish,
 ): string | undefined {
-  const names = unique(longCopiesIn(preview, spec).map(({ vmid, name }) => `${vmid} ${name}`));
+  const names = unique(longCopiesIn(preview, spec).map(vmidAndName));
   if (names.length === 0 || used.includes('LimitCopies') || accepted.includes('ShutDownGuests'))
     return undefined;
   return `Copying keeps ${abbreviateList(names)} down for longer than a reboot takes: --shut-down-guests avoids that, or --shut-down-ha-guests for an HA guest.`;

@@ -1,3 +1,4 @@
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { describeProgress } from '../../migrations/record/downtime.ts';
@@ -17,7 +18,7 @@ export function maintenancePicture(maintenance: StoredMaintenance, view: View): 
   const { name, position, nodes, down = [] } = viewMaintenance(maintenance);
   const wrap = (text: string) => wrapText(printable(text), columns - 1, '  ');
   const moving = (maintenance.status?.migrations ?? []).map((entry) =>
-    present([`${entry.vmid} ${entry.name} → ${entry.target}`, describeProgress(entry)]).join(', '),
+    present([`${vmidAndName(entry)} → ${entry.target}`, describeProgress(entry)]).join(', '),
   );
   const shown = nearestNodes(nodes, Math.max(3, rows - OTHER_ROWS));
   const width = Math.max(0, ...shown.map((node) => node.name.length));

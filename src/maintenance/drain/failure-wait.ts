@@ -2,6 +2,7 @@ import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
 import { untilTime, type Wait } from '../../api/wait.ts';
 import { isAboutTarget } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asPhrase, asSentence } from '../../lib/text/sentence.ts';
@@ -93,7 +94,7 @@ function lastFailure(history: readonly HistoryEntry[]): HistoryEntry | undefined
 }
 
 function describeFailure({ vmid, name, target, message }: HistoryEntry): string {
-  const failure = `The migration of ${vmid} ${name} to ${target} has failed.`;
+  const failure = `The migration of ${vmidAndName({ vmid, name })} to ${target} has failed.`;
   return present([failure, message && asSentence(message)]).join(' ');
 }
 

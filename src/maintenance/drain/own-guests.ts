@@ -1,4 +1,5 @@
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import type { KubernetesShutdown } from '../state/kubernetes-shutdown.ts';
 import type { LeavingGuest } from '../state/next-step.ts';
 
@@ -39,6 +40,6 @@ export function describeOwnGuests(
     .filter((guest) => guest.node === node && own.some(({ vmid }) => vmid === guest.vmid))
     .map(
       ({ vmid, name }) =>
-        `This command runs in ${vmid} ${name}, and will not stop that guest. If that blocks ${node}, run the command on another machine. If this machine only has the same name, put HOSTNAME=other before the command.`,
+        `This command runs in ${vmidAndName({ vmid, name })}, and will not stop that guest. If that blocks ${node}, run the command on another machine. If this machine only has the same name, put HOSTNAME=other before the command.`,
     );
 }

@@ -7,6 +7,7 @@ import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -174,7 +175,7 @@ function describeStaying(
 ): string | undefined {
   const listed = [...Map.groupBy(staying, reasonOf)].map(([reason, guests]) => {
     const names = guests.map(
-      ({ name, vmid, node }) => `${name} (${vmid}) stays on ${node || 'another node'}`,
+      ({ name, vmid, node }) => `${guestLabel({ vmid, name })} stays on ${node || 'another node'}`,
     );
     return `${abbreviateList(names)}: ${reason}`;
   });

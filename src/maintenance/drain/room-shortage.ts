@@ -15,6 +15,7 @@ import {
 import { chooseStayingUnits, type Price } from '../../balancing/least-downtime.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -202,7 +203,7 @@ export function shortageReason(
   const consents = stuck.map(consentFor);
   const isPossible = !consents.includes('Impossible');
   const proposed = isPossible && consents.includes('NeedsName') ? stuck.map(({ vmid }) => vmid) : [];
-  const names = abbreviateList(stuck.map(({ vmid, name }) => `${vmid} ${name}`));
+  const names = abbreviateList(stuck.map(vmidAndName));
   // A drain moves stopped guests too, so their disks would still need space.
   const helps =
     stuck.every(({ status }) => status !== 'stopped') && (rebootsNodes(spec.action) || !lacksDiskSpace);

@@ -10,6 +10,7 @@ import { migrationReplicaNotes } from '../../balancing/constraints/replica-notes
 import { localDisks } from '../../balancing/constraints/volumes.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { afterBackupJobs } from '../../balancing/model/guest-activity.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { type PlannedMigration, targetsOf } from '../../balancing/model/plan.ts';
 import type { Reading } from '../../balancing/outage/outage.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
@@ -279,7 +280,7 @@ function replicaNotes(drain: LivePlan, leftToHa: readonly Guest[]): readonly str
 function unknownNetworks(drain: LivePlan): readonly string[] {
   return movesOf(drain).flatMap(({ guest }) =>
     hiddenNetworkDetails(guest, drain.settings.ignoredTies).map(
-      (detail) => `Check ${guest.vmid} ${guest.name} after it moves: ${detail}.`,
+      (detail) => `Check ${vmidAndName(guest)} after it moves: ${detail}.`,
     ),
   );
 }
@@ -290,7 +291,7 @@ function tiesAtRiskByHa(guest: Guest, { cluster, settings }: LivePlan): readonly
     .filter(({ name }) => name !== guest.node)
     .flatMap(({ name }) => tiesAgainst(guest, name, { cluster, settings }));
   return unique(ties.map(({ detail }) => detail)).map(
-    (harm) => `HA may break a tie of ${guest.vmid} ${guest.name} until it brings it back: ${harm}.`,
+    (harm) => `HA may break a tie of ${vmidAndName(guest)} until it brings it back: ${harm}.`,
   );
 }
 

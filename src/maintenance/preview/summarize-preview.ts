@@ -2,6 +2,7 @@ import type { PreviewedGuest, PreviewStatus } from '../../api/generated/node-mai
 import { MAINTENANCE_LIMITS as LIMITS } from '../../api/generated/status-limits.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, type Wait } from '../../api/wait.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ascending, indexBy, unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
@@ -80,10 +81,7 @@ function guestBlockers(turns: readonly NodeTurn[]): readonly Blocker[] {
 }
 
 function namesOf(guests: readonly { readonly vmid: number; readonly name: string }[]): string {
-  return abbreviateList(
-    guests.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()),
-    4,
-  );
+  return abbreviateList(guests.map(vmidAndName), 4);
 }
 
 /**

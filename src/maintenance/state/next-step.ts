@@ -4,6 +4,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
 import { describeObstacle, untilEvent, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise, adviseRemedy, type MaintenanceProgram } from './advice.ts';
@@ -260,8 +261,7 @@ export function stuckGuests(
   const [first] = stuck;
   if (!first) return undefined;
   const named = [...Map.groupBy(stuck, ({ why }) => why.message)].map(
-    ([cause, some]) =>
-      `${abbreviateList(some.map(({ vmid, name }) => `${vmid} ${name}`.trimEnd()))} (${cause})`,
+    ([cause, some]) => `${abbreviateList(some.map(vmidAndName))} (${cause})`,
   );
   const remedies = unique(stuck.flatMap(({ why }) => (why.stalled && why.remedies) || []));
   const { reason, stalled } = first.why;

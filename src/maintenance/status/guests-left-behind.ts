@@ -1,6 +1,7 @@
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import type { BalanceSettings } from '../../balancing/model/plan.ts';
-import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import { describeBrokenTies, stillDisplaced } from '../../migrations/record/displaced.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import { guestsDueToReturn } from '../state/guest-homes.ts';
@@ -21,7 +22,7 @@ export function describeGuestsDown(
   const known = (vmid: number) => guests.find((guest) => guest.vmid === vmid);
   const down = vmids.filter((vmid) => known(vmid)?.status !== 'running');
   if (down.length === 0) return undefined;
-  const names = down.map((vmid) => present([String(vmid), known(vmid)?.name]).join(' '));
+  const names = down.map((vmid) => vmidAndName(known(vmid) ?? { vmid }));
   const fact = down.every((vmid) => known(vmid)?.status === 'stopped') ? 'are down' : 'may be down';
   return `Guests of ${node} ${fact}: ${abbreviateList(names, MAX_NAMED_GUESTS)}. Start them once ${node} is up: ${startCommand(node, down)}.`;
 }
@@ -62,7 +63,7 @@ export function describeAbsentGuests(
     const entry = tied.find((each) => each.vmid === vmid);
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
     if (!guest) return `${vmid} could not be read: check that it is on ${home}.${harm}`;
-    return `${vmid} ${guest.name} is on ${guest.node}.${harm} To move it back: \`${returnCommand(guest, home)}\`.`;
+    return `${vmidAndName(guest)} is on ${guest.node}.${harm} To move it back: \`${returnCommand(guest, home)}\`.`;
   });
   const groups = Map.groupBy(sentences, (_, position) => Math.floor(position / GUESTS_PER_MESSAGE));
   return [...groups.values()].map((group) => group.join(' '));

@@ -5,6 +5,7 @@ import { ACTIONS } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { needsPerson } from '../../api/remedies.ts';
 import { describeObstacle, describeWait, type Wait } from '../../api/wait.ts';
+import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
@@ -143,7 +144,7 @@ function describeLater(
   const isLater = (name: string) => nodes.some((each) => each.name === name && each.state === 'Waiting');
   const blocked = preview?.guests.filter(({ node, outcome }) => outcome === 'Blocked' && isLater(node)) ?? [];
   if (blocked.length === 0 || !preview?.blockers.some(needsPerson)) return undefined;
-  const named = blocked.map(({ vmid, name, node }) => `${vmid} ${name} on ${node}`);
+  const named = blocked.map(({ vmid, name, node }) => `${vmidAndName({ vmid, name })} on ${node}`);
   return present([
     `Later nodes are blocked by ${abbreviateList(named, 3)}.`,
     advise(program, 'SeeBlockers'),

@@ -1,4 +1,5 @@
 import type { HistoryEntry } from '../../api/generated/balance-policy.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import { asPhrase } from '../../lib/text/sentence.ts';
 import {
@@ -10,7 +11,7 @@ import { belongsToPlan } from '../../migrations/record/migration-record.ts';
 import { openHarm } from '../../migrations/record/watch-record.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
-import { guestLabel, movesGuest } from '../guest-migrations.ts';
+import { movesGuest } from '../guest-migrations.ts';
 import { clusterHistory, statusesOf } from '../view-migrations.ts';
 
 /** The minimum time for which a failed migration is reported, unless a retry succeeds. */

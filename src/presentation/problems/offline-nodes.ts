@@ -2,13 +2,13 @@ import { findCondition } from '../../api/condition-updates.ts';
 import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import { isActiveNode, isBeforeReboot } from '../../api/node-states.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, countOf } from '../../lib/text/listing.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
 import type { ClusterFacts } from '../cluster-facts.ts';
 import type { ProblemView } from '../cluster-view.ts';
 import { maintainedNames, offlineAtNewerProbe, offlineNames } from '../current-nodes.ts';
-import { guestLabel } from '../guest-migrations.ts';
 import { reportedGuests } from '../guest-reasons.ts';
 
 const ADVICE = 'Run `pvecm status` on another node.';

@@ -29,6 +29,18 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     expect(text).to.include('Ceph reports AUTH_INSECURE_SERVICE_TICKETS');
   });
 
+  it("does not repeat Ceph's notes for each guest that leaves the node", async () => {
+    const guests = [100, 101, 102].map((vmid) => vm(vmid, 'pve1', 4));
+    const { cslb, simulator } = await start(outdatedCluster(guests, { ceph: {} }));
+    simulator.control.setOldCephKeys(true);
+
+    const { text } = await cslb('reboot pve1 --yes');
+
+    expect(text.match(/guests left: [123]/g), text).to.have.lengthOf.above(1);
+    // The preview has them once, and the progress once more.
+    expect(text.match(/AUTH_INSECURE_SERVICE_TICKETS/g), text).to.have.lengthOf(2);
+  });
+
   it('waits for any other error of Ceph, and goes on after the command that it names', async () => {
     const { cslb, simulator } = await start(WITH_CEPH);
     simulator.control.setOldCephKeys(true);

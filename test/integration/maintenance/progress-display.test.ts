@@ -96,6 +96,22 @@ describe('while two nodes reboot and a container is shut down, the progress disp
   });
 });
 
+describe('for a guest without a name, the progress display', () => {
+  it('prints the VMID once', async () => {
+    const spec = { nodes: ['pve1'], onlyIf: 'Always' };
+    const world = await openRebootWorld(outdatedCluster([vm(100, 'pve1', 4, { name: '100' })]), { spec });
+    const io = recordedIo();
+    const display = createProgressDisplay(io);
+    await world.pass(600_000, () => {
+      display.update(world.maintenance());
+      return io.written.stdout.includes('has moved');
+    });
+    await world.close();
+
+    expect(io.written.stdout).to.match(/:\d\d 100 has moved to pve\d/);
+  });
+});
+
 describe('when a restarted container crashes on the new kernel, the progress display', () => {
   it('reports the container as down, then as back, and finally as down again', async () => {
     const guests = [container(200, 'pve2', 1, { ...ON_ZFS, name: 'router', config: { onboot: '1' } })];

@@ -3,6 +3,7 @@ import { rebootsNodes } from '../../../api/maintenance-actions.ts';
 import { isInMaintenance } from '../../../api/node-states.ts';
 import { describeWait } from '../../../api/wait.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../../balancing/model/guest-name.ts';
 import { unique } from '../../../lib/collections.ts';
 import { usageError } from '../../../lib/errors.ts';
 import { ifNodeResponds } from '../../../lib/local-error.ts';
@@ -197,7 +198,7 @@ function describeAway({ record, context }: LocalEngine, cluster: Cluster): reado
   return absentGuests(homesOf(record.status), cluster).map(({ vmid, name, node, home }) => {
     const entry = displaced.find((each) => each.vmid === vmid);
     const harm = entry ? ` It ${describeBrokenTies(entry)}.` : '';
-    return `${vmid} ${name} is on ${node || 'another node'}, and was on ${home}.${harm}`;
+    return `${vmidAndName({ vmid, name })} is on ${node || 'another node'}, and was on ${home}.${harm}`;
   });
 }
 

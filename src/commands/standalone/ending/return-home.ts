@@ -3,6 +3,7 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generat
 import { describeWait } from '../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
+import { vmidAndName } from '../../../balancing/model/guest-name.ts';
 import { unique } from '../../../lib/collections.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
@@ -38,7 +39,7 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
     const available: string[] = [];
     for (const [home, guests] of Map.groupBy(absent, (guest) => guest.home)) {
       if (!(await awaitHome(engine, home, say))) continue;
-      say(`Moving back to ${home}: ${abbreviateList(guests.map(({ vmid, name }) => `${vmid} ${name}`))}.`);
+      say(`Moving back to ${home}: ${abbreviateList(guests.map(vmidAndName))}.`);
       await returnStopped(engine, home);
       available.push(home);
     }
