@@ -1,5 +1,6 @@
 import { makePlan } from '../../src/balancing/planner.ts';
 import { systemClock } from '../../src/lib/clock.ts';
+import { silentLogger } from '../../src/lib/logger.ts';
 import { commandPlanning, type Planning, planMigrations } from '../../src/migrations/plan/plan-migrations.ts';
 import { NO_HISTORY } from '../../src/migrations/plan/planning-input.ts';
 import type { Planner } from '../../src/plan-worker/planner.ts';
@@ -41,7 +42,7 @@ export async function scoreRecordedCase(shared: RecordedCase): Promise<Score> {
   // There is no timeout, so that results do not depend on the machine.
   const planner: Planner = { makePlan: async (cluster, settings) => makePlan(cluster, settings) };
   const planning = commandPlanning(
-    { proxmox, clock: systemClock, signal: new AbortController().signal },
+    { proxmox, clock: systemClock, logger: silentLogger, signal: new AbortController().signal },
     planner,
   );
   const { plan } = await planMigrations(planning, {

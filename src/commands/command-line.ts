@@ -8,6 +8,7 @@ import { definitionLines, helpSections, helpWidth, usageLines } from './help.ts'
 import { type OptionTable, withHome } from './option-table.ts';
 import { screenSizeOf } from './terminal/live-screen.ts';
 import { paragraphs, printable, wrapText } from './terminal/table.ts';
+import { BUG_NOTICE } from './terminal/terminal-logger.ts';
 
 /** The name and purpose of a program with subcommands. */
 export interface Program {
@@ -78,7 +79,7 @@ export async function runCommandLine(
     // Exit with 2 if a retry cannot succeed until the user fixes something (error actions `User` and
     // `Stall`).
     if (isOperatorError(error)) return error.action === 'User' || error.action === 'Stall' ? 2 : 1;
-    if (!isVerbose) io.stderr.write('This is a bug in cslb. Please report it with what --verbose prints.\n');
+    if (!isVerbose) io.stderr.write(BUG_NOTICE);
     return 1;
   }
 }

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { messageOf } from '../lib/errors.ts';
+import { logIfUnexpected } from '../lib/logger.ts';
 import type { Command, CommandIo } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
 import type { LiveCluster } from './connection/live-cluster.ts';
@@ -12,6 +13,7 @@ import {
   withPolicy,
 } from './plan/cluster-source.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot } from './plan/loaded-cluster.ts';
+import { loggerFor } from './terminal/terminal-logger.ts';
 import {
   createPlanFeed,
   examineInBackground,
@@ -66,7 +68,9 @@ async function showLive(
   io: CommandIo,
 ): Promise<void> {
   const lifetime = new AbortController();
-  const first = await readLiveCluster(cluster, lifetime.signal);
+  const logger = loggerFor(io);
+  const read = () => readLiveCluster(cluster, logger, lifetime.signal);
+  const first = await read();
   const examinationsOf = examineInBackground(first);
   const explain = (loaded: LoadedCluster) => planPage(governed(loaded), examinationsOf(loaded));
   const feed = createPlanFeed(`Proxmox VE ${cluster.probe.version}`, await explain(first));
@@ -75,9 +79,11 @@ async function showLive(
     while (!lifetime.signal.aborted) {
       await io.clock.sleep(REFRESH_MS, lifetime.signal);
       try {
-        feed.show(await explain(await readLiveCluster(cluster, lifetime.signal)));
+        feed.show(await explain(await read()));
       } catch (error) {
-        if (!lifetime.signal.aborted) feed.fail(messageOf(error), io.clock.now());
+        if (lifetime.signal.aborted) return;
+        logIfUnexpected(logger, error);
+        feed.fail(messageOf(error), io.clock.now());
       }
     }
   };

@@ -4,6 +4,7 @@ import { type ActionResult, failedAction, type UiAction } from '../../presentati
 import type { Command, CommandIo } from '../command.ts';
 import { parseOptions } from '../option-table.ts';
 import { printable } from '../terminal/table.ts';
+import { loggerFor } from '../terminal/terminal-logger.ts';
 import { createKubernetesFeed } from '../ui/kubernetes-feed.ts';
 import { portOf, serveUi, UI_OPTIONS } from '../ui/serve-ui.ts';
 import { approve } from './approve.ts';
@@ -36,7 +37,8 @@ export const ui: Command = {
     await withKubernetes(values, io, async ({ client, namespace }) => {
       const lifetime = new AbortController();
       try {
-        const feed = await createKubernetesFeed(client, namespace, values, io.clock, lifetime.signal);
+        const background = { clock: io.clock, logger: loggerFor(io), signal: lifetime.signal };
+        const feed = await createKubernetesFeed(client, namespace, values, background);
         await serveUi({ ...feed, act: (action) => act(action, client, values, io) }, { ...values, port }, io);
       } finally {
         lifetime.abort();

@@ -19,6 +19,7 @@ import {
 import type { OptionTable, OptionValues } from '../option-table.ts';
 import { createSearchProgress } from '../terminal/progress.ts';
 import { printable } from '../terminal/table.ts';
+import { loggerFor } from '../terminal/terminal-logger.ts';
 import { type LoadedCluster, readLiveCluster, readSnapshot, settingsOf } from './loaded-cluster.ts';
 
 /** The options that select the cluster, the policy and the strategy. */
@@ -150,7 +151,9 @@ export async function withLoadedCluster<T>(
   const useLoaded = (cluster: LoadedCluster) =>
     use({ ...withPolicy(cluster, source, options), onSearching: createSearchProgress(io) });
   if (source.snapshot !== undefined) return useLoaded(await readSnapshot(source.snapshot, io));
-  return withSetUpCluster(source, io, async (live) => useLoaded(await readLiveCluster(live, NEVER_ABORTED)));
+  return withSetUpCluster(source, io, async (live) =>
+    useLoaded(await readLiveCluster(live, loggerFor(io), NEVER_ABORTED)),
+  );
 }
 
 /** Like `withLoadedCluster`, for a command that has `inspectionOptions`. It warns about tags that have no effect. */

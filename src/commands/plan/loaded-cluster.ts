@@ -12,6 +12,7 @@ import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
+import type { Logger } from '../../lib/logger.ts';
 import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
 import { balanceSettings } from '../../policy/settings.ts';
@@ -33,6 +34,7 @@ import type { LiveCluster } from '../connection/live-cluster.ts';
 import { nameOf, readText } from '../files/manifest-file.ts';
 import { checkPolicy, defaultPolicy } from '../files/policy-file.ts';
 import { snapshotLimit } from '../files/snapshot-limit.ts';
+import { loggerFor } from '../terminal/terminal-logger.ts';
 
 /** A cluster as a command has read it, live or from a snapshot. */
 export interface LoadedCluster {
@@ -43,6 +45,8 @@ export interface LoadedCluster {
   readonly policy: BalancePolicy;
   /** Cancels the reads below, and the search for a plan. */
   readonly signal: AbortSignal;
+  /** Gets the programming errors after which the command goes on. */
+  readonly logger: Logger;
   /** Whether the guest's configuration and migration preconditions are available. */
   hasExamination(guest: GuestOnNode): boolean;
   /** Reads the guest's configuration and migration preconditions, which show whether it can leave its node. */
@@ -91,11 +95,13 @@ export function readTimeOf({ inventory }: LoadedCluster): string {
 
 export async function readLiveCluster(
   { name, client }: LiveCluster,
+  logger: Logger,
   signal: AbortSignal,
 ): Promise<LoadedCluster> {
   return {
     ...readsOf(await readInventoryOnce(client, signal), client, signal),
     name,
+    logger,
     policy: defaultPolicy(),
     hasExamination: () => true,
     assumed: () => undefined,
@@ -117,6 +123,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
   );
   return {
     ...reads,
+    logger: loggerFor(io),
     name: file === '-' ? 'cluster' : basename(file, '.json'),
     policy: reader.policy === undefined ? defaultPolicy() : checkPolicy(nameOf(file), reader.policy),
     // A container needs only its configuration, because Proxmox VE 8 has no migration precondition endpoint

@@ -27,7 +27,7 @@ export function planningFor(
   };
   const clock = { ...systemClock, now: () => cluster.inventory.proxmoxTime };
   return commandPlanning(
-    { proxmox, clock, signal: cluster.signal },
+    { proxmox, clock, logger: cluster.logger, signal: cluster.signal },
     createBlockingPlanner(cluster.onSearching),
   );
 }

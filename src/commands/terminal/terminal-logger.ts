@@ -1,10 +1,26 @@
+import { isOperatorError, messageOf } from '../../lib/errors.ts';
 import { type Logger, silentLogger } from '../../lib/logger.ts';
 import { oneLine } from '../../lib/text/untrusted-text.ts';
 import type { CommandIo, TextSink } from '../command.ts';
 
-/** Returns the logger of a command, which prints only with `--verbose`. */
+/** What follows the message of a programming error, unless `--verbose` prints its stack. */
+export const BUG_NOTICE = 'This is a bug in cslb. Please report it with what --verbose prints.\n';
+
+/** Returns the logger of a command. Without `--verbose`, it prints only the first programming error. */
 export function loggerFor({ isVerbose, stderr }: CommandIo): Logger {
-  return isVerbose ? createTerminalLogger(stderr) : silentLogger;
+  if (isVerbose) return createTerminalLogger(stderr);
+  let hasReported = false;
+  const logger: Logger = {
+    ...silentLogger,
+    error(fields) {
+      if (hasReported || !('err' in fields) || isOperatorError(fields.err)) return;
+      hasReported = true;
+      stderr.write(`cslb: ${oneLine(messageOf(fields.err))}\n`);
+      stderr.write(BUG_NOTICE);
+    },
+    child: () => logger,
+  };
+  return logger;
 }
 
 /** Returns a logger with human-readable lines: `Called the Proxmox API (method: GET, path: /version)`. */
@@ -19,7 +35,10 @@ export function createTerminalLogger(stderr: TextSink, bindings: object = {}): L
     debug: log,
     info: log,
     warn: log,
-    error: log,
+    error(fields, message) {
+      log(fields, message);
+      if ('err' in fields && fields.err instanceof Error) stderr.write(`${fields.err.stack}\n`);
+    },
     child: (more) => createTerminalLogger(stderr, { ...bindings, ...more }),
   };
 }

@@ -5,7 +5,7 @@ import type { ResourceKind } from '../../kubernetes/client/resource-kind.ts';
 import { createReflector } from '../../kubernetes/runtime/reflector.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OperatorError } from '../../lib/errors.ts';
-import { silentLogger } from '../../lib/logger.ts';
+import { type Logger, logIfUnexpected } from '../../lib/logger.ts';
 import { groupByCluster, type VisibleObjects } from '../../presentation/cluster-facts.ts';
 import { permissionKey } from '../../presentation/ui-data.ts';
 import { viewClusters } from '../../presentation/view-cluster.ts';
@@ -32,6 +32,13 @@ const LEASE_INTERVAL_MS = 30_000;
 /** The debounce delay, because several objects often change together. */
 const DEBOUNCE_MS = 50;
 
+/** What the reads in the background need. */
+interface Background {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
 /**
  * Watches the objects that the user may read and feeds them to the web UI, until the signal is aborted.
  * @param defaultNamespace The namespace from `--namespace`, or else from the context.
@@ -41,11 +48,11 @@ export async function createKubernetesFeed(
   client: CommandClient,
   defaultNamespace: string,
   values: KubernetesValues,
-  clock: Clock,
-  signal: AbortSignal,
+  background: Background,
 ): Promise<UiFeed> {
+  const { clock, logger, signal } = background;
   const namespace = await visibleNamespace(client, defaultNamespace, values, signal);
-  const caches = await cacheObjects(client, namespace, clock, signal);
+  const caches = await cacheObjects(client, namespace, background);
   const origin = client.context === undefined ? client.server : `Context ${client.context}`;
   const { state, publish, follow } = publishState({
     source: `${origin}, ${namespace === undefined ? 'all namespaces' : `namespace ${namespace}`}`,
@@ -109,22 +116,25 @@ export async function createKubernetesFeed(
         publish({ outage: null });
       } catch (error) {
         if (signal.aborted) return;
+        logIfUnexpected(logger, error);
         publish({ outage: { since: new Date(respondedAt).toISOString(), message: describeOutage(error) } });
       }
     }
   }
 
   await refresh();
-  // Errors can be ignored here, because the next probe reports them.
-  const ignore = () => undefined;
-  caches.onChange(() => void refreshSoon().catch(ignore));
-  keepProbing().catch(ignore);
+  // The next probe reports an expected error.
+  const logBug = (error: unknown) => {
+    if (!signal.aborted) logIfUnexpected(logger, error);
+  };
+  caches.onChange(() => void refreshSoon().catch(logBug));
+  keepProbing().catch(logBug);
   return {
     state,
     follow(listener) {
       // Permissions are checked again on each page load, so a reload picks up a newly granted role.
       denials.clear();
-      refreshPermissions().catch(ignore);
+      refreshPermissions().catch(logBug);
       return follow(listener);
     },
     async guests(cluster) {
@@ -145,13 +155,12 @@ export async function createKubernetesFeed(
 async function cacheObjects(
   client: CommandClient,
   namespace: string | undefined,
-  clock: Clock,
-  signal: AbortSignal,
+  { clock, logger, signal }: Background,
 ) {
   const startCache = <T extends KubernetesObject>(kind: ResourceKind) => {
     const scope = namespace === undefined ? {} : { namespace };
     const optional = kind !== BALANCE_POLICIES;
-    const reflector = createReflector<T>({ client, kind, ...scope, clock, logger: silentLogger, optional });
+    const reflector = createReflector<T>({ client, kind, ...scope, clock, logger, optional });
     reflector.start(signal);
     return {
       ...reflector,

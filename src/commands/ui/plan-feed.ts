@@ -2,6 +2,7 @@ import { type ConditionUpdate, withConditions } from '../../api/condition-update
 import { nodeVerdicts } from '../../balancing/capacity/node-loss.ts';
 import type { NodeVerdict } from '../../balancing/model/failover-verdict.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
+import { logIfUnexpected } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
@@ -77,7 +78,13 @@ export function examineRecorded({
  */
 export function examineInBackground(first: LoadedCluster): (cluster: LoadedCluster) => Examinations {
   let latest = first;
-  const cache = createExaminationCache((guest) => latest.examine(guest));
+  const cache = createExaminationCache(
+    (guest) => latest.examine(guest),
+    undefined,
+    (error) => {
+      if (!latest.signal.aborted) logIfUnexpected(latest.logger, error);
+    },
+  );
   return (cluster) => {
     latest = cluster;
     cache.update(cluster.inventory.cluster, cluster.inventory.proxmoxTime);

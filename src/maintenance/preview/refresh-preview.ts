@@ -122,7 +122,7 @@ async function readTurns(
 }
 
 /** Returns a way to plan that reads each guest at most once. */
-function previewPlanning({ proxmox, planner, clock, host, signal }: MaintenanceContext): Planning {
+function previewPlanning({ proxmox, planner, clock, host, logger, signal }: MaintenanceContext): Planning {
   const cached = proxmox.cachedExaminations();
   const known = new Map<number, Promise<GuestExamination>>();
   const source: Planning['proxmox'] = {
@@ -137,5 +137,5 @@ function previewPlanning({ proxmox, planner, clock, host, signal }: MaintenanceC
     refreshExaminations: () => undefined,
     readFailoverFacts: (...call) => proxmox.readFailoverFacts(...call),
   };
-  return commandPlanning({ proxmox: source, clock, signal }, planner, host.tenant);
+  return commandPlanning({ proxmox: source, clock, logger, signal }, planner, host.tenant);
 }

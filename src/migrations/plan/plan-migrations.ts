@@ -18,8 +18,7 @@ export interface Planning extends ExaminationSource {
   /** The recorded loads. A command has recorded none, and plans with the `Current` loads. */
   readonly loads: Pick<ProxmoxCluster, 'loadHistory' | 'readCpuHistory'> | 'Current';
   readonly budget: ExaminationBudget;
-  /** The operator's log. A command has none. */
-  readonly logger?: Logger;
+  readonly logger: Logger;
   makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
 }
 
@@ -32,13 +31,13 @@ const MAX_EXAMINATIONS = 100;
  * @param tenant The namespace that the plan is for, if any. Namespaces take turns in the planner.
  */
 export function commandPlanning(
-  { proxmox, clock, signal }: Pick<Planning, 'proxmox' | 'clock' | 'signal'>,
+  { proxmox, clock, logger, signal }: Pick<Planning, 'proxmox' | 'clock' | 'logger' | 'signal'>,
   planner: Planner,
   tenant = '',
 ): Planning {
   const makePlan: Planning['makePlan'] = (cluster, settings) =>
     planner.makePlan(cluster, settings, { tenant, signal });
-  return { proxmox, clock, signal, makePlan, loads: 'Current', budget: unlimitedBudget() };
+  return { proxmox, clock, logger, signal, makePlan, loads: 'Current', budget: unlimitedBudget() };
 }
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
@@ -48,12 +47,7 @@ export function operatorPlanning(
   tenant: string,
 ): Planning {
   const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.memory.examinations };
-  return {
-    ...commandPlanning(context, planner, tenant),
-    loads: context.proxmox,
-    budget,
-    logger: context.logger,
-  };
+  return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget };
 }
 
 /** A plan with its input. */

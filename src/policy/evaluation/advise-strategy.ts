@@ -122,7 +122,7 @@ async function compareWithOptimize(
     const message = `Optimize could not be compared: ${asPhrase(messageOf(error))}`;
     const unknown = remember({ message, verdict: 'Other' }, MIN_AGE_MS);
     if (signal.aborted) throw error;
-    if (logger) logIfUnexpected(logger, error);
+    logIfUnexpected(logger, error);
     return unknown;
   }
 }

@@ -20,6 +20,7 @@ import {
 import { SKEWED_NODES, skewedCluster } from '../proxmox-cluster/skewed-cluster.ts';
 import { createVirtualClock } from '../virtual-time/virtual-clock.ts';
 import { ProcessEnded } from './bugs.ts';
+import { createRecordingLogger } from './recording-logger.ts';
 
 /** A cluster and the state that `cslb balance` has stored for it. Each run acts as a new process. */
 export interface BalanceWorld {
@@ -111,7 +112,7 @@ export function createBalanceWorld({ flags, policy, emptyNodes }: BalanceWorldOp
       announce: progress.announce,
       announceWatch: progress.announceWatch,
       clock: { ...clock, sleep },
-      logger: silentLogger,
+      logger: createRecordingLogger(),
       signal: new AbortController().signal,
       wait: true,
       onRetry: (message) => warnings.push(message),

@@ -1,4 +1,5 @@
 import type { CommandIo } from '../../../src/commands/command.ts';
+import { BUG_NOTICE } from '../../../src/commands/terminal/terminal-logger.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { shellResult, startShell } from '../../../src/lib/run-shell.ts';
 import { createProxmoxClient } from '../../../src/proxmox/client/client.ts';
@@ -48,7 +49,7 @@ export function recordedIo(options: RecordedIoOptions = {}): RecordedIo {
       write: (text) => {
         written.stderr += text;
         options.terminal?.write(text);
-        if (text.startsWith('This is a bug in cslb.')) onBug(new Error(written.stderr));
+        if (text === BUG_NOTICE) onBug(new Error(written.stderr));
       },
     },
     clock: options.clock ?? systemClock,
