@@ -66,7 +66,10 @@ export function findCluster(
     );
   }
   if (cluster.metadata.deletionTimestamp !== undefined) {
-    throw new OperatorError('ClusterNotReady', `PveCluster '${name}' is being deleted`);
+    throw new OperatorError(
+      'ClusterNotReady',
+      `PveCluster '${name}' is being deleted: create it again once it is gone, or delete this ${noun}`,
+    );
   }
   const state = source.directory.get(key);
   if (!state || state.uid !== cluster.metadata.uid || state.generation !== cluster.metadata.generation) {

@@ -47,7 +47,9 @@ describe('a policy that cannot do its job', () => {
     notReady(world);
     await world.run(10 * MINUTE_MS);
     expect(conditionOf(world, 'Ready')).to.equal('False ClusterNotReady');
-    expect(messageOf(world, 'Ready')).to.contain('Unreachable').and.to.contain('No endpoint answers.');
+    expect(messageOf(world, 'Ready'))
+      .to.contain('Unreachable')
+      .and.to.contain('No endpoint answers. The work goes on once the PveCluster is ready.');
     expect(inFlight(world)).to.have.lengthOf(1);
     expect(kstatus(world.policy())).to.equal('InProgress');
     world.setCluster('Ready');
@@ -124,6 +126,7 @@ describe('a policy that cannot do its job', () => {
     world.setCluster(undefined);
     await world.run(MINUTE_MS);
     expect(conditionOf(world, 'Ready')).to.equal('False ClusterNotReady');
+    expect(messageOf(world, 'Ready')).to.contain('create it again once it is gone, or delete this policy.');
   });
 
   it('stalls when its PveCluster is another physical cluster, and continues when it is the old one again', async () => {
