@@ -172,7 +172,7 @@ async function takeRebootStep(
       return await failNode(context, node, step.why);
     case 'Follow': {
       // While the node is down, its entry keeps the notes of the request.
-      const entry = step.notes ? inState(node, node.state, now, { notes: step.notes }) : node;
+      const entry = step.notes || step.why ? inState(node, node.state, now, step) : node;
       return await reportWork(context, { node: name, entry, requeueMs: REBOOT_POLL_MS });
     }
   }

@@ -2,7 +2,7 @@ import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS, type MaintenanceAction } from '../../api/maintenance-actions.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { REMEDIES, type Remedy } from '../../api/remedies.ts';
-import { describeObstacle, untilEvent, type Wait } from '../../api/wait.ts';
+import { describeObstacle, type Until, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending, unique } from '../../lib/collections.ts';
@@ -33,8 +33,11 @@ export type NodeStep =
 
 /** The next step for a node whose reboot has been requested. */
 export type RebootStep =
-  /** The reboot is still in progress. `notes` say why a booted node is not back in service yet. */
-  | { readonly kind: 'Follow'; readonly notes?: readonly string[] }
+  /**
+   * The reboot is still in progress. `notes` say why a booted node is not back in service yet. Once that takes
+   * longer than usual, `why` says it instead, and until when.
+   */
+  | { readonly kind: 'Follow'; readonly notes?: readonly string[]; readonly why?: Wait }
   /** The reboot request never arrived. The operator repeats all checks before it sends another request. */
   | { readonly kind: 'NotReceived' }
   | { readonly kind: 'Booted' }
@@ -303,15 +306,30 @@ export function whileSettling(node: MaintainedNode, facts: SettlingFacts, now: n
     toStart.length === 0 &&
     facts.sinceStartMs !== undefined &&
     Math.abs(facts.sinceStartMs) < rebootTimeoutMs;
+  const lacksService = missing.length > 0 || hasOnlyLosses;
   const late =
-    (missing.length > 0 || hasOnlyLosses ? checkRebootTimeout(node, facts, now) : undefined) ??
+    (lacksService ? checkRebootTimeout(node, facts, now) : undefined) ??
     (unfinished.length > 0 && !isStartRecent
       ? checkRebootTimeout(node, { ...facts, rebootTimeoutMs: laterTimeoutMs }, now)
       : undefined);
   const notes = [...missing, ...unfinished, ...losses];
   if (late) return failure(`${late}: ${notes.join(' ')}`);
   if (toStart.length > 0) return { kind: 'StartGuests', vmids: toStart };
-  return notes.length > 0 ? { kind: 'Follow', notes } : { kind: 'Finish' };
+  if (notes.length === 0) return { kind: 'Finish' };
+  if (now - Date.parse(node.since) < USUAL_SETTLING_MS) return { kind: 'Follow', notes };
+  const until = untilStall(node, lacksService ? rebootTimeoutMs : laterTimeoutMs, now);
+  return { kind: 'Follow', why: { reason: 'Maintaining', cause: notes.join(' '), until } };
+}
+
+const USUAL_SETTLING_MS = (TARGET_UPTIME_SECONDS + 60) * 1_000;
+
+/** Returns when a node that is not back from its reboot stalls the maintenance. */
+function untilStall({ rebootTime = '' }: MaintainedNode, timeoutMs: number, now: number): Until {
+  const deadline = Date.parse(rebootTime) + timeoutMs;
+  // The timeout may be over on our clock, and still run on Proxmox's, or for guests whose start is recent.
+  return deadline > now
+    ? untilTime(deadline, (time) => `The maintenance stalls if that lasts until ${time}.`)
+    : untilEvent('The maintenance stalls if that lasts.');
 }
 
 function failure(message: string): RebootStep {

@@ -10,9 +10,11 @@ import { partition } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { asSentence } from '../../lib/text/sentence.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { startCommand } from '../hold/foreign-lock.ts';
 import { advise } from '../state/advice.ts';
 import { type Maintenance, type MaintenanceTerms, retryPhrase } from '../state/maintenance.ts';
+import { timeoutOf } from '../state/maintenance-context.ts';
 import { describeKernels, whyDefective } from '../state/node-defects.ts';
 import { isSkippedAsOffline, nodeIn } from '../state/node-entries.ts';
 import { gateCondition } from './gate-condition.ts';
@@ -56,7 +58,7 @@ export function summarizeStatus(
   const ready: { readonly reason: Reason; readonly message: string } = working
     ? {
         reason: 'Maintaining',
-        message: present([describeWork(working), describeLater(preview, nodes, terms)]).join(' '),
+        message: present([describeWork(working, spec), describeLater(preview, nodes, terms)]).join(' '),
       }
     : { reason: 'Complete', message: [message, ...off.map((each) => each.message)].join(' ') };
   const isReady = !stalled && (!why || EXPECTED_REASONS.includes(why.reason));
@@ -114,12 +116,17 @@ export function howToStart(reboot: NodeMaintenanceStatus['reboot']): string | un
   return `To start the guests of ${reboot.node} by hand: ${startCommand(reboot.node, reboot.guests)}.`;
 }
 
-function describeWork({ name, state, guestsLeft = 0, message = '' }: MaintainedNode): string {
+function describeWork(node: MaintainedNode, spec: Maintenance['spec']): string {
+  const { name, state, guestsLeft = 0, message = '', rebootTime } = node;
   switch (state) {
     case 'Draining':
       return `${name} is being drained, guests left: ${guestsLeft}. ${message}`.trimEnd();
     case 'Rebooting':
-      return `${name} reboots.`;
+      return present([
+        `${name} reboots.`,
+        rebootTime &&
+          `It has until ${formatTime(Date.parse(rebootTime) + timeoutOf(spec, 'reboot'))} to come back.`,
+      ]).join(' ');
     case 'Settling':
       return `${name} has booted. ${message}`.trimEnd();
     case 'Returning':

@@ -199,7 +199,9 @@ describe('a maintenance with a slow task', () => {
     await world.run(HOUR, () => stateOf(world, 'pve3') === 'Settling');
     Object.assign(world.proxmox, { readRestarts: async () => new Map([[900, { kind: 'Starting' }]]) });
     await world.run(10 * MINUTE);
-    expect(maintainedNode(world, 'pve3')?.message).to.equal('Guests are starting: 900.');
+    expect(maintainedNode(world, 'pve3')?.message).to.match(
+      /^Guests are starting: 900\. The maintenance stalls if that lasts until \S+$/,
+    );
     await world.run(HOUR);
     expect(stateOf(world, 'pve3')).to.equal('Failed');
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Guests are starting: 900.');

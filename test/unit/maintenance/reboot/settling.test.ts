@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { isComplete, maintainedNode, stateOf } from '../../../support/policies/maintenance-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../support/policies/policy-world.ts';
+import { messageOf } from '../../../support/policies/worker-reboot.ts';
 import { showCluster } from '../../../support/proxmox-cluster/other-responses.ts';
 
 const HOUR = 3_600_000;
@@ -23,6 +24,25 @@ describe('a node that has booted after its reboot', () => {
     const world = await rebootWith((nodes) => nodes.filter((name) => name !== 'pve3'));
     expect(stateOf(world, 'pve3')).to.equal('Failed');
     expect(maintainedNode(world, 'pve3')?.message).to.contain('Storages are not active on pve3: nas.');
+  });
+
+  it('says in Ready until when it may take, while it is down and while it lacks a storage', async () => {
+    const world = createPolicyWorld();
+    world.maintain({ nodes: ['pve3'], onlyIf: 'Always' });
+    await world.run(HOUR, () => stateOf(world, 'pve3') === 'Rebooting');
+    world.proxmox.inactiveStorages.add('pve3');
+    const said = () => messageOf(world) ?? '';
+    const [, deadline = ''] = /^pve3 reboots\. It has until (\S+) to come back\.$/.exec(said()) ?? [];
+
+    await world.run(HOUR, () => said().includes('stalls'));
+    expect(said()).to.equal(
+      `pve3 has booted. Storages are not active on pve3: local-lvm. The maintenance stalls if that lasts until ${deadline}.`,
+    );
+    await world.run(HOUR, () => stateOf(world, 'pve3') === 'Failed');
+    expect(Date.parse(maintainedNode(world, 'pve3')?.since ?? '') - Date.parse(deadline)).to.be.within(
+      0,
+      120_000,
+    );
   });
 
   it('has kernelBefore and kernelAfter in its status even if it is then marked Failed', async () => {
