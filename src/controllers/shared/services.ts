@@ -13,7 +13,7 @@ import { createMaintenanceMemories } from '../../kubernetes-maintenance/maintena
 import type { MaintenanceServices } from '../../kubernetes-maintenance/maintenance-services.ts';
 import { createNodeAccess, type NodeAccessOptions } from '../../kubernetes-nodes/access/node-access.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
+import { type Leadership, SOLE_LEADERSHIP } from '../../migrations/migration-context.ts';
 import { createClusterDirectory } from '../../physical-cluster/cluster-directory.ts';
 import { createClusterLocks } from '../../physical-cluster/cluster-locks.ts';
 import { createGuestWatches } from '../../physical-cluster/guest-watches.ts';
@@ -90,7 +90,7 @@ export interface Services
 }
 
 export function createServices(
-  options: OperatorOptions,
+  options: Omit<OperatorOptions, 'elector'> & { readonly elector?: Leadership },
   caches: Caches,
   checkpoints: CheckpointStore,
 ): Services {

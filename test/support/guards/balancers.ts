@@ -1,9 +1,11 @@
 import { expect } from 'chai';
 import type { BalancePolicyStatus } from '../../../src/api/generated/balance-policy.ts';
+import type { NodeMaintenanceStatus } from '../../../src/api/generated/node-maintenance.ts';
 import type { WatchRecord } from '../../../src/migrations/record/watch-record.ts';
 import type { StoredCluster, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createBalanceWorld } from '../commands/balance-world.ts';
 import { appliedPolicy } from '../policies/applied-policy.ts';
+import { createMaintenanceObjects } from '../policies/maintenance-objects.ts';
 import { policySpec } from '../policies/policy-spec.ts';
 import { createPolicyWorld, type PolicyWorld } from '../policies/policy-world.ts';
 import type { FakeProxmoxCluster } from '../proxmox-cluster/fake-proxmox-cluster.ts';
@@ -50,6 +52,13 @@ export function showOtherPolicy(
   const applied = appliedPolicy('other', undefined, { spec }, 0);
   const other = { ...applied, metadata: { ...applied.metadata, uid: 'other', resourceVersion: '1' }, status };
   world.cachedPolicies = () => [...world.api.all<StoredPolicy>('BalancePolicy'), other as StoredPolicy];
+}
+
+/** Shows the operator a maintenance of pve6, which is never reconciled and so keeps its status. */
+export function showOtherMaintenance(world: PolicyWorld, status: NodeMaintenanceStatus): void {
+  const objects = createMaintenanceObjects(world.api, world.clock, () => undefined);
+  objects.maintain({ action: 'Drain', nodes: ['pve6'] }, 'other');
+  world.api.put({ ...objects.maintenance('other'), status });
 }
 
 export function byOperator(spec: object = {}): OperatorBalancer {

@@ -30,8 +30,9 @@ const POLICY = defaultPolicy().spec;
  * Returns a fake cluster and a `cslb reboot` for it, which can be killed at any call to Proxmox or the state file.
  *
  * @param policy The spec from `--policy`.
+ * @param leadership The command's lock.
  */
-export function killableReboot(policy?: BalancePolicySpec) {
+export function killableReboot(policy?: BalancePolicySpec, leadership = SOLE_LEADERSHIP) {
   const clock = createVirtualClock();
   const proxmox = createFakeProxmoxCluster(clock, [...NODES, 'pve6']);
   proxmox.addGuest(300, 'pve3');
@@ -84,7 +85,7 @@ export function killableReboot(policy?: BalancePolicySpec) {
         clock: io.clock,
         logger: silentLogger,
         signal: NEVER_ABORTED,
-        leadership: SOLE_LEADERSHIP,
+        leadership,
         announceWatch: {
           harmed: () => undefined,
           possiblyHarmed: () => undefined,

@@ -187,6 +187,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
           clock: operatorClock,
           random: () => 0.5,
           instance: ownPod.name,
+          elector: { isCertain: () => world.leadership.isCertain() },
           namespaces: [],
           openProxmox: () => proxmox,
           openKubernetes: ({ server }) => openOtherCluster(world, server),
@@ -207,7 +208,6 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
         stop: async () => undefined,
       },
       reports: { write: () => undefined, idle: async () => undefined },
-      leadership: { isCertain: () => world.leadership.isCertain() },
       get isNamespaced() {
         return world.isNamespaced;
       },

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { BalanceValues } from '../../../src/commands/balance/balance-options.ts';
 import { createBalanceWorld, stateFileText } from '../../support/commands/balance-world.ts';
-import { failingTarget, holdByCommand, incidents } from '../../support/guards/earlier-work.ts';
+import { failingTarget, harmedGuest, holdByCommand, incidents } from '../../support/guards/earlier-work.ts';
 import {
   addGuests,
   atFirstRequest,
@@ -59,6 +59,18 @@ describe('an option of cslb balance', () => {
       expect(requestsOf(proxmox)).to.deep.equal(requests);
     });
   }
+
+  it('--proxlb-tags keeps the rest of the placement of --policy', async () => {
+    const policy = policySpec({ placement: { drainNodes: ['pve4'] } });
+    const { proxmox, run } = createBalanceWorld({
+      flags: { 'proxlb-tags': true },
+      policy,
+      emptyNodes: NODE_COUNT,
+    });
+    addGuests(proxmox);
+    await run({ killedAfterMs: 1_000 });
+    expect(requestsOf(proxmox)).to.deep.equal(WITHOUT_PVE4);
+  });
 });
 
 describe('the first request of cslb reboot', () => {
@@ -95,6 +107,20 @@ describe('the first request of cslb reboot', () => {
     await run({}, 150);
     expect([requestsOf(proxmox), proxmox.power.requests]).to.deep.equal([[], []]);
     expect(output()).to.match(/only\s+one\s+node\s+may\s+be\s+down/);
+  });
+
+  it('is not sent while the state lists a harmed guest', async () => {
+    const { proxmox, store, run } = killableReboot();
+    proxmox.addGuest(601, 'pve6');
+    await store.write(stateFileText(proxmox, {}, harmedGuest(proxmox)));
+    expect(await run({})).to.equal(3);
+    expect([requestsOf(proxmox), proxmox.power.requests]).to.deep.equal([[], []]);
+  });
+
+  it('is not sent if the command may have lost its lock', async () => {
+    const { proxmox, run } = killableReboot(undefined, { isCertain: () => false });
+    await run({}, 150);
+    expect([requestsOf(proxmox), proxmox.power.requests]).to.deep.equal([[], []]);
   });
 
   it('has the bandwidth limit of --policy', async () => {

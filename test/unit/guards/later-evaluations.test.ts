@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { APPROVE } from '../../../src/api/resource.ts';
 import type { PlannedMigration } from '../../../src/balancing/model/plan.ts';
 import { MAX_PLANNED_COMPANIONS } from '../../../src/migrations/record/companions.ts';
+import { gib } from '../../support/balancing/cluster-model.ts';
 import { byOperator, type OperatorBalancer } from '../../support/guards/balancers.ts';
 import { cooldown, migratedByRoot, operatorTime } from '../../support/guards/earlier-work.ts';
 import {
@@ -52,6 +53,19 @@ describe('a policy with a stabilization.window', () => {
 });
 
 describe('a policy', () => {
+  for (const [resource, requests] of [
+    ['cpu', [FIRST]],
+    ['memory', []],
+  ] as const) {
+    it(`has ${requests.length} requests for a CPU spread within the tolerance, if it has begun to balance ${resource}`, async () => {
+      const { proxmox, remember, run } = byOperator({ ...ONLY_FIRST, tolerance: '70%' });
+      changeGuest(proxmox, 101, { memoryBytes: gib(1) });
+      showNode(proxmox, 'pve4', using(42));
+      remember({ balancingSince: operatorTime(proxmox, -600), balancingResources: [resource] });
+      expect(await run(1)).to.deep.equal(requests);
+    });
+  }
+
   it("may move a guest that the task list shows as just migrated by the operator's own user", async () => {
     const { proxmox, run } = byOperator();
     Object.assign(proxmox, { user: 'root@pam' });

@@ -1,13 +1,11 @@
 import { expect } from 'chai';
-import type {
-  NodeMaintenanceSpec,
-  NodeMaintenanceStatus,
-} from '../../../src/api/generated/node-maintenance.ts';
+import type { NodeMaintenanceSpec } from '../../../src/api/generated/node-maintenance.ts';
 import { STOPPED } from '../../../src/api/resource.ts';
 import { examined } from '../../support/balancing/cluster-model.ts';
 import {
-  createSmallWorld,
+  byOperator,
   requestsWithin,
+  showOtherMaintenance,
   showOtherPolicy,
   storeWatch,
 } from '../../support/guards/balancers.ts';
@@ -18,6 +16,7 @@ import {
   failures,
   fullCooldowns,
   harmedGuest,
+  holdByCommand,
   incidents,
   inFlight,
   operatorTime,
@@ -28,61 +27,29 @@ import { type FieldPath, merged } from '../../support/guards/field-paths.ts';
 import {
   atFirstRequest,
   changeGuest,
+  FIRST,
   showGuest,
   showNode,
   using,
 } from '../../support/guards/small-cluster.ts';
+import {
+  A,
+  B,
+  DRAIN,
+  type Drain,
+  POLICY,
+  pin,
+  remember,
+  requestsOfDrain,
+  startDrain,
+} from '../../support/guards/small-drain.ts';
 import type { PolicyWorld } from '../../support/policies/policy-world.ts';
 import type { FakeProxmoxCluster } from '../../support/proxmox-cluster/fake-proxmox-cluster.ts';
 
-/**
- * A maintenance drains pve3 and its guests 301 and 302. The policy's rules leave each guest one target, and a drain
- * that could not end moves no guest.
- */
-
-const [A, B] = ['301 pve3 pve4', '302 pve3 pve5'];
-const DRAIN = { action: 'Drain', nodes: ['pve3'] };
-const pin = (vmid: number, node: string) => ({
-  name: node,
-  type: 'Pin',
-  guests: { vmids: [vmid] },
-  nodes: ['pve3', node],
-});
-const POLICY = {
-  mode: 'DryRun',
-  migration: { concurrency: { total: 2, perNode: 3 } },
-  placement: { rules: [pin(301, 'pve4'), pin(302, 'pve5'), pin(303, 'pve6')] },
-};
 const SERIAL = { migration: { concurrency: { total: 1 } } };
-
-interface Drain {
-  readonly given?: (proxmox: FakeProxmoxCluster, world: PolicyWorld) => void;
-  readonly policy?: object;
-  readonly spec?: object;
-  readonly seconds?: number;
-}
-
-async function startDrain({ given, policy = {}, spec }: Drain): Promise<PolicyWorld> {
-  const world = createSmallWorld();
-  world.proxmox.addGuest(302, 'pve3');
-  showOtherPolicy(world, {}, merged(POLICY, policy));
-  world.maintain({ ...DRAIN, ...spec });
-  // A new maintenance waits some seconds for policies that are applied with it.
-  await world.clock.advance(15_000);
-  given?.(world.proxmox, world);
-  return world;
-}
-
-async function requestsOfDrain(drain: Drain): Promise<readonly string[]> {
-  return (await requestsWithin(await startDrain(drain), drain.seconds ?? 1)).toSorted();
-}
 
 function reasonsOf(world: PolicyWorld): readonly string[] {
   return (world.maintenance().status?.conditions ?? []).map(({ reason }) => reason);
-}
-
-function remember(world: PolicyWorld, status: NodeMaintenanceStatus): void {
-  world.api.put({ ...world.maintenance(), status });
 }
 
 /** A number stands for so many requests, if it is up to the planner which guest goes first. */
@@ -240,6 +207,16 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
     { given: (proxmox, world) => storeWatch(world, incidents(proxmox, 'pve4')) },
     [],
   ],
+  'finds a node that a command keeps empty': [{ given: (proxmox) => holdByCommand(proxmox, 'pve6') }, []],
+  'finds a node that another maintenance keeps empty': [
+    {
+      given: (proxmox, world) =>
+        showOtherMaintenance(world, {
+          nodes: [{ name: 'pve6', state: 'Drained', since: operatorTime(proxmox, -600) }],
+        }),
+    },
+    [],
+  ],
   'would overfill a target': [{ given: (proxmox) => showNode(proxmox, 'pve4', using(90)) }, []],
   'inherits that it may overfill a target': [
     {
@@ -253,6 +230,20 @@ const CASES: Readonly<Record<string, readonly [Drain, readonly string[]]>> = {
   'inherits a drained target': [{ policy: { placement: { drainNodes: ['pve4'] } } }, []],
   'inherits an excluded guest from a newer policy': [newerPolicy({ exclusions: { vmids: [301] } }), []],
   'inherits a rule from a newer policy': [newerPolicy({ placement: { rules: [pin(301, 'pve6')] } }), []],
+  'inherits a drained target from a newer policy': [newerPolicy({ placement: { drainNodes: ['pve4'] } }), []],
+  'inherits the domains of a rule from a newer policy': [
+    newerPolicy({
+      placement: {
+        domains: [
+          { name: 'east', nodes: ['pve3', 'pve4'] },
+          { name: 'west', nodes: ['pve6'] },
+        ],
+        rules: [{ name: 'apart', type: 'AntiAffinity', guests: { vmids: [301, 601] }, across: 'Domains' }],
+      },
+    }),
+    [A, B],
+  ],
+  'has a newer policy, whose concurrency does not apply': [newerPolicy(SERIAL), [A, B]],
   'inherits the tags of ProxLB from a newer policy': [
     {
       given(proxmox, world) {
@@ -359,12 +350,22 @@ describe('a maintenance that drains a node', () => {
     });
   }
 
-  it('brings guests back after a reboot, unless the policy keeps the node empty', async () => {
-    const spec = { action: 'Reboot', onlyIf: 'Always', afterwards: 'Return' };
-    const back = ['301 pve4 pve3', '302 pve5 pve3'];
-    expect(await requestsOfDrain({ spec, seconds: 900 })).to.have.members([A, B, ...back]);
-    const policy = { placement: { drainNodes: ['pve3'] } };
-    expect(await requestsOfDrain({ spec, policy, seconds: 900 })).to.deep.equal([A, B]);
+  it('tracks a migration of its user that no status lists before its first plan, and requests none', async () => {
+    const world = await startDrain({});
+    const since = operatorTime(world.proxmox, -5);
+    remember(world, { node: 'pve3', nodes: [{ name: 'pve3', state: 'Draining', since, drainTime: since }] });
+    world.proxmox.startForeign(101, 'pve2', { user: world.proxmox.user });
+    expect(await requestsWithin(world, 1)).to.deep.equal([]);
+    expect(world.maintenance().status?.migrations?.map(({ vmid }) => vmid)).to.deep.equal([101]);
+  });
+
+  it("waits for the statistics after a policy's migration, even if that policy keeps no history", async () => {
+    const { world, proxmox, run } = byOperator({ historyLimit: 0, maxMigrations: 1 });
+    proxmox.course(101, { milliseconds: 1_000 });
+    await run(3);
+    world.maintain(DRAIN);
+    expect(await run(15)).to.deep.equal([FIRST]);
+    expect(await run(60)).to.have.lengthOf(2);
   });
 
   const WINDOW = { windows: [{ schedule: '0 0 * * *', duration: '6h' }] };

@@ -7,6 +7,7 @@ import {
   type Balancer,
   byOperator,
   type OperatorBalancer,
+  showOtherMaintenance,
   showOtherPolicy,
   storeWatch,
 } from '../../support/guards/balancers.ts';
@@ -79,6 +80,17 @@ for (const [name, create] of BALANCERS) {
       });
     }
 
+    const apart = { name: 'apart', type: 'AntiAffinity', guests: { vmids: [201, 501] } };
+    for (const [limit, placement, change] of [
+      ['reserve', { reserve: { memory: '50%' } }, (proxmox) => showNode(proxmox, 'pve3', using(45))],
+      ['rule', { rules: [apart] }, (proxmox) => changeGuest(proxmox, 501, { node: 'pve3' })],
+    ] satisfies [string, object, (proxmox: FakeProxmoxCluster) => void][]) {
+      it(`requests no further migration if that would now break a ${limit}`, async () => {
+        const balancer = create({ ...SERIAL, placement });
+        expect(await requestsAfter(balancer, ({ proxmox }) => change(proxmox))).to.deep.equal([FIRST]);
+      });
+    }
+
     for (const [user, requests] of [
       ['root@pam', BOTH],
       ['balancer@pve!operator', [FIRST]],
@@ -137,6 +149,10 @@ const CHANGES_IN_KUBERNETES: Readonly<Record<string, (balancer: OperatorBalancer
     storeWatch(world, incidents(proxmox, 'pve3')),
   'another policy lists the next target as failing': ({ world, proxmox }) =>
     showOtherPolicy(world, failingTarget(proxmox, 'pve3')),
+  'a maintenance lists the next target as failing': ({ world, proxmox }) =>
+    showOtherMaintenance(world, failingTarget(proxmox, 'pve3')),
+  'a migration of a maintenance uses up the limit': ({ world, proxmox }) =>
+    showOtherMaintenance(world, { migrations: [inFlight(proxmox)] }),
   'its own status lists the next target as failing': ({ world, proxmox }) =>
     world.editStatus('lab', (status) => ({ ...status, ...failingTarget(proxmox, 'pve3') })),
   'a maintenance records that the next guest is tied to another node': ({ world }) =>
