@@ -116,10 +116,10 @@ function withHomePaths(
 ): readonly string[] {
   const named = Object.entries(options).map(([name, option]) => ({ ...option, name }));
   return args.map((arg, at) => {
-    const [, flag, joined = ''] = /^(--[\w-]+)=(.*)$/.exec(arg) ?? [];
+    const [, flag, sign, joined = ''] = /^(--[\w-]+(?==)|-\w(?=~))(=?)(.*)$/.exec(arg) ?? [];
     if (flag === undefined)
       return withHome(arg, optionAwaitingValue(named, args[at - 1] ?? '') ?? operand, env);
-    return `${flag}=${withHome(joined, optionAwaitingValue(named, flag) ?? {}, env)}`;
+    return `${flag}${sign}${withHome(joined, optionAwaitingValue(named, flag) ?? {}, env)}`;
   });
 }
 

@@ -75,6 +75,7 @@ describe("a user's file", () => {
     for (const words of [
       'plan --snapshot ~/lab.json -c ~/config.yaml',
       'plan --snapshot=~/lab.json --policy=~/policy.yaml',
+      'plan --snapshot ~/lab.json -c~/config.yaml',
       'validate ~/policy.yaml',
     ]) {
       it(`is found in the home directory by cslb ${words}`, async () => {
