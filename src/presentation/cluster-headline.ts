@@ -31,13 +31,16 @@ const HIDES_ACTIVITY: readonly ProblemView['kind'][] = [
 export function summarizeCluster(
   facts: ClusterFacts,
   now: number,
+  namesSettings = true,
 ): Headline & Pick<ClusterView, 'problems' | 'movability'> {
   const problems = findProblems(facts, now);
   const described = describeActivity(facts);
   const activity = { ...described, why: withLeaseCaveat(described.why, facts) };
   const [worst] = problems;
   // A maintenance has settings of its own, so it may move the guests that the policy cannot.
-  const summary = isMaintaining(facts) ? undefined : summarizeMovability(facts.policy?.status?.movability);
+  const summary = isMaintaining(facts)
+    ? undefined
+    : summarizeMovability(facts.policy?.status?.movability, namesSettings);
   if (!worst) return { ...activity, ...withMovability(activity, summary), problems };
   const isHidden = problems.some(({ kind }) => HIDES_ACTIVITY.includes(kind));
   return {

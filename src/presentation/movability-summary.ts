@@ -42,8 +42,13 @@ export interface MovabilitySummary {
 /**
  * Says how many guests can move, and for the rest which setting would free how many at what cost. An older operator
  * stores no `movability`.
+ *
+ * @param namesSettings If false, the guests that only need a setting are counted, but not described.
  */
-export function summarizeMovability(movability: Movability | undefined): MovabilitySummary | undefined {
+export function summarizeMovability(
+  movability: Movability | undefined,
+  namesSettings = true,
+): MovabilitySummary | undefined {
   if (movability === undefined || movability.guests === 0) return undefined;
   const { guests, movable, others } = movability;
   const only = (group: StayGroup) => others.find(({ reasons }) => reasons[0] === group)?.count ?? 0;
@@ -51,8 +56,11 @@ export function summarizeMovability(movability: Movability | undefined): Movabil
   // Guests that were not examined may all be able to move, and a user knows about the excluded ones.
   const wanted = guests - only('Excluded');
   const isFew = wanted > 0 && movable + unknown <= wanted * FEW_MOVABLE_FRACTION;
-  const phrases = others.map((group, position) => {
-    const earlier = others.slice(0, position).flatMap(({ reasons }) => reasons);
+  const described = others.filter(
+    ({ reasons }) => namesSettings || permissionsStoredAs(reasons).length === 0,
+  );
+  const phrases = described.map((group, position) => {
+    const earlier = described.slice(0, position).flatMap(({ reasons }) => reasons);
     return describeGroup(group, earlier);
   });
   return {

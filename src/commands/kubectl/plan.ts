@@ -38,15 +38,9 @@ function clusterLines(
 ): readonly string[] {
   const { verdict, movability, activity } = verdictLines(facts, request);
   const table = tableViewOf(request.io, request.style);
-  // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared.
-  const namesSettings = table.isVerbose || needsMigrations(policy);
-  const plan = [...maintenanceLines(facts, table), ...policyLines(policy, request, namesSettings)];
-  return [
-    ...verdict,
-    ...(namesSettings ? movability : []),
-    ...activity,
-    ...(plan.length > 0 ? ['', ...plan] : []),
-  ];
+  const listsPermissions = table.isVerbose || needsMigrations(policy);
+  const plan = [...maintenanceLines(facts, table), ...policyLines(policy, request, listsPermissions)];
+  return [...verdict, ...movability, ...activity, ...(plan.length > 0 ? ['', ...plan] : [])];
 }
 
 function needsMigrations({ status }: StoredPolicy): boolean {
@@ -67,13 +61,13 @@ function maintenanceLines(facts: ClusterFacts, table: TableView): readonly strin
 function policyLines(
   policy: StoredPolicy,
   { io, style, wrap, commandFor }: PolicyCommandInput,
-  namesSettings: boolean,
+  listsPermissions: boolean,
 ): readonly string[] {
   const { plan, activity, movability } = policy.status ?? {};
   if (!plan) return [];
   const view = viewPlan({ policy, maintenances: [] });
   // If few guests can move, the output opens with everything that the others need.
-  const hidesPermissions = !namesSettings || summarizeMovability(movability)?.isFew === true;
+  const hidesPermissions = !listsPermissions || summarizeMovability(movability)?.isFew === true;
   const blocked = (plan.blocked ?? []).filter(
     ({ reason }) => !hidesPermissions || !isAboutPermission(reason),
   );

@@ -82,11 +82,13 @@ describe('what can move, according to the operator', () => {
       .to.include('To let 10 guests move, set `migration.containers: Restart`')
       .and.not.include('×');
     expect(await outputOf(world, 'plan'))
-      .to.include(`None of 10 running guests can move. 10 containers ${RESTART}`)
+      .to.include('None of 10 running guests can move.')
+      .and.include('To let 10 guests move, set `migration.containers: Restart`')
+      .and.not.include(RESTART)
       .and.not.include('ContainerNeedsRestart');
   });
 
-  for (const command of ['status', 'plan --verbose']) {
+  for (const command of ['status --verbose', 'plan --verbose']) {
     it(`is shown by kubectl cslb ${command}`, async () => {
       expect(await outputOf(await worldWith(8), command)).to.include(
         `Only 2 of 10 running guests can move. 8 containers ${RESTART}`,

@@ -11,7 +11,11 @@ import type { PolicyCommandInput } from './policy-command.ts';
 export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
   const { io, wrap } = request;
   const now = io.clock.now();
-  const { headline, why, movability, problems } = summarizeCluster(facts, now);
+  // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared. The
+  // message of a strategy that is stuck names them itself.
+  const result = facts.policy?.status?.evaluation?.result;
+  const namesSettings = io.isVerbose || result === undefined || result === 'Imbalanced';
+  const { headline, why, movability, problems } = summarizeCluster(facts, now, namesSettings);
   const isStale = isOutdated(problems);
   const advice = isMaintaining(facts) ? undefined : viewStrategyAdvice(facts.policy);
   const nextEvaluationTime = facts.policy?.status?.nextEvaluationTime;
@@ -23,7 +27,7 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
     isStale,
     /** The problems, or else whether the cluster is balanced. */
     verdict: problems.length === 0 ? wrap(headline) : problemLines(problems, request),
-    movability: movability === undefined ? [] : wrap(movability),
+    movability: movability ? wrap(movability) : [],
     /** What the policy does or waits for, with its warnings. */
     activity: [
       ...(activity === '' ? [] : wrap(activity)),

@@ -28,6 +28,19 @@ describe('the verdict of kubectl cslb plan', () => {
     expect(await outputOf(spec, 'plan', '--verbose')).to.include('`migration.containers: Restart`');
   });
 
+  it('is that of status, which spares a balanced cluster the advice too', async () => {
+    expect(await outputOf({ tolerance: '100%' }, 'status'))
+      .to.include('lab is balanced. None of 12 running guests can move.')
+      .and.not.match(/restart/i);
+  });
+
+  it('names the setting that frees the guests once, as status does', async () => {
+    for (const command of ['plan', 'status'])
+      expect((await outputOf({ tolerance: '1%' }, command)).match(/containers: Restart/g)).to.have.lengthOf(
+        1,
+      );
+  });
+
   it('says why a cluster stays imbalanced and what to set, before the figures', async () => {
     expect(await outputOf({ tolerance: '1%' }, 'plan'))
       .to.match(/^lab is not balanced, and no migration would help\./)
