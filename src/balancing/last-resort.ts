@@ -1,10 +1,9 @@
 import { indexBy } from '../lib/collections.ts';
+import { type PlanFor, planAroundFailures, planHalfwayRelief } from './after-failures.ts';
 import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
 import { type BalanceSettings, type Plan, targetsOf } from './model/plan.ts';
-
-type PlanFor = (settings: BalanceSettings) => Plan;
 
 /**
  * Plans without the guests that have started recently or are hard to migrate. Plans again with those guests if
@@ -12,20 +11,18 @@ type PlanFor = (settings: BalanceSettings) => Plan;
  * plan serves only those needs. A lack of CPU is not among them, because it only slows guests down, whereas a
  * long pause breaks their connections. The guests that are hard to migrate are tried last.
  *
- * A node that an unfinished exchange has left too full is relieved before anything is balanced. If there is no other
- * way, the exchange is undone, although that takes a node back above its CPU threshold.
+ * A node that an unfinished exchange has left too full is relieved before anything else is done.
  */
 export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const urgent: BalanceSettings = {
     ...onlyUrgent(settings),
     reliefScope: 'MemoryShortage',
-    ...(settings.undoesExchange && { relieveAbove: { ...settings.relieveAbove, cpu: 1 } }),
+    ...(settings.halfwayGuests && { relieveAbove: { ...settings.relieveAbove, cpu: 1 } }),
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
-  const relief = settings.undoesExchange ? planFor(onlyUrgent(settings)) : undefined;
-  const first = relief !== undefined && relief.migrations.length > 0 ? relief : planFor(settings);
-  const hasMoreOptions = settings.undoesExchange || nodesOfSparedStarts(cluster, first).length > 0;
-  const plan = hasMoreOptions ? ifItHelps(first, urgent, planFor) : first;
+  const first =
+    planHalfwayRelief(cluster, settings, urgent, planFor) ?? planAroundFailures(settings, planFor);
+  const plan = nodesOfSparedStarts(cluster, first).length > 0 ? ifItHelps(first, urgent, planFor) : first;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
   return sparesHardGuests ? ifItHelps(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
 }

@@ -101,12 +101,13 @@ export function ownTargetBlock(
 /** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
 export function whyNotATarget(
   node: OnlineNode,
-  { exclusions, placement }: BalanceSettings,
+  { exclusions, placement, avoidsFailedTargets, recentFailures }: BalanceSettings,
 ): string | undefined {
   if (isExcludedNode(node.name, exclusions)) return 'is excluded';
   if (isDrained(node.name, placement)) return 'is being drained';
   if (node.uptimeSeconds < TARGET_UPTIME_SECONDS) return 'has been up for less than 5 minutes';
-  return node.closedReason;
+  const isAvoided = avoidsFailedTargets && recentFailures?.targets.has(node.name);
+  return node.closedReason ?? (isAvoided ? 'has failed to receive a guest' : undefined);
 }
 
 function hasFreeMemory(

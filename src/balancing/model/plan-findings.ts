@@ -27,6 +27,8 @@ export interface MissingMemory {
 export interface LoadFindings {
   readonly dominantGuest?: DominantGuest;
   readonly missingMemory?: readonly MissingMemory[];
+  /** The later step of an exchange that does not begin, because that step is expected to fail until `untilMs`. */
+  readonly avoidedMigration?: { readonly vmid: number; readonly target: string; readonly untilMs: number };
 }
 
 /** Returns the findings as sentences, for the status and for a command's plan. */

@@ -7,6 +7,7 @@ import type { NodeTie } from './guest-examination.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { LoadFindings } from './plan-findings.ts';
 import type { PlanResult } from './plan-result.ts';
+import type { RecentFailures } from './recent-failures.ts';
 import type { HasTerms } from './setting-terms.ts';
 import type { StrategyAdvice } from './strategy-advice.ts';
 
@@ -72,8 +73,13 @@ export interface BalanceSettings extends HasTerms {
   readonly relievesTightMemory?: boolean;
   /** The fraction of its memory that a node may use halfway through an exchange (see `halfway-memory.ts`). */
   readonly halfwayMemory?: number;
-  /** Whether an unfinished exchange has left a node above `relieveAbove.memory` (see `last-resort.ts`). */
-  readonly undoesExchange?: boolean;
+  /** The guests that an unfinished exchange has left on a node that may be too full (see `after-failures.ts`). */
+  readonly halfwayGuests?: readonly { readonly vmid: number; readonly node: string }[];
+  readonly recentFailures?: RecentFailures;
+  /** Whether the targets of `recentFailures` receive no guests. */
+  readonly avoidsFailedTargets?: boolean;
+  /** The guests that stay in this attempt, because others are tried first. */
+  readonly sparedVmids?: readonly number[];
   /** The CPU spread for which a recent search has found no migration (see `uneven-cpu.ts`). */
   readonly acceptedCpuSpread?: number | undefined;
   /** Whether the guests that are hard to migrate may move for the plan's goals (see `last-resort.ts`). */

@@ -25,7 +25,7 @@ import type { Migration } from './order/migration-order.ts';
 import { countStuckGuests, countUndrainedGuests } from './problem/must-leave.ts';
 import { buildProblem, type Problem } from './problem/problem.ts';
 import { balancingThreshold, EPSILON } from './problem/spread-goals.ts';
-import { formUnits } from './problem/unit.ts';
+import { formUnits, unitGuests } from './problem/unit.ts';
 import { withoutBrokenPreferences } from './search/relaxed-problem.ts';
 import { type Solution, solve } from './solution.ts';
 import { type Assignment, currentAssignment } from './state/assignment.ts';
@@ -120,7 +120,10 @@ function searchAmong(
 ): SearchOutcome {
   const { cluster, settings } = index;
   const { movable, skipped: blocked } = partitionGuests(index, whyNotDrained, guests);
-  const units = formUnits(movable, index);
+  const spared = new Set(settings.sparedVmids);
+  const units = formUnits(movable, index).filter(
+    (unit) => !unitGuests(unit).some(({ vmid }) => spared.has(vmid)),
+  );
   const undecided = describeMissingStats(cluster, settings.exclusions);
   const cpu = assessCpu(cluster, settings);
   const unsettledLoad = pursues(settings, 'Balance') ? cluster.unsettledLoad : undefined;

@@ -27,10 +27,18 @@ const FAILURE_RETENTION_MS = 86_400_000;
 
 /** Returns the entries whose cooldown is active, or whose failure count must still be kept. */
 export function liveCooldowns(status: MigrationRecord, now: number): readonly CooldownEntry[] {
-  return (status.cooldowns ?? []).filter(({ until, failures }) => {
-    const end = Date.parse(until) + (failures > 0 ? FAILURE_RETENTION_MS : 0);
-    return end > now;
-  });
+  return (status.cooldowns ?? []).filter((entry) => forgottenAt(entry) > now);
+}
+
+/** Returns when an entry is dropped, in epoch milliseconds. */
+export function forgottenAt({ until, failures }: CooldownEntry): number {
+  return Date.parse(until) + (failures > 0 ? FAILURE_RETENTION_MS : 0);
+}
+
+/** Returns the entry as it would be with a `guestCooldown` of 0, which leaves only the backoff after failures. */
+export function withOnlyBackoff(entry: CooldownEntry, cooldownMs: number): CooldownEntry {
+  const savedMs = cooldownDurationMs(entry.failures, cooldownMs) - cooldownDurationMs(entry.failures, 0);
+  return { ...entry, until: formatTime(Date.parse(entry.until) - savedMs) };
 }
 
 /** Maps the VMID of each guest in cooldown to the cooldown's end time, in epoch milliseconds. */

@@ -1,5 +1,6 @@
 import type { Departure } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import { minBy } from '../../lib/collections.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
@@ -19,6 +20,14 @@ const CLOCK_DRIFT_TOLERANCE_MS = 60_000;
 
 export function liveDepartures({ departures = [] }: MigrationRecord, now: number): readonly Departure[] {
   return departures.filter(({ time }) => now - Date.parse(time) < RETENTION_MS);
+}
+
+/** Returns which node the guest has left last, and when. */
+export function lastDeparture({ departures = [] }: MigrationRecord, vmid: number): Departure | undefined {
+  return minBy(
+    departures.filter((each) => each.vmid === vmid),
+    ({ time }) => -Date.parse(time),
+  );
 }
 
 /** Returns the status with a departure added for each move that is not recorded yet. */

@@ -4,6 +4,7 @@ import type { MigrationContext } from '../migration-context.ts';
 import type { MigrationMemory, Run } from '../migration-memory.ts';
 import { openHarm } from '../record/watch-record.ts';
 import { balancingPausedUntil } from '../watch/awaited-guests.ts';
+import { whyStuckHalfway } from './unfinished-exchange.ts';
 
 /**
  * A run is a plan that is being executed. A run is kept only in memory, so its BalancePolicy or
@@ -58,7 +59,11 @@ export function describeNothingStarted({ dropReason }: Pick<MigrationMemory, 'dr
  */
 export function endRunIfStopped(context: MigrationContext): boolean {
   const { run } = context.memory;
-  const reason = run && (stopReasonOfWatch(context) ?? context.stopReason(run));
+  const reason =
+    run &&
+    (stopReasonOfWatch(context) ??
+      context.stopReason(run) ??
+      whyStuckHalfway(run, context.record.status.migrations));
   if (reason === undefined) return false;
   dropRun(context, reason);
   return true;

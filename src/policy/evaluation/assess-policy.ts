@@ -15,6 +15,7 @@ import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
+import { withoutHalfwayBackoffs } from './halfway-guests.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
 
 /** A new plan, with the facts that were gathered for it. Nothing of it is stored yet. */
@@ -43,14 +44,13 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const seesAllGuests =
     spec.placement.drainNodes.length === 0 || (await proxmox.seesAllGuests(context.signal));
   // A user can clear `status.failingTargets` with the `retry-nodes` annotation.
-  const failingTargets = isRetryRequested(policy)
-    ? []
-    : stillFailing(record.status.failingTargets ?? [], proxmoxTime);
+  const isRetried = isRetryRequested(policy);
+  const failingTargets = isRetried ? [] : stillFailing(record.status.failingTargets ?? [], proxmoxTime);
   // If our migrations cannot be told apart from those of admins, treat all of them as another user's. This is
   // harmless for our own migrations, which are already recorded.
   const recordedUser = context.sharesUserWithAdmins ? undefined : proxmox.user;
   const { movedBack: counted = [], ...ended } = withEndedMigrations(
-    { spec, status: record.status, inventory },
+    { spec, status: withoutHalfwayBackoffs(record.status, isRetried), inventory },
     recordedUser,
     now,
   );
@@ -68,7 +68,11 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   );
   const status = { ...before, failingTargets };
   const isRequested = isEvaluationRequested(policy);
-  const live = await planPolicy(planning, { inventory, spec, status, others, isRequested }, memory);
+  const live = await planPolicy(
+    planning,
+    { inventory, spec, status, others, isRequested, isRetried },
+    memory,
+  );
   return { inventory, before, live, failingTargets, seesAllGuests, untrackedMigrations: untracked };
 }
 

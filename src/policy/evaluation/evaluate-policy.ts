@@ -16,9 +16,9 @@ import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { exchangeDeadlines } from './exchange-deadlines.ts';
 import { evaluationOf, type Findings, publishFindings, startsRun, withFindings } from './findings.ts';
-import { halfwayLimits, stillHalfway, withHalfwayMigrations } from './halfway-guests.ts';
+import { halfwayLimits, withHalfwayMigrations } from './halfway-guests.ts';
 import { propose } from './propose.ts';
-import { endOfWait, HALFWAY_RETRY_MS, nextEvaluation } from './schedule.ts';
+import { endOfWait, nextEvaluation, nextReliefAttempt } from './schedule.ts';
 
 /**
  * Reads the cluster, makes a plan and stores the result. If the policy may execute the plan, also starts
@@ -93,16 +93,15 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
   const {
     balancingSince = formatTime(now),
     balancingResources: earlier,
-    halfwayGuests: unfinished,
+    halfwayGuests: _,
     ...status
   } = withFindings(before, findings, context, now);
   const balancingResources = live.plan.evenedResources ?? earlier;
   const halfwayGuests = withHalfwayMigrations(
-    stillHalfway(unfinished, cluster, live.settings),
+    live.settings.halfwayGuests ?? [],
     acts ? halfwayLimits(live, proposal.migrations).keys() : [],
   );
-  const isStuckHalfway = halfwayGuests.length > 0 && proposal.migrations.length === 0;
-  const retry = isStuckHalfway ? now + HALFWAY_RETRY_MS : next;
+  const retry = nextReliefAttempt(live, activity, now);
   await record.store(() => ({
     ...status,
     ...(halfwayGuests.length > 0 && { halfwayGuests }),

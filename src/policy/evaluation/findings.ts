@@ -15,6 +15,7 @@ import { specDuration } from '../settings.ts';
 import type { Activity } from '../status/activity.ts';
 import { describeDailyLimit } from '../status/daily-limit-notes.ts';
 import { drainedCondition } from '../status/drained-condition.ts';
+import { describeExchanges } from '../status/exchange-notes.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
 import { describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
@@ -72,7 +73,16 @@ export function withFindings(
   const { spec, generation } = record.policy;
   const acts = startsRun(findings);
   const messageParts = {
-    warnings: host?.warnings() ?? [],
+    warnings: [
+      ...(host?.warnings() ?? []),
+      ...describeExchanges({
+        live,
+        status: { ...status, failingTargets: findings.failingTargets },
+        others: others(),
+        proxmoxTime: findings.inventory.proxmoxTime,
+        retryCommand: host?.retryCommand,
+      }),
+    ],
     notes: [
       ...describeDailyLimit({ spec, status, plan: live.plan, activity }, now),
       ...present([

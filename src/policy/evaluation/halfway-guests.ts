@@ -5,9 +5,12 @@ import { memoryChanges } from '../../balancing/load/load.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { BalanceSettings, PlannedMigration } from '../../balancing/model/plan.ts';
+import { isRecent } from '../../lib/clock.ts';
 import { addTo, indexBy } from '../../lib/collections.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
+import { withOnlyBackoff } from '../../migrations/record/cooldowns.ts';
+import { lastDeparture } from '../../migrations/record/departures.ts';
 
 /**
  * Follows the guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the exchange
@@ -15,6 +18,9 @@ import { movedGuests } from '../../migrations/record/companions.ts';
  */
 
 export type HalfwayGuests = NonNullable<BalancePolicyStatus['halfwayGuests']>;
+
+/** For how long a guest may use less memory after its arrival than before. A container has been restarted. */
+const GROWTH_MS = 900_000;
 
 /**
  * Returns the migrations that overfill their target until a later one leaves it, each with the most bytes that the
@@ -55,7 +61,7 @@ export function halfwayLimits(
 
 /** Returns `status.halfwayGuests` for a run that starts with these migrations, after the entries that still hold. */
 export function withHalfwayMigrations(
-  known: HalfwayGuests,
+  known: Readonly<HalfwayGuests>,
   migrations: Iterable<PlannedMigration>,
 ): HalfwayGuests {
   const added = [...migrations].flatMap((migration) =>
@@ -64,29 +70,55 @@ export function withHalfwayMigrations(
   return [...known, ...added].slice(0, POLICY_LIMITS.halfwayGuests);
 }
 
-/** Returns the entries whose guest is on its node, unless that node is known to be within `relieveAbove.memory`. */
+/**
+ * Returns the entries whose guest is on its node, unless that node is known to be within `relieveAbove.memory`. If no
+ * guest has left the node since the arrival, that is believed only after `GROWTH_MS`.
+ */
 export function stillHalfway(
-  entries: HalfwayGuests = [],
+  status: BalancePolicyStatus,
   given: Cluster,
   settings: BalanceSettings,
+  now: number,
 ): HalfwayGuests {
-  if (entries.length === 0) return entries;
+  const { halfwayGuests = [], departures = [] } = status;
+  if (halfwayGuests.length === 0) return halfwayGuests;
   const cluster = accountMemory(given, settings);
   const relieved = onlineNodes(cluster)
     .filter(({ stats }) => stats.memoryUsedBytes <= settings.relieveAbove.memory * stats.memoryTotalBytes)
     .map(({ name }) => name);
-  return entries.filter(
-    ({ vmid, node }) =>
-      !relieved.includes(node) && cluster.guests.some((guest) => guest.vmid === vmid && guest.node === node),
-  );
+  return halfwayGuests.filter(({ vmid, node }) => {
+    if (!cluster.guests.some((guest) => guest.vmid === vmid && guest.node === node)) return false;
+    const arrivalMs = Date.parse(lastDeparture(status, vmid)?.time ?? '');
+    const isFinished = departures.some((each) => each.node === node && Date.parse(each.time) >= arrivalMs);
+    return !relieved.includes(node) || (!isFinished && isRecent(arrivalMs, now, GROWTH_MS));
+  });
 }
 
-/** Lifts the cooldowns of the guests. The backoff after a failed migration stays. */
+/**
+ * Lifts the cooldowns of the guests. The backoff after a failed migration stays.
+ *
+ * @param cooldownMs The `guestCooldown` with which the policy has stored its own entries.
+ */
 export function withoutHalfwayCooldowns(
-  cooldowns: readonly CooldownEntry[],
+  own: readonly CooldownEntry[],
+  others: readonly CooldownEntry[],
   entries: HalfwayGuests,
+  cooldownMs: number,
 ): readonly CooldownEntry[] {
-  return cooldowns.filter(
-    ({ vmid, failures }) => failures > 0 || !entries.some((entry) => entry.vmid === vmid),
-  );
+  const isHalfway = ({ vmid }: CooldownEntry) => entries.some((entry) => entry.vmid === vmid);
+  return [
+    ...own.map((entry) => (isHalfway(entry) ? withOnlyBackoff(entry, cooldownMs) : entry)),
+    ...others,
+  ].filter((entry) => entry.failures > 0 || !isHalfway(entry));
+}
+
+/** Ends the backoffs of the guests that fill a node, if a user has asked for a retry. */
+export function withoutHalfwayBackoffs(status: BalancePolicyStatus, isRetried: boolean): BalancePolicyStatus {
+  const { cooldowns, halfwayGuests } = status;
+  if (!isRetried || cooldowns === undefined || halfwayGuests === undefined) return status;
+  const isHalfway = ({ vmid }: CooldownEntry) => halfwayGuests.some((entry) => entry.vmid === vmid);
+  return {
+    ...status,
+    cooldowns: cooldowns.map((entry) => (isHalfway(entry) ? { ...entry, failures: 0 } : entry)),
+  };
 }

@@ -6,6 +6,7 @@ import { historyOf, type PlanSettings } from '../../migrations/plan/planning-inp
 import { makeUncheckedPlan } from '../../migrations/plan/unchecked-plan.ts';
 import { withForeignMoves } from '../../migrations/record/cooldowns.ts';
 import { withDepartures } from '../../migrations/record/departures.ts';
+import { recentFailures } from '../../migrations/record/recent-failures.ts';
 import { isForeign } from '../../proxmox/inventory/ended-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import { isBalancing } from '../policy.ts';
@@ -22,6 +23,8 @@ export interface PolicyRequest {
   readonly status: BalancePolicyStatus;
   readonly others: OtherMigrations;
   readonly isRequested: boolean;
+  /** Whether a user has asked for a retry, so that no migration is expected to fail. */
+  readonly isRetried?: boolean;
 }
 
 /** Makes the plan for a policy, for the operator, `cslb balance`, `cslb plan` and `cslb ui` alike. */
@@ -30,15 +33,24 @@ export async function planPolicy(
   request: PolicyRequest,
   cache: AdviceCache & SpreadCache,
 ): Promise<LivePlan> {
-  const { inventory, status, others, isRequested } = request;
+  const { inventory, status, others, isRequested, isRetried } = request;
   const { cluster } = inventory;
-  const halfway = stillHalfway(status.halfwayGuests, cluster, balanceSettings(request.spec));
-  const known = historyOf(status, others);
-  const history = { ...known, cooldowns: withoutHalfwayCooldowns(known.cooldowns, halfway) };
+  const now = planning.clock.now();
+  const halfwayGuests = stillHalfway(status, cluster, balanceSettings(request.spec), now);
+  const { cooldownMs } = migrationLimits(request.spec);
+  const cooldowns = withoutHalfwayCooldowns(
+    status.cooldowns ?? [],
+    others.cooldowns,
+    halfwayGuests,
+    cooldownMs,
+  );
+  const history = { ...historyOf(status, others), cooldowns };
+  const failures = isRetried ? undefined : recentFailures(history, now, inventory.proxmoxTime);
   const planFor = (spec: BalancePolicySpec, using: Planning, acceptedCpuSpread?: number) => {
     const settings = {
       ...settingsOf(spec, status, planning),
-      ...(halfway.length > 0 && { undoesExchange: true }),
+      ...(halfwayGuests.length > 0 && { halfwayGuests }),
+      ...(failures && { recentFailures: failures }),
       ...(acceptedCpuSpread !== undefined && { acceptedCpuSpread }),
     };
     return planMigrations(using, { inventory, history, isRequested, settings });

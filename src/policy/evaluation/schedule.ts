@@ -1,4 +1,6 @@
+import { awaitsStatistics } from '../../balancing/after-failures.ts';
 import { withJitter } from '../../lib/backoff.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Policy } from '../policy.ts';
 import { isApproved, isEvaluationRequested } from '../policy.ts';
 import { specDuration } from '../settings.ts';
@@ -6,8 +8,17 @@ import type { Activity } from '../status/activity.ts';
 import type { PolicyMemory } from './evaluation-context.ts';
 
 const INTERVAL_JITTER = 0.1;
-/** How soon a policy plans again if an unfinished exchange has left a node too full, and no guest could leave it. */
-export const HALFWAY_RETRY_MS = 60_000;
+/** How soon a policy plans again if an unfinished exchange has left a node too full. */
+const HALFWAY_RETRY_MS = 60_000;
+/** Proxmox updates its statistics this often. */
+const STATISTICS_RETRY_MS = 10_000;
+/** The waits whose end makes an evaluation due by itself. */
+const ANNOUNCED_WAITS: readonly Activity['kind'][] = [
+  'Suspended',
+  'DryRun',
+  'AwaitingApproval',
+  'OutsideWindow',
+];
 
 /**
  * Returns the milliseconds until the policy's next evaluation, or 0 if it should be evaluated now. The result
@@ -47,6 +58,21 @@ export function nextEvaluation(policy: Policy, now: number, random: () => number
 export function endOfWait(activity: Activity, now: number): number {
   if (activity.kind === 'OutsideWindow') return activity.opens;
   return 'until' in activity && activity.until > now ? activity.until : Number.POSITIVE_INFINITY;
+}
+
+/**
+ * Returns when a policy plans again for a node that an unfinished exchange has left too full, or infinity. That
+ * also holds if a plan starts now, because its preflight check may fail, or Proxmox may refuse its migration.
+ */
+export function nextReliefAttempt(
+  { plan, settings }: Pick<LivePlan, 'plan' | 'settings'>,
+  { kind }: Activity,
+  now: number,
+): number {
+  if (settings.halfwayGuests === undefined) return Number.POSITIVE_INFINITY;
+  if (awaitsStatistics(plan, settings)) return now + STATISTICS_RETRY_MS;
+  const isAwaited = plan.migrations.length > 0 && ANNOUNCED_WAITS.includes(kind);
+  return isAwaited ? Number.POSITIVE_INFINITY : now + HALFWAY_RETRY_MS;
 }
 
 function intervalMs({ spec }: Policy): number {

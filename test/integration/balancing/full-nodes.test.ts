@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import {
   type BalancedCluster,
   balancedClusters,
@@ -7,35 +6,10 @@ import {
   HOUR_MS,
   MINUTE_MS,
 } from '../../support/closed-loop/balanced-cluster.ts';
-import { container, nodes, ordinaryCluster, vm } from '../../support/maintenance/ordinary-clusters.ts';
+import { BUSY, fullCluster, highest, moves } from '../../support/closed-loop/full-cluster.ts';
 
-const BUSY = [100, 101];
 const GIB = 2 ** 30;
 
-function guest(kind: typeof vm, vmid: number, node: string, gib: number, more: Partial<GuestDocument> = {}) {
-  const cpu = BUSY.includes(vmid) ? 8 : 0.1;
-  return kind(vmid, node, gib, { cpus: 8, demand: { cpu, memory: `${gib}Gi` }, ...more });
-}
-
-/**
- * Three nodes of 100 GiB that are 87 % full. The two busy VMs saturate pve1, and only the quiet VMs 102 and 103 can
- * take their place. The rest of the memory belongs to containers, which may not move.
- */
-function fullCluster({ vmGib = 8, memoryOfContainers = (gib: number): unknown => `${gib}Gi` } = {}) {
-  const filler = (vmid: number, node: string, gib: number) =>
-    guest(container, vmid, node, 100, { demand: { cpu: 0.1, memory: memoryOfContainers(gib) as string } });
-  const guests = [
-    ...[...BUSY.map((vmid) => guest(vm, vmid, 'pve1', vmGib)), filler(201, 'pve1', 85 - 2 * vmGib)],
-    ...[guest(vm, 102, 'pve2', vmGib), filler(202, 'pve2', 85 - vmGib)],
-    ...[guest(vm, 103, 'pve3', vmGib), filler(203, 'pve3', 85 - vmGib)],
-  ];
-  return ordinaryCluster(guests, { nodes: nodes(3, 16, '100Gi') });
-}
-
-const moves = (world: BalancedCluster) =>
-  world.migrations().map(({ vmid, target, exitStatus }) => `${vmid} to ${target}: ${exitStatus}`);
-const highest = (world: BalancedCluster, resource: 'cpu' | 'memory') =>
-  Math.max(...world.nodes().map((node) => node[resource]));
 const isHalfway = (world: BalancedCluster) => world.migrations()[0]?.exitStatus === 'OK';
 
 describe('a node that is out of CPU while all nodes are full', () => {
@@ -136,22 +110,23 @@ describe('a node that is out of CPU while all nodes are full', () => {
   });
 
   describe('whose exchange stops halfway', () => {
-    /** Lets three minutes pass from the first migration's end, and returns the migrations that have followed it. */
+    /** Lets four minutes pass from the first migration's end, and returns the migrations that have followed it. */
     async function movesAfterFirst(world: BalancedCluster): Promise<readonly string[]> {
       expect(await world.pass(MINUTE_MS, () => isHalfway(world))).to.equal(true);
-      await world.pass(3 * MINUTE_MS);
+      await world.pass(4 * MINUTE_MS);
       expect(highest(world, 'memory')).to.be.below(0.89);
       return moves(world).slice(1);
     }
 
-    it('lets the first guest move on at once, despite its cooldown, if the second migration fails', async () => {
+    it('gets its busy guest back at once, despite its cooldown, and another partner if the second migration fails', async () => {
       const world = await start(fullCluster(), { interval: '30m' });
       world.proxmox.control.failNextMigration(102, 'migration aborted');
 
       expect(await movesAfterFirst(world)).to.deep.equal([
         '102 to pve1: migration aborted',
+        '100 to pve1: OK',
         '103 to pve1: OK',
-        '100 to pve3: OK',
+        '101 to pve3: OK',
       ]);
     });
 

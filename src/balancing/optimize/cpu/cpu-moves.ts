@@ -1,8 +1,11 @@
+import { descending } from '../../../lib/collections.ts';
 import type { BalanceSettings } from '../../model/plan.ts';
+import { type FailureCount, failuresAgainst, makesFailureLikely } from '../../model/recent-failures.ts';
 import type { Migration, UnitMove } from '../order/migration-order.ts';
 import { type Problem, resourceIndex, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
+import { unitGuests } from '../problem/unit.ts';
 import type { FoundAssignment } from '../search/best-assignment.ts';
 import { type Assignment, currentAssignment, moveUnit, unpreferredChange } from '../state/assignment.ts';
 import type { TimeCheck } from '../state/deadlines.ts';
@@ -100,9 +103,11 @@ export interface Sequence {
 
 /**
  * Orders the moves so that each is possible in its turn. Returns undefined if there is no such order, or if
- * they leave a target too full. Halfway through, memory may rise up to `relieveAbove`.
+ * they leave a target too full. Halfway through, memory may rise up to `relieveAbove`. The moves that are most
+ * likely to fail come first, because a failure then leaves nothing half done.
  *
- * @param overfill Lets memory rise up to `Problem.halfway` instead, if no other order is possible.
+ * @param overfill Lets memory rise up to `Problem.halfway` instead, if no other order is possible, and no later
+ *   move is expected to fail.
  */
 export function sequenceOf(
   assignment: Assignment,
@@ -120,11 +125,30 @@ export function sequenceOf(
   const surcharge = memorySpread() > Math.max(problem.tolerance, before) ? FOLLOW_UP_PRICE : 0;
   for (const { unit, source } of moves) moveUnit(assignment, unit, source);
   if (!isAcceptable) return undefined;
-  const usual = possibleOrder(assignment, moves);
+  const byRisk = riskiestFirst(problem, moves);
+  const usual = possibleOrder(assignment, byRisk);
   if (usual !== undefined || overfill === undefined || moves.length === 1)
     return usual && { moves: usual, surcharge };
-  const overfilling = possibleOrder(assignment, moves, overfill);
+  const overfilling = possibleOrder(assignment, byRisk, overfill);
+  if (overfilling?.slice(1).some((move) => failuresOf(problem, move).some(makesFailureLikely)))
+    return undefined;
   return overfilling && { moves: overfilling, surcharge, overfills: true };
+}
+
+function riskiestFirst(problem: Problem, moves: readonly Move[]): readonly Move[] {
+  if (problem.recentFailures === undefined) return moves;
+  return moves.toSorted(
+    descending((move) => Math.max(0, ...failuresOf(problem, move).map(({ count }) => count))),
+  );
+}
+
+function failuresOf(
+  { recentFailures, units, nodes }: Problem,
+  { unit, target }: Move,
+): readonly FailureCount[] {
+  const moved = units[unit];
+  const vmids = moved === undefined ? [] : unitGuests(moved).map(({ vmid }) => vmid);
+  return failuresAgainst(recentFailures, vmids, nodes[target]?.name ?? '');
 }
 
 /** Whether a move that exceeds its target's memory threshold is possible as a step of an exchange. */

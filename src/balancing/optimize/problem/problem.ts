@@ -46,6 +46,7 @@ export interface Problem {
   readonly tightMemory: number;
   /** How full a node may be halfway through an exchange. It is absent if the thresholds apply then too. */
   readonly halfway: Halfway | undefined;
+  readonly recentFailures: BalanceSettings['recentFailures'];
   readonly copiedDisks: CopiedDisks;
   readonly committedMemory: Commitments;
   readonly committedCpus: Commitments;
@@ -214,6 +215,7 @@ export function buildProblem(
     },
     tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
     halfway: halfwayOf(cluster, nodes, units, settings),
+    recentFailures: settings.recentFailures,
     copiedDisks: findCopiedDisks(units, nodes, origin, index),
     committedMemory: {
       left: Float64Array.from(nodes, (node) => limitBytes(node) - nodeCommittedBytes(node.name)),

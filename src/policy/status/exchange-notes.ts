@@ -1,0 +1,83 @@
+import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { describeWait, untilTime } from '../../api/wait.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { minBy, unique } from '../../lib/collections.ts';
+import { abbreviateList, present } from '../../lib/text/listing.ts';
+import type { OtherMigrations } from '../../migrations/migration-context.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { lastDeparture } from '../../migrations/record/departures.ts';
+import { avoidedUntil } from '../../migrations/record/failing-targets.ts';
+
+/** The sentences that say why an exchange of guests has not begun, or has not ended. */
+
+interface Situation {
+  readonly live: LivePlan;
+  readonly status: BalancePolicyStatus;
+  readonly others: OtherMigrations;
+  readonly proxmoxTime: number;
+  /** `cslb balance` has none. */
+  readonly retryCommand: string | undefined;
+}
+
+export function describeExchanges(situation: Situation): readonly string[] {
+  return present([
+    describeUnfinished(situation),
+    describeAvoided(situation.live.plan, situation.retryCommand),
+  ]);
+}
+
+function describeUnfinished(situation: Situation): string | undefined {
+  const { plan, settings } = situation.live;
+  const stuck = (settings.halfwayGuests ?? []).filter(({ node }) =>
+    plan.fullNodes.some(
+      ({ name, resource, isContended }) => name === node && resource === 'memory' && !isContended,
+    ),
+  );
+  if (stuck.length === 0) return undefined;
+  const nodes = abbreviateList(unique(stuck.map(({ node }) => node)));
+  const cause = `An exchange of guests has stopped halfway, and has left the memory of ${nodes} above relieveAbove.`;
+  const delays =
+    plan.migrations.length > 0 ? [] : stuck.flatMap(({ vmid }) => delayedReturn(vmid, situation) ?? []);
+  const next = minBy(delays, ({ timeMs }) => timeMs);
+  if (next === undefined) return cause;
+  return describeWait({
+    cause,
+    until: untilTime(
+      next.timeMs,
+      (time) => `After failed migrations, guest ${next.vmid} may not return to ${next.origin} until ${time}.`,
+    ),
+    advice: next.endsByRetry ? adviseRetry(situation.retryCommand) : undefined,
+  });
+}
+
+/** Returns until when backoffs keep a guest from returning to the node that it came from, if they do. */
+function delayedReturn(vmid: number, { live, status, others, proxmoxTime }: Situation) {
+  const origin = lastDeparture(status, vmid)?.node;
+  if (origin === undefined) return undefined;
+  const { cooldownUntil } = live.clusterWithCooldowns.guests.find((guest) => guest.vmid === vmid) ?? {};
+  const byOthers = avoidedUntil(others.failingTargets, origin, proxmoxTime);
+  const ends = [
+    cooldownUntil === undefined ? undefined : Date.parse(cooldownUntil),
+    avoidedUntil(status.failingTargets ?? [], origin, proxmoxTime),
+    byOthers,
+  ].filter((end) => end !== undefined);
+  if (ends.length === 0) return undefined;
+  return { vmid, origin, timeMs: Math.max(...ends), endsByRetry: byOthers === undefined };
+}
+
+function describeAvoided(
+  { avoidedMigration, unrelievedNodes = [] }: Plan,
+  retryCommand: string | undefined,
+): string | undefined {
+  if (avoidedMigration === undefined) return undefined;
+  const { vmid, target, untilMs } = avoidedMigration;
+  return describeWait({
+    cause: `The exchange that would relieve the CPU of ${abbreviateList(unrelievedNodes)} ends with moving guest ${vmid} to ${target}. Such migrations have failed repeatedly, and another failure would leave a node too full,`,
+    until: untilTime(untilMs, (time) => `so it does not begin until ${time}.`),
+    advice: adviseRetry(retryCommand),
+  });
+}
+
+function adviseRetry(command: string | undefined): string | undefined {
+  return command && `Once the cause is fixed, retry now: \`${command}\`.`;
+}
