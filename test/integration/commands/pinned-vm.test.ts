@@ -55,6 +55,26 @@ describe('the failover check for a VM that relies on its node', () => {
     });
   }
 
+  for (const [answer, exitCode, usedGib] of [
+    ['yes', 0, 13.5],
+    ['no', 3, 13.75],
+  ] as const) {
+    it(`answers ${answer} for a pinned VM that is within 256 MiB of the room on its only target`, async () => {
+      const { env } = await labs.start({
+        nodes: ['pve1', 'pve2', 'pve3'].map((name) => host(name, 32)),
+        guests: [
+          ...vms(1, { firstVmid: 101, node: 'pve1', gib: 14, usedGib }),
+          ...vms(1, { firstVmid: 201, node: 'pve2', gib: 16, config: PINNED }),
+          ...vms(1, { firstVmid: 301, node: 'pve3', gib: 28 }),
+        ],
+      });
+
+      const { code, stdout } = await check(env);
+
+      expect(code, stdout).to.equal(exitCode);
+    });
+  }
+
   it('answers unknown for a pinned VM that also has a host path, and names only the path as the doubt', async () => {
     const { env } = await start(4, { config: { ...PINNED, ...HOST_PATH } });
 
