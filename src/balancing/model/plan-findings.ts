@@ -25,17 +25,20 @@ export interface MissingMemory {
 }
 
 export interface LoadFindings {
-  readonly dominantGuest?: DominantGuest;
+  readonly dominantGuests?: readonly DominantGuest[];
   readonly missingMemory?: readonly MissingMemory[];
   /** The later step of an exchange that does not begin, because that step is expected to fail until `untilMs`. */
   readonly avoidedMigration?: { readonly vmid: number; readonly target: string; readonly untilMs: number };
 }
 
 /** Returns the findings as sentences, for the status and for a command's plan. */
-export function describeLoadFindings({ dominantGuest, missingMemory = [] }: LoadFindings): readonly string[] {
+export function describeLoadFindings({
+  dominantGuests = [],
+  missingMemory = [],
+}: LoadFindings): readonly string[] {
   return [
     ...missingMemory.map(describeMissingMemory),
-    ...(dominantGuest ? [describeDominant(dominantGuest)] : []),
+    ...[...Map.groupBy(dominantGuests, ({ resource }) => resource).values()].flatMap(describeDominant),
   ];
 }
 
@@ -51,10 +54,18 @@ function describeMissingMemory({ node, guests, lacks, countsPeaks }: MissingMemo
   return `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that: free ${amounts.join(' and ')}.${delay}`;
 }
 
-function describeDominant(guest: DominantGuest): string {
-  const { node, resource, usedShare } = guest;
-  const used = `${formatPercent(usedShare)} of the ${resource === 'cpu' ? 'CPU' : 'memory'} of ${node}`;
-  return `Guest ${nameOf(guest)} alone uses ${used}, which is more than the tolerance.`;
+function describeDominant(guests: readonly DominantGuest[]): readonly string[] {
+  const [first, ...others] = guests;
+  if (first === undefined) return [];
+  const used = `${formatPercent(first.usedShare)} of the ${first.resource === 'cpu' ? 'CPU' : 'memory'} of ${first.node}`;
+  const further = others.map(
+    (guest) => `${nameOf(guest)} with ${formatPercent(guest.usedShare)} of ${guest.node}`,
+  );
+  const also =
+    others.length === 0
+      ? ''
+      : `, and so ${others.length === 1 ? 'does guest' : 'do the guests'} ${further.join(' and ')}`;
+  return [`Guest ${nameOf(first)} alone uses ${used}, which is more than the tolerance${also}.`];
 }
 
 function nameOf({ vmid, name }: NamedGuest): string {

@@ -14,7 +14,7 @@ import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { assessCpu, type CpuAssessment, whyCpuIsAccepted } from './cpu/cpu-assessment.ts';
 import { strainedNodes } from './cpu/relief.ts';
 import { findUnevenCpu, repeatsSearch } from './cpu/uneven-cpu.ts';
-import { findDominantGuest } from './explain/dominant-guest.ts';
+import { findDominantGuests } from './explain/dominant-guest.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
 import { findMissingMemory } from './explain/missing-memory.ts';
@@ -148,7 +148,7 @@ function searchAmong(
   };
   const present = currentAssignment(strict);
   const isRepeated = repeatsSearch(present, settings, cpu);
-  const hasBusyGuest = cpu !== undefined && findDominantGuest(cluster, present)?.resource === 'cpu';
+  const hasBusyGuest = cpu !== undefined && findDominantGuests(cluster, present)[0]?.resource === 'cpu';
   const solution: Solution =
     undecided === undefined && !isRepeated
       ? solve({ createProblem, settings, cpu, hasBusyGuest, isTimeUp })
@@ -250,11 +250,14 @@ function loadFindings(
   blocked: readonly SkippedGuest[],
 ): LoadFindings {
   const hasBoundGuests = blocked.some(({ block }) => isAboutPermission(block));
-  const dominantGuest = now.ignoresSpreads
-    ? undefined
-    : findDominantGuest(cluster, now.assignment, hasBoundGuests);
+  const dominantGuests = now.ignoresSpreads
+    ? []
+    : findDominantGuests(cluster, now.assignment, hasBoundGuests);
   const missingMemory = findMissingMemory(now.assignment);
-  return { ...(dominantGuest && { dominantGuest }), ...(missingMemory.length > 0 && { missingMemory }) };
+  return {
+    ...(dominantGuests.length > 0 && { dominantGuests }),
+    ...(missingMemory.length > 0 && { missingMemory }),
+  };
 }
 
 function fullOrRelieved(now: Assignment, relieved: readonly FullNode[]): readonly FullNode[] {

@@ -38,6 +38,30 @@ describe('a spread that no placement can end', () => {
     });
   }
 
+  /** Returns the message of `Balanced` for three nodes with these VMs, each of which has a node to itself. */
+  async function verdictWith(...demands: readonly { cpu: number; memory: string }[]) {
+    const guests = demands.map((demand, at) => vm(100 + at, `pve${at + 1}`, 48, { cpus: 8, demand }));
+    const world = await start(ordinaryCluster(guests));
+    await world.pass(MINUTE_MS);
+    return world.condition('Balanced')?.message;
+  }
+
+  it('names both VMs if two are equally busy, because the spread would remain without either', async () => {
+    const busy = { cpu: 7.5, memory: '2Gi' };
+
+    expect(await verdictWith(busy, busy, { cpu: 0.1, memory: '2Gi' })).to.include(
+      "Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance, and so does guest 101 'vm-101' with 46.9% of pve2.",
+    );
+  });
+
+  it('names one VM for the CPU and another for the memory if each makes a spread', async () => {
+    expect(await verdictWith({ cpu: 7.5, memory: '2Gi' }, { cpu: 0.1, memory: '24Gi' }))
+      .to.include("Guest 100 'vm-100' alone uses 46.9% of the CPU of pve1, which is more than the tolerance.")
+      .and.match(
+        /Guest 101 'vm-101' alone uses 38\.\d% of the memory of pve2, which is more than the tolerance\./,
+      );
+  });
+
   it('is not accepted if the busy VM leaves its node short of CPU', async () => {
     const world = await start(oneBusyVm(14), { tolerance: '15%' });
 
