@@ -1,9 +1,10 @@
 import { failedConditions, findCondition } from '../../api/condition-updates.ts';
-import { outcomeOfError, withWayOut } from '../../api/error-outcomes.ts';
+import { outcomeOfError } from '../../api/error-outcomes.ts';
 import type { RebootIntent } from '../../api/generated/node-maintenance.ts';
-import { describeWait } from '../../api/wait.ts';
+import { describeWait, untilTime } from '../../api/wait.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { isOperatorError, messageOf } from '../../lib/errors.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import { hasOpenReboot } from '../../maintenance/hold/hold.ts';
 import { releaseHold } from '../../maintenance/hold/hold-parts.ts';
 import { recoverFromLock } from '../../maintenance/hold/reboot-lock.ts';
@@ -151,7 +152,7 @@ export function createTolerance({
   context,
 }: LocalEngine): (work: () => Promise<void>) => Promise<boolean> {
   const { clock, signal, migrations } = context;
-  let failing: { readonly since: number; readonly retryAt: number } | undefined;
+  let failing: { readonly since: number; readonly retryAt: number; readonly endTime: number } | undefined;
   return async (work) => {
     signal.throwIfAborted();
     if (failing && clock.monotonic() < failing.retryAt) return false;
@@ -161,12 +162,21 @@ export function createTolerance({
       return true;
     } catch (error) {
       const now = clock.monotonic();
-      failing = { since: failing?.since ?? now, retryAt: now + REBOOT_POLL_MS };
+      const timeoutMs = timeoutOf(record.object.spec, 'reboot');
+      failing = { since: now, endTime: clock.now() + timeoutMs, ...failing, retryAt: now + REBOOT_POLL_MS };
       const isPassing = isOperatorError(error) && (error.action === 'Retry' || error.action === 'Wait');
-      const isOverdue = now - failing.since > timeoutOf(record.object.spec, 'reboot');
+      const isOverdue = now - failing.since > timeoutMs;
       if (signal.aborted || !isPassing || isOverdue) throw error;
       dropRun(migrations, messageOf(error));
-      await record.storeConditions(failedConditions(withWayOut(outcomeOfError(error)), ['Complete']));
+      const outcome = outcomeOfError(error);
+      const rebooting = rebootingNode(record.status);
+      const message = describeWait({
+        cause: asSentence(outcome.message),
+        until: untilTime(failing.endTime, (time) => `This command tries again until ${time}.`),
+        details:
+          rebooting?.state === 'Rebooting' ? `The reboot of ${rebooting.name} may be the cause.` : undefined,
+      });
+      await record.storeConditions(failedConditions({ ...outcome, message }, ['Complete']));
       return false;
     }
   };

@@ -6,6 +6,7 @@ import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { descending } from '../../lib/collections.ts';
 import { present } from '../../lib/text/listing.ts';
 import { asPhrase, asSentence } from '../../lib/text/sentence.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { cooldownEndTimes } from '../../migrations/record/cooldowns.ts';
@@ -14,9 +15,10 @@ import { failureBackoff } from '../../migrations/record/failure-backoff.ts';
 import { isFailure } from '../../migrations/record/migration-record.ts';
 import { advise } from '../state/advice.ts';
 import { retryPhrase } from '../state/maintenance.ts';
-import type { MaintenanceContext } from '../state/maintenance-context.ts';
+import { type MaintenanceContext, timeoutOf } from '../state/maintenance-context.ts';
 import type { MaintenanceMemory } from '../state/maintenance-memory.ts';
 import { type LeavingGuest, stuckGuests } from '../state/next-step.ts';
+import { nodeIn } from '../state/node-entries.ts';
 
 /** Says how long failed migrations delay a maintenance, and lets a retry end that delay. */
 
@@ -77,11 +79,14 @@ export function whyJustFailed({ record, clock }: MaintenanceContext, vmid: numbe
   return present(['its migration has failed', last.message && `(${asPhrase(last.message)})`]).join(' ');
 }
 
-function waitForAttempt({ host: { terms } }: MaintenanceContext, cause: string, time: number): Wait {
+function waitForAttempt({ host: { terms }, record }: MaintenanceContext, cause: string, time: number): Wait {
+  const { drainTime = '' } = nodeIn(record.status, 'Draining') ?? {};
+  const deadline = Date.parse(drainTime) + timeoutOf(record.object.spec, 'drain');
+  const timeout = deadline < time && `The drain times out before that, at ${formatTime(deadline)}.`;
   return {
     reason: 'GuestsLeft',
     cause,
-    until: untilTime(time, (at) => `The next attempt is at ${at}.`),
+    until: untilTime(time, (at) => present([`The next attempt is at ${at}.`, timeout]).join(' ')),
     advice: advise(terms.program, 'RetryNow', retryPhrase(terms)),
   };
 }

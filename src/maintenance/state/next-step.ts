@@ -225,7 +225,9 @@ function continueDrain(node: MaintainedNode, facts: PreRebootFacts, now: number)
     ? undefined
     : checkDrainTimeout(node, facts.drainTimeoutMs, now, unreadable ? undefined : guests.length);
   if (late) {
-    const message = present([late.message, found && describeObstacle(found)]).join(' ');
+    const message = present([late.message, facts.nextAttempt?.cause, found && describeObstacle(found)]).join(
+      ' ',
+    );
     return { kind: 'Fail', why: { ...late, message } };
   }
   return unreadable ? { kind: 'Wait', why: unreadable } : { kind: 'Drain' };
@@ -239,7 +241,8 @@ export function checkDrainTimeout(
   guestsLeft?: number,
 ): NodeFailure | undefined {
   if (drainTime === undefined || now - Date.parse(drainTime) <= drainTimeoutMs) return undefined;
-  const left = guestsLeft === undefined ? '' : `, ${guestsLeft} guests are left`;
+  const left =
+    guestsLeft === undefined ? '' : `, ${guestsLeft === 1 ? '1 guest is' : `${guestsLeft} guests are`} left`;
   return { reason: 'GuestsLeft', message: `${name} was not drained in time${left}.` };
 }
 

@@ -71,6 +71,15 @@ describe('a NodeMaintenance whose targets refuse every start', () => {
     expect(attempts(world)).to.be.above(before);
   });
 
+  it('says that the drain times out before the next attempt, and names the failure in its stall @extended', async () => {
+    const world = await refusedDrain(1);
+    world.edit({ timeouts: { drain: '15m' } });
+    await world.pass(7 * MINUTE_MS);
+    expect(world.ready()?.message).to.match(/The drain times out before that, at \S+T00:15:/);
+    await world.settle(5);
+    expect(world.stalled()?.message).to.match(/not drained in time, 1 guest is left\. .*QEMU exited/);
+  });
+
   it('migrates at once after a retry, although every guest and target has failed', async () => {
     const world = await refusedDrain(4);
     for (const node of ['pve2', 'pve3']) world.simulator.control.repairNode(node);
