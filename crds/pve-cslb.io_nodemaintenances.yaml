@@ -942,7 +942,7 @@ spec:
                           maximum: 999999999
                 interrupted:
                   description: >-
-                    The VMIDs of guests that went down with a node that booted before its turn, until they run again.
+                    The VMIDs of guests that went down with a node that booted outside its turn, until they run again.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic

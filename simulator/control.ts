@@ -12,8 +12,8 @@ import type { OptionsDocument } from './scenario/values.ts';
 import type { Ceph } from './world/ceph.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
 import { delay, type Process } from './world/engine/process.ts';
-import type { Guest } from './world/guest.ts';
-import { moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
+import { createGuest, type Guest } from './world/guest.ts';
+import { addGuest, moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
 import { updateLoadAverage } from './world/load.ts';
 import type { StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
@@ -174,6 +174,16 @@ function createGuestControl({ cluster, nodeOf, guestOf }: ClusterAccess) {
       guest.startTime = cluster.now();
     },
     removeGuest: (vmid: number) => removeGuest(cluster, guestOf(vmid)),
+    /** Creates a guest of the scenario again after its deletion, with the same VMID but another name and node. */
+    recreateGuest(vmid: number, name: string, node: string): void {
+      const host = nodeOf(node);
+      const earlier = cluster.scenario.guests.find((each) => each.vmid === vmid);
+      if (!earlier || cluster.guests.has(vmid)) throw new Error(`guest ${vmid} has not been deleted`);
+      addGuest(cluster, createGuest({ ...earlier, name, node, uptimeMs: 0 }, host, cluster.now()));
+    },
+    renameGuest(vmid: number, name: string): void {
+      guestOf(vmid).name = name;
+    },
     /** Sets the guest's HA state, and adds the guest to HA if necessary. */
     setHaState(vmid: number, state: string): void {
       const guest = guestOf(vmid);

@@ -22,6 +22,12 @@ export function moveConfiguration(cluster: Cluster, guest: Guest, target: string
   cluster.guestsByNode.get(target)?.add(guest);
 }
 
+export function addGuest(cluster: Cluster, guest: Guest): void {
+  updateLoadAverage(cluster, cluster.node(guest.node));
+  cluster.guestsByNode.get(guest.node)?.add(guest);
+  cluster.guests.set(guest.vmid, guest);
+}
+
 export function removeGuest(cluster: Cluster, guest: Guest): void {
   updateLoadAverage(cluster, cluster.node(guest.node));
   cluster.guestsByNode.get(guest.node)?.delete(guest);

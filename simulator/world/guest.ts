@@ -6,7 +6,10 @@ import { createService, type Service } from './service.ts';
 
 /** A guest in its present state. */
 export interface Guest
-  extends Omit<GuestSpecification, 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config' | 'template'> {
+  extends Omit<
+    GuestSpecification,
+    'name' | 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config' | 'template'
+  > {
   node: string;
   /** QEMU's run state for a VM. A container is only ever running or stopped. */
   status: 'running' | 'stopped' | 'paused' | 'io-error';
@@ -17,6 +20,7 @@ export interface Guest
   /** The node of the guest's latest process. */
   lastRanOn: string;
   lock: string | undefined;
+  name: GuestSpecification['name'];
   template: boolean;
   /** Whether a snapshot task is working on the guest. A lock alone may be left over. */
   isInSnapshot?: boolean;

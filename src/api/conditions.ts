@@ -124,7 +124,7 @@ export const CONDITION_MEANINGS: Readonly<
     GuestsDisplaced: { True: 'Guests stay away from the node that they are tied to.' },
     AtGate: { True: 'A node waits at the gate that the reason names, and `status.gate` describes.' },
     GuestsInterrupted: {
-      True: 'Guests stay down after a boot: a drain could not start them, or their node booted before its turn.',
+      True: 'Guests stay down after a boot: a drain could not start them, or their node booted outside its turn.',
     },
   },
 };

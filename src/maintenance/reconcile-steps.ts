@@ -9,6 +9,7 @@ import { followHarm } from '../migrations/watch/follow-harm.ts';
 import { windowState } from '../policy/windows.ts';
 import type { Inventory } from '../proxmox/inventory/inventory.ts';
 import { type Decision, decide } from './decide-step.ts';
+import { forgetDeletedGuests } from './drain/deleted-guests.ts';
 import { startMigrations } from './drain/maintenance-migrations.ts';
 import { whyPaused } from './drain/node-facts.ts';
 import { reportDisplacedGuests, returnGuests, withLeavingGuests } from './drain/return-guests.ts';
@@ -20,7 +21,7 @@ import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
-import { recordEarlyBoot, reportInterruptedGuests } from './reboot/early-boots.ts';
+import { recordEarlyBoot, recordLateBoots, reportInterruptedGuests } from './reboot/early-boots.ts';
 import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
 import { findNodeDefects } from './reboot/find-defects.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
@@ -83,6 +84,7 @@ async function chooseStep(context: MaintenanceContext): Promise<MaintenanceStep>
       case 'ReadCluster': {
         const inventory = await migrations.readInventory(context.signal, context.ended);
         await recoverFromLock(context, inventory);
+        await forgetDeletedGuests(context, inventory);
         await reportDisplacedGuests(context, inventory);
         await reportInterruptedGuests(context, inventory);
         if (record.status.history?.length && inventory.quorate)
@@ -228,6 +230,7 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
+  await recordLateBoots(context, inventory);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
   await record.store((status) => ({
     // A passed gate counts only for the turn that has ended.

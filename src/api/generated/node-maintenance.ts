@@ -293,7 +293,7 @@ export interface NodeMaintenanceStatus {
     readonly guests: readonly number[];
   }[];
   /**
-   * The VMIDs of guests that went down with a node that booted before its turn, until they run again.
+   * The VMIDs of guests that went down with a node that booted outside its turn, until they run again.
    *
    * Items: A VMID.
    */

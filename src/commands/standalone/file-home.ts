@@ -26,6 +26,7 @@ import {
   newMaintenance,
   parseMaintenance,
   plainManifest,
+  withEndedHomes,
   withoutStop,
   withRestartedTimeout,
   withTurnOrder,
@@ -130,9 +131,9 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
       return await previewOf(run, { ...spec, ...everyNode, nodes }, maintenance, announcedOrder(maintenance));
     },
     manifestOf: plainManifest,
-    create: (name, spec, order) => start(withTurnOrder(newMaintenance(name, spec, clock.now()), order)),
+    create: (name, spec, order) => start(draftOf(run, name, spec, order)),
     async renew(earlier, name, spec, order) {
-      await start(inPlaceOf(earlier, withTurnOrder(newMaintenance(name, spec, clock.now()), order)));
+      await start(inPlaceOf(earlier, draftOf(run, name, spec, order)));
       return name;
     },
     resume,
@@ -165,6 +166,16 @@ function fileHome(run: LocalRun, wish: LocalWish, io: CommandIo): MaintenanceHom
   };
 }
 
+function draftOf(
+  { state, stateName, clock }: LocalRun,
+  name: string,
+  spec: NewSpec,
+  order: readonly string[],
+): StoredMaintenance {
+  const draft = withTurnOrder(newMaintenance(name, spec, clock.now()), order);
+  return withEndedHomes(draft, parseMaintenance(state.endedMaintenance, stateName), clock.now());
+}
+
 /** Whether the maintenance is a complete reboot, which holds nothing and starts nothing more. */
 function isOver(maintenance: StoredMaintenance | undefined): boolean {
   if (!maintenance || !rebootsNodes(maintenance.spec.action)) return false;
@@ -184,7 +195,7 @@ async function previewOf(
   order: readonly string[] = [],
 ): Promise<PreviewStatus> {
   const { proxmox, clock, signal, policy } = run;
-  const draft = withTurnOrder(newMaintenance('preview', spec, clock.now()), order);
+  const draft = draftOf(run, 'preview', spec, order);
   const record = createFiledRecord(earlier ? inPlaceOf(earlier, draft) : draft, async () => undefined, clock);
   const { context, readMarks } = createLocalEngine(run, record);
   if (earlier) await readMarks();

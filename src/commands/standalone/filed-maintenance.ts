@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import type { NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { traitsOfState } from '../../api/node-states.ts';
 import { API_VERSION, STOPPED } from '../../api/resource.ts';
@@ -8,7 +9,9 @@ import { readStatus, validateManifest } from '../../api/validation/validate-mani
 import type { Clock } from '../../lib/clock.ts';
 import { invalidInput, usageError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
+import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { homesOf, MAX_AWAY_MS, withHomes } from '../../maintenance/state/guest-homes.ts';
 import type { MaintenanceRecord } from '../../maintenance/state/maintenance-context.ts';
 import { activeNode, withDrainTime, withNode } from '../../maintenance/state/node-entries.ts';
 import type { StoredMaintenance } from '../../resources/kinds.ts';
@@ -60,6 +63,25 @@ export function inPlaceOf(earlier: StoredMaintenance, round: StoredMaintenance):
       ...(away && awayFrom && { away, awayFrom }),
     },
   };
+}
+
+/**
+ * Gives a new maintenance the homes of an ended one, if it takes up one of the same nodes soon. A maintenance keeps its
+ * settings, so a user who needs other settings has to end it and start again.
+ */
+export function withEndedHomes(
+  maintenance: StoredMaintenance,
+  ended: StoredMaintenance | undefined,
+  now: number,
+): StoredMaintenance {
+  const { status = {} } = ended ?? {};
+  const isRecent = now - Date.parse(status.lastEvaluationTime ?? '') <= MAX_AWAY_MS;
+  const isTakenUp = status.nodes?.some(({ name }) => matchesAnyGlob(maintenance.spec.nodes, name));
+  // Without the same consent, a guest could not return, and no command could bring it back.
+  const { migration = {} } = maintenance.spec;
+  const mayMoveThem = isDeepStrictEqual({ ...migration, ...ended?.spec.migration }, migration);
+  if (!isRecent || !isTakenUp || !mayMoveThem) return maintenance;
+  return { ...maintenance, status: withHomes(maintenance.status ?? {}, homesOf(status)) };
 }
 
 /** Restarts the timeout of a drain or a return, because no guest could move while no command ran. */

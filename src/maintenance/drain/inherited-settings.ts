@@ -106,7 +106,7 @@ export function drainSettings(
 }
 
 /** Returns the spec under which no other guests move than these. */
-export function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cluster): PolicySpec {
+function movingOnly(spec: PolicySpec, vmids: ReadonlySet<number>, { guests }: Cluster): PolicySpec {
   const others = guests.map(({ vmid }) => vmid).filter((vmid) => !vmids.has(vmid));
   return { ...spec, exclusions: { ...spec.exclusions, vmids: [...spec.exclusions.vmids, ...others] } };
 }
@@ -143,6 +143,18 @@ export function returnSettings(
     'Preferences',
   ]);
   return { ...settings, placement: { ...settings.placement, movesProxlbGroups: true } };
+}
+
+/** Returns the settings that move stopped guests from one node to their home. Only a drain moves a stopped guest. */
+export function stoppedReturnSettings(
+  inherited: PolicySpec,
+  { node, home, vmids }: { readonly node: string; readonly home: string; readonly vmids: readonly number[] },
+  cluster: Cluster,
+): PlanSettings {
+  const spec = movingOnly(inherited, new Set(vmids), cluster);
+  const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== node && name !== home);
+  const exclusions = { ...spec.exclusions, nodes: [...spec.exclusions.nodes, ...others] };
+  return drainSettings({ ...spec, exclusions }, node, 'Drain', cluster.nodes);
 }
 
 /** Makes the messages of a plan name ties as this user has to write them. */

@@ -7,10 +7,11 @@ import { tieBlock } from '../../balancing/constraints/node-ties.ts';
 import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
 import { describeTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
-import { guestLabel } from '../../balancing/model/guest-name.ts';
+import { guestLabel, vmidAndName } from '../../balancing/model/guest-name.ts';
 import { SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
+import { asSentence } from '../../lib/text/sentence.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import {
@@ -35,7 +36,7 @@ import { inState } from '../state/node-entries.ts';
 import { advance, report } from '../status/report.ts';
 import { assessDisplacedGuests, withDisplacedGuests, withPlannedGuests } from './displaced-guests.ts';
 import { whyJustFailed } from './failure-wait.ts';
-import { returnSettings, withTermsOf } from './inherited-settings.ts';
+import { returnSettings, stoppedReturnSettings, withTermsOf } from './inherited-settings.ts';
 import { planFor, policySpecOf, startMigrations, whyNotStarted } from './maintenance-migrations.ts';
 import { type NodeReading, whyPaused } from './node-facts.ts';
 
@@ -122,8 +123,13 @@ export async function returnGuests(
     returnSettings(policySpecOf(context), returning, homes, cluster),
   );
   const back = await planFor(context, { ...settings, movesHardGuests: cause === 'Request' }, inventory);
-  const isCurrent = await startMigrations(context, inventory, back);
-  if (!isCurrent || back.plan.migrations.length > 0) {
+  // Unless a user has asked for a return, a guest that is tied to its home stays away while it is stopped.
+  const movesStopped = cause === 'Request' || record.object.spec.afterwards === 'Return';
+  const next =
+    (back.plan.migrations.length === 0 && movesStopped && (await planStopped(context, absent, inventory))) ||
+    back;
+  const isCurrent = await startMigrations(context, inventory, next);
+  if (!isCurrent || next.plan.migrations.length > 0) {
     const why = isCurrent ? whyNotStarted(context, inventory) : undefined;
     const requeueMs = why ? pollDelayUntil(why.until?.time, now) : RETURN_POLL_MS;
     return await report(context, { node: name, why, requeueMs });
@@ -137,23 +143,45 @@ export async function returnGuests(
     ),
     ...cluster.unreadable,
   ].filter(isAbsent);
+  const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   if (busy.length > 0) {
+    const known = busy.flatMap((guest) => {
+      const reason = reasons.get(guest.vmid);
+      return reason === undefined ? [] : [`${vmidAndName(guest)}: ${reason}`];
+    });
     const why: Wait = {
       reason: 'NodeBusy',
       cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(busy.map(({ vmid }) => vmid))}.`,
       until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
+      details: known.length === 0 ? undefined : asSentence(abbreviateList(known, 3, '; ')),
     };
     return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
   }
-  const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
   return await finish(
     ({ vmid, home, isStopped }) =>
       whyJustFailed(context, vmid) ??
       reasons.get(vmid) ??
       whyHomeIsClosed(home, back) ??
       tieAgainstReturn(vmid, home, back) ??
-      (isStopped ? 'it is stopped' : `capacity or a rule keeps it off ${home}`),
+      (isStopped && !movesStopped ? 'it is stopped' : `capacity or a rule keeps it off ${home}`),
   );
+}
+
+/** Returns the first plan that brings stopped guests home. Each plan is for one pair of nodes. */
+async function planStopped(
+  context: MaintenanceContext,
+  absent: readonly AbsentGuest[],
+  inventory: Inventory,
+): Promise<LivePlan | undefined> {
+  const stopped = absent.filter(({ isStopped }) => isStopped);
+  for (const [home, ofHome] of Map.groupBy(stopped, (guest) => guest.home))
+    for (const [node = '', guests] of Map.groupBy(ofHome, (guest) => guest.node)) {
+      const move = { node, home, vmids: guests.map(({ vmid }) => vmid) };
+      const settings = stoppedReturnSettings(policySpecOf(context), move, inventory.cluster);
+      const live = await planFor(context, settings, inventory);
+      if (live.plan.migrations.length > 0) return live;
+    }
+  return undefined;
 }
 
 /** Returns the harm of a guest's return, such as that its node still runs an older release. */

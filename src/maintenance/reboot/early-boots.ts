@@ -12,7 +12,7 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeGuestsDownByNode } from '../status/guests-left-behind.ts';
 
 /**
- * Names the guests that stay down because somebody has rebooted a node before its turn. The maintenance does not start
+ * Names the guests that stay down because somebody has rebooted a node outside its turn. The maintenance does not start
  * them, because it did not hold the node, and a user may be working on it.
  */
 
@@ -40,6 +40,19 @@ export async function recordEarlyBoot(
     (await ifNodeResponds(readLeftDown(context, node.name, { guests, running, since }))) ??
     (bootTime > since ? running : []);
   if (found.length > 0) await reportInterruptedGuests(context, inventory, found);
+}
+
+/** Finds the guests that a boot has left down after their node's turn. It asks only nodes that have booted since. */
+export async function recordLateBoots(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+  const { record, clock } = context;
+  const { nodes = [], conditions } = record.status;
+  // The nodes of a complete maintenance stay `Done` until the next kernel, and are their users' again.
+  if (findCondition(conditions, 'Complete')?.status === 'True') return;
+  for (const node of nodes.filter(({ state, doneTime }) => state === 'Done' && doneTime !== undefined)) {
+    const { uptimeSeconds } = inventory.cluster.nodes.find(({ name }) => name === node.name) ?? {};
+    if (uptimeSeconds && uptimeSeconds * 1_000 < clock.now() - Date.parse(node.since))
+      await recordEarlyBoot(context, node, inventory);
+  }
 }
 
 /** Asks the node's tasks. Throws if the node does not respond. */

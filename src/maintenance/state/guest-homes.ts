@@ -48,6 +48,22 @@ export function withHomes(
   return entries.length === 0 && !status.homes ? status : { ...status, homes: entries };
 }
 
+/** Removes guests from every list that `homesOf` reads. */
+export function withoutHomesOf(
+  status: NodeMaintenanceStatus,
+  vmids: readonly number[],
+): NodeMaintenanceStatus {
+  const isKept = (vmid: number) => !vmids.includes(vmid);
+  const { away = [], displaced = [], ...rest } = status;
+  const [stillAway, stillTied] = [away.filter(isKept), displaced.filter(({ vmid }) => isKept(vmid))];
+  const homes = status.homes?.map(({ node, guests }) => ({ node, guests: guests.filter(isKept) }));
+  return {
+    ...(stillAway.length > 0 ? { ...rest, away: stillAway } : withoutAway(rest)),
+    ...(stillTied.length > 0 && { displaced: stillTied }),
+    ...(homes && { homes: homes.filter(({ guests }) => guests.length > 0) }),
+  };
+}
+
 /** What a node's drain is about to do. */
 interface DrainMoves {
   readonly node: string;

@@ -151,6 +151,68 @@ describe('cslb reboot --return', function () {
     expect([later.code, absent()], later.text).to.deep.equal([0, []]);
   });
 
+  it('brings a container back that a user has shut down while it was away @extended', async () => {
+    const { cslb, absent, control, clock, reboots, down } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    const words = ['reboot', 'pve1', '--return', ...CONSENT];
+    await cslb(words, { stopsWhen: () => reboots().length > 0 });
+    await clock.advance(300_000);
+    control.actAsUser(202, 'shutdown');
+    await clock.advance(300_000);
+    const { code, text } = await cslb(words);
+    expect([code, absent(), down()], text).to.deep.equal([0, [], [202]]);
+  });
+
+  it('with --end leaves a new guest alone that has the VMID of a deleted one, but returns a renamed guest @extended', async () => {
+    const { cslb, control, clock, nodeOf } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    await cslb(['drain', 'pve1', ...CONSENT]);
+    for (const action of ['stop', 'destroy'] as const) {
+      control.actAsUser(202, action);
+      await clock.advance(60_000);
+    }
+    control.recreateGuest(202, 'stranger', 'pve3');
+    control.renameGuest(101, 'files');
+    await clock.advance(600_000);
+    const { code, text } = await cslb('drain --end --return');
+    expect([code, nodeOf(101), nodeOf(202)], text).to.deep.equal([0, 'pve1', 'pve3']);
+  });
+
+  it('with --end leaves a guest where a user has moved it after it was seen at home @extended', async () => {
+    const { cslb, absent, control, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    await cslb(['drain', 'pve1', ...CONSENT]);
+    control.moveGuest(202, 'pve2');
+    await cslb('drain --end');
+    control.moveGuest(202, 'pve3');
+    await clock.advance(600_000);
+    const { code, text } = await cslb('drain --end --return');
+    expect([code, absent()], text).to.deep.equal([0, [202]]);
+  });
+
+  it('with --end names the lock that it waits for, reads the cluster once a minute, and says why it gives up @extended', async () => {
+    const { cslb, control, requestCount } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    await cslb(['drain', 'pve1', ...CONSENT]);
+    control.lockGuest(101, 'backup');
+    const before = requestCount();
+    const { code, text } = await cslb('drain --end --return');
+    expect(code, text).to.equal(3);
+    expect(text).to.include('101 cloud: locked (backup)').and.include('the return took longer');
+    expect(requestCount() - before).to.be.below(2_000);
+  });
+
+  for (const [result, pauseHours, flags, away] of [
+    ['brings back the guests of a drain of the same node that has just ended', 1, CONSENT, []],
+    ['leaves the guests where a drain has put them days ago', 72, CONSENT, [101, 202]],
+    ['takes over no homes from a drain that had more consent', 1, ['--yes'], [101, 202]],
+  ] as const) {
+    it(`${result} @extended`, async () => {
+      const { cslb, absent, clock } = await open(FULL_UNTIL_ROOM_IS_MADE);
+      await cslb(['drain', 'pve1', ...CONSENT]);
+      await cslb('drain --end');
+      await clock.advance(pauseHours * 3_600_000);
+      const { code, text } = await cslb(['reboot', 'pve1', '--return', ...flags]);
+      expect([code, absent()], text).to.deep.equal([0, away]);
+    });
+  }
+
   for (const [stored, hasAnnotation, tier] of [
     ['in an annotation', true, ''],
     ['only in the history', false, ' @extended'],

@@ -72,6 +72,41 @@ describe('the ending of cslb reboot', function () {
     expect([code, down()], text).to.deep.equal([0, []]);
   });
 
+  it('with --end names the guests that stay down after a reboot before their turn, and exits with 3 @extended', async () => {
+    const { cslb, control, clock } = await pauseBeforeSecondNode();
+    control.reboot('pve2');
+    await clock.advance(10 * MINUTE);
+    const { code, text } = await cslb('reboot --end');
+    expect(code, text).to.equal(3);
+    expect(text).to.include('Guests of pve2 are down: 102 large2, 222 mqtt.');
+  });
+
+  for (const [ending, flags] of [
+    ['continues', ['pve2', 'pve3', '--yes']],
+    ['is ended', ['--end']],
+  ] as const) {
+    it(`names the guests that stay down after a reboot after their turn, if the maintenance ${ending} @extended`, async () => {
+      const { cslb, control, clock, reboots } = await open(FULL_WITH_CONTAINERS);
+      await cslb('reboot pve2 pve3 --yes --shut-down-guests', { stopsWhen: () => reboots().length > 1 });
+      expect(reboots()).to.deep.equal(['pve2', 'pve3']);
+      await clock.advance(10 * MINUTE);
+      control.reboot('pve2');
+      await clock.advance(10 * MINUTE);
+      const { code, text } = await cslb(['reboot', ...flags]);
+      expect(code, text).to.equal(3);
+      expect(text).to.include('Guests of pve2 are down: 102 large2, 222 mqtt.');
+    });
+  }
+
+  it('says until when it waits for its only endpoint, whose node reboots, and gives up then @extended', async () => {
+    const { cslb, control, clock } = await open(FULL_WITH_CONTAINERS);
+    control.failBoot('pve1');
+    const { code, text } = await cslb('reboot pve1 --yes --shut-down-guests');
+    const [, time = ''] = /tries again until (\S+Z)\. The reboot of pve1 may be the cause/.exec(text) ?? [];
+    expect(code, text).to.equal(1);
+    expect(clock.now() - Date.parse(time), text).to.be.within(0, MINUTE);
+  });
+
   it('lists no guest as at stake after Ctrl-C if that guest has left the node', async () => {
     const { cslb, nodeOf } = await open(FULL_WITH_CONTAINERS);
     const { text } = await cslb(['reboot', 'pve3', ...CONSENT], {

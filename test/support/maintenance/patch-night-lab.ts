@@ -66,6 +66,7 @@ export function patchNightLabs() {
         hurriedWaitMs = waitMs;
       },
       nodeOf: (vmid: number) => cluster.guests().find((guest) => guest.vmid === vmid)?.node,
+      requestCount: () => simulator.requests().length,
       reboots: () => cluster.tasks().flatMap(({ type, node }) => (type === 'stopall' ? [node] : [])),
       down: () => cluster.guests().flatMap(({ status, vmid }) => (status === 'running' ? [] : [vmid])),
     };

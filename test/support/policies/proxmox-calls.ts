@@ -6,6 +6,7 @@ export const PROXMOX_CALLS = [
   'readGuest',
   'readDownCause',
   'readRestartCause',
+  'wasDeleted',
   'mayStartGuest',
   'examineGuest',
   'startMigration',

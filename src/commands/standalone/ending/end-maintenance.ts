@@ -4,15 +4,17 @@ import { isInMaintenance } from '../../../api/node-states.ts';
 import { describeWait } from '../../../api/wait.ts';
 import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../balancing/model/guest-name.ts';
-import { unique } from '../../../lib/collections.ts';
+import { ascending, unique } from '../../../lib/collections.ts';
 import { usageError } from '../../../lib/errors.ts';
 import { ifNodeResponds } from '../../../lib/local-error.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
+import { forgetDeletedGuests } from '../../../maintenance/drain/deleted-guests.ts';
 import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.ts';
+import { recordEarlyBoot, recordLateBoots } from '../../../maintenance/reboot/early-boots.ts';
 import { readGuestsLeftDown } from '../../../maintenance/reboot/interrupted-guests.ts';
-import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
+import { absentGuests, homesOf, withoutHomesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed } from '../../../maintenance/state/harm.ts';
 import { inState } from '../../../maintenance/state/node-entries.ts';
 import {
@@ -21,6 +23,7 @@ import {
 } from '../../../maintenance/status/guests-left-behind.ts';
 import { describeBrokenTies, stillDisplaced } from '../../../migrations/record/displaced.ts';
 import { describeMissingSteps } from '../../../presentation/maintenance-progress.ts';
+import type { Inventory } from '../../../proxmox/inventory/inventory.ts';
 import { parseLock } from '../../../proxmox/nodes/reboot-lock.ts';
 import type { StoredMaintenance } from '../../../resources/kinds.ts';
 import type { CommandIo, ExitCode } from '../../command.ts';
@@ -61,13 +64,15 @@ export async function endLocally(run: LocalRun, wish: EndWish, io: CommandIo): P
   const ending = stored ? await release(run, stored, say) : 'Released';
   if (ending === 'StillHeld') return 1;
 
-  const { cluster } = await proxmox.readInventory(signal);
+  const inventory = await proxmox.readInventory(signal);
+  const { cluster } = inventory;
   const leftovers = describeLeftovers(await readLeftovers(run, cluster), cluster);
   say(...leftovers);
   if (wish.returns && leftovers.length > 0) say('No guest returns before that is cleaned up.');
   const needsCare = await settleGuests(
     run,
     { ...wish, returns: wish.returns && leftovers.length === 0 },
+    inventory,
     say,
   );
   return ending === 'GuestsDown' || leftovers.length > 0 || needsCare ? 3 : 0;
@@ -127,12 +132,19 @@ async function release(
   const { state, clock, proxmox, signal } = run;
   const metadata = { ...stored.metadata, deletionTimestamp: formatTime(clock.now()) };
   const record = createFiledRecord({ ...stored, metadata }, state.storeMaintenance, clock);
-  const { failure, down } = await windDown(createLocalEngine(run, record), say);
-  const { cluster } = await proxmox.readInventory(signal);
+  const engine = createLocalEngine(run, record);
+  const { failure, down } = await windDown(engine, say);
+  const inventory = await proxmox.readInventory(signal);
+  const { cluster } = inventory;
+  for (const node of record.status.nodes ?? [])
+    if (node.state === 'Waiting') await recordEarlyBoot(engine.context, node, inventory);
+  await recordLateBoots(engine.context, inventory);
   const guestsDown = present([
     down && describeGuestsDown(down.node, down.guests ?? [], cluster),
     ...describeGuestsDownByNode(
-      cluster.guests.filter(({ vmid }) => stored.status?.interrupted?.includes(vmid)),
+      cluster.guests
+        .filter(({ vmid }) => record.status.interrupted?.includes(vmid))
+        .sort(ascending(({ vmid }) => vmid)),
       cluster,
     ),
   ]);
@@ -158,7 +170,12 @@ function atRest(maintenance: StoredMaintenance, now: number): StoredMaintenance 
 }
 
 /** Returns the guests of the ended maintenance if the user wants that, and names the others. True if any needs care. */
-async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say): Promise<boolean> {
+async function settleGuests(
+  run: LocalRun,
+  { nodes, returns }: EndWish,
+  before: Inventory,
+  say: Say,
+): Promise<boolean> {
   const { state, stateName, clock, proxmox, signal } = run;
   const ended = parseMaintenance(state.endedMaintenance, stateName);
   if (!ended || nodes.some((node) => !matchesAnyGlob(ended.spec.nodes, node))) {
@@ -167,18 +184,28 @@ async function settleGuests(run: LocalRun, { nodes, returns }: EndWish, say: Say
   }
   const record = createFiledRecord(atRest(ended, clock.now()), state.storeEndedMaintenance, clock);
   const engine = createLocalEngine(run, record, 'Ended');
+  await forgetDeletedGuests(engine.context, before);
   await (returns ? returnHome(engine, say) : engine.watchGuests());
   const { cluster } = await proxmox.readInventory(signal);
   const away = describeAway(engine, cluster);
   const harm = describeUnwell(engine, cluster);
   say(...harm);
   if (away.length > 0) {
+    await forgetReturnedGuests(engine, cluster);
     say(...withWayHome(run, ended, away));
     return returns || harm.length > 0;
   }
   if (returns) say('Every guest is back on its node.');
   if (!record.status.migrations?.length && harm.length === 0) await state.storeEndedMaintenance(undefined);
   return harm.length > 0;
+}
+
+/** A guest that is back may be moved by a user, and must then stay there. An overdue migration may yet move it. */
+async function forgetReturnedGuests({ record }: LocalEngine, { guests }: Cluster): Promise<void> {
+  if (record.status.migrations?.length) return;
+  const homes = homesOf(record.status);
+  const back = guests.filter(({ vmid, node }) => homes.get(vmid) === node).map(({ vmid }) => vmid);
+  if (back.length > 0) await record.store((status) => withoutHomesOf(status, back));
 }
 
 /** Names the harmed guests, and the stopped guests that the watch has yet to judge. */

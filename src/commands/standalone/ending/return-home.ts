@@ -2,18 +2,18 @@ import { findCondition } from '../../../api/condition-updates.ts';
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../../api/generated/node-maintenance.ts';
 import { describeWait } from '../../../api/wait.ts';
 import { TARGET_UPTIME_SECONDS } from '../../../balancing/constraints/target-block.ts';
-import type { Cluster } from '../../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../../balancing/model/guest-name.ts';
-import { unique } from '../../../lib/collections.ts';
-import { abbreviateList, present } from '../../../lib/text/listing.ts';
+import { abbreviateList } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { retryFailedGuests } from '../../../maintenance/drain/failure-wait.ts';
-import { drainSettings, movingOnly } from '../../../maintenance/drain/inherited-settings.ts';
-import { planFor, policySpecOf, startMigrations } from '../../../maintenance/drain/maintenance-migrations.ts';
 import { returnGuests } from '../../../maintenance/drain/return-guests.ts';
 import { absentGuests, homesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed, whyNotFinished } from '../../../maintenance/state/harm.ts';
-import { REBOOT_POLL_MS, timeoutOf } from '../../../maintenance/state/maintenance-context.ts';
+import {
+  REBOOT_POLL_MS,
+  timeoutOf,
+  WAITING_POLL_MS,
+} from '../../../maintenance/state/maintenance-context.ts';
 import { entryOf, inState, withNode } from '../../../maintenance/state/node-entries.ts';
 import { followMigrations } from '../../../migrations/follow-migrations.ts';
 import { readQuorateInventory } from '../../../migrations/quorum.ts';
@@ -40,11 +40,10 @@ export async function returnHome(engine: LocalEngine, say: Say): Promise<void> {
     for (const [home, guests] of Map.groupBy(absent, (guest) => guest.home)) {
       if (!(await awaitHome(engine, home, say))) continue;
       say(`Moving back to ${home}: ${abbreviateList(guests.map(vmidAndName))}.`);
-      await returnStopped(engine, home);
       available.push(home);
     }
     const [first] = available;
-    if (first !== undefined) await returnRunning(engine, first, say);
+    if (first !== undefined) await returnAll(engine, first, say);
   }
   await repeatUntil(engine, async () => {
     const why = await whyNotFinished(context);
@@ -69,15 +68,19 @@ async function awaitHome(engine: LocalEngine, home: string, say: Say): Promise<b
 }
 
 /** Takes the step with which a reboot returns guests. It needs the turn of one home, but plans for all homes together. */
-async function returnRunning(engine: LocalEngine, home: string, say: Say): Promise<void> {
+async function returnAll(engine: LocalEngine, home: string, say: Say): Promise<void> {
   const { record, context } = engine;
   const since = formatTime(context.clock.now());
   const { message: _, ...known }: Partial<MaintainedNode> = entryOf(record.status, home) ?? {};
   const returning: MaintainedNode = { ...known, name: home, state: 'Returning', since };
   await record.store((status) => withNode(status, returning));
   let shown: string | undefined;
+  let dueAt = Number.NEGATIVE_INFINITY;
   await repeatUntil(engine, async () => {
-    await returnGuests(context, returning, await readQuorateInventory(context.migrations), 'Request');
+    if (context.clock.monotonic() < dueAt) return false;
+    const inventory = await readQuorateInventory(context.migrations);
+    const requeueMs = await returnGuests(context, returning, inventory, 'Request');
+    dueAt = context.clock.monotonic() + requeueMs;
     const wait = entryOf(record.status, home)?.state === 'Returning' ? waitMessage(record.status) : undefined;
     if (wait !== undefined && wait !== shown) say(`Waiting: ${wait}`);
     shown = wait;
@@ -94,34 +97,6 @@ function waitMessage({ conditions }: NodeMaintenanceStatus): string | undefined 
   return ready?.status === 'False' && !findCondition(conditions, 'Stalled') ? ready.message : undefined;
 }
 
-/** Moves the stopped guests that a drain has taken along. Only the plan for a drain moves a stopped guest. */
-async function returnStopped(engine: LocalEngine, home: string): Promise<void> {
-  const { record, context } = engine;
-  const stoppedIn = (cluster: Cluster) =>
-    absentGuests(homesOf(record.status), cluster).filter((guest) => guest.isStopped && guest.home === home);
-  const first = await readQuorateInventory(context.migrations);
-  for (const host of unique(present(stoppedIn(first.cluster).map(({ node }) => node))))
-    await repeatUntil(engine, async () => {
-      const inventory = await readQuorateInventory(context.migrations);
-      const { nodes } = inventory.cluster;
-      const wanted = stoppedIn(inventory.cluster).map(({ vmid }) => vmid);
-      const spec = movingOnly(policySpecOf(context), new Set(wanted), inventory.cluster);
-      const exclusions = {
-        ...spec.exclusions,
-        nodes: [
-          ...spec.exclusions.nodes,
-          ...nodes.map(({ name }) => name).filter((name) => name !== host && name !== home),
-        ],
-      };
-      const live = await planFor(
-        context,
-        drainSettings({ ...spec, exclusions }, host, 'Drain', nodes),
-        inventory,
-      );
-      return (await startMigrations(context, inventory, live)) && live.plan.migrations.length === 0;
-    });
-}
-
 /**
  * Repeats a step until it returns true, and follows the migrations in flight in between. It gives up at a harmed
  * guest, at an overdue migration, and if nothing migrates after `timeouts.drain`.
@@ -130,7 +105,8 @@ async function repeatUntil(engine: LocalEngine, step: () => Promise<boolean>): P
   const { record, context } = engine;
   const { clock, signal, migrations } = context;
   const tolerate = createTolerance(engine);
-  const endsAt = clock.monotonic() + timeoutOf(record.object.spec, 'drain');
+  // A return has the same timeout, and gets two more polls to say why its guests stay.
+  const endsAt = clock.monotonic() + timeoutOf(record.object.spec, 'drain') + 2 * WAITING_POLL_MS;
   for (let isOver = false; ; await clock.sleep(REBOOT_POLL_MS, signal)) {
     await tolerate(async () => {
       await engine.watchGuests();

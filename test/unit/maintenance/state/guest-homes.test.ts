@@ -44,6 +44,21 @@ describe("the homes of a maintenance's guests", () => {
     expect(guestsOn(world, 'pve1')).to.deep.equal([100]);
   });
 
+  for (const [result, situation, seesAll, homes] of [
+    ['are forgotten', 'a user has deleted', true, []],
+    ['are kept', 'the credentials may not see', false, [[100, 'pve1']]],
+  ] as const) {
+    it(`${result} for a guest that ${situation}`, async () => {
+      const world = outdatedWorld();
+      world.maintain({ nodes: ['pve1'], action: 'Drain' });
+      await runUntil(world, 'Drained');
+      world.proxmox.removeGuest(100);
+      world.proxmox.seesAllGuests = async () => seesAll;
+      await world.run(15 * MINUTE);
+      expect([...homesOf(world.maintenance().status ?? {})]).to.deep.equal(homes);
+    });
+  }
+
   it('make no guest leave its own node so that another can return', async () => {
     const world = await rebootWithoutRoom(['pve1']);
     expect(guestsOn(world, 'pve1')).to.deep.equal([900]);

@@ -1,0 +1,18 @@
+import type { GuestOnNode } from '../responses/guest-responses.ts';
+import type { BoundReader } from '../responses/reader.ts';
+import { readTaskList } from './tasks.ts';
+
+const DELETE_TASK_TYPES = ['qmdestroy', 'vzdestroy'];
+
+/**
+ * Whether a guest with this VMID has been deleted on this node.
+ *
+ * @param since Proxmox time, in milliseconds since the epoch.
+ */
+export async function wasDeleted(reader: BoundReader, guest: GuestOnNode, since: number): Promise<boolean> {
+  const { entries } = await readTaskList(reader, guest);
+  return entries.some(
+    ({ id, type, starttime }) =>
+      id === String(guest.vmid) && DELETE_TASK_TYPES.includes(type) && starttime * 1_000 >= since,
+  );
+}
