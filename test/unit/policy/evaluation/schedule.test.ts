@@ -2,7 +2,13 @@ import { expect } from 'chai';
 import type { BalancePolicyStatus, PlanStatus } from '../../../../src/api/generated/balance-policy.ts';
 import { APPROVE, REQUESTED_AT } from '../../../../src/api/resource.ts';
 import { OperatorError } from '../../../../src/lib/errors.ts';
-import { endOfWait, evaluationDelayMs, nextEvaluation } from '../../../../src/policy/evaluation/schedule.ts';
+import type { LivePlan } from '../../../../src/migrations/plan/plan-migrations.ts';
+import {
+  endOfWait,
+  evaluationDelayMs,
+  nextEvaluation,
+  nextReliefAttempt,
+} from '../../../../src/policy/evaluation/schedule.ts';
 import { handledRequests } from '../../../../src/policy/policy.ts';
 import { specDuration } from '../../../../src/policy/settings.ts';
 import { policyOf } from '../../../../src/resources/stored-policy.ts';
@@ -145,6 +151,41 @@ describe('the next evaluation of a policy with an unfinished exchange', () => {
         nextEvaluationTime: '2026-01-01T00:01:00Z',
       };
       expect(evaluationDelayMs(policy(status), { knownApproval: undefined }, NOW)).to.equal(delayMs);
+    });
+  }
+});
+
+describe('the next attempt to relieve a node that an exchange has overfilled', () => {
+  const HALFWAY = { halfwayGuests: [{ vmid: 101, node: 'pve1' }] };
+  const RELIEF = { migrations: [{ vmid: 101 }] };
+  const SETTLING = { skipped: [{ vmid: 101, block: 'Settling' }] };
+
+  for (const [when, situation, settings, plan, kind, delayMs] of [
+    ['never', 'no exchange is unfinished', {}, {}, 'Acting', Number.POSITIVE_INFINITY],
+    [
+      'in ten seconds',
+      "the statistics do not show the guest's arrival yet",
+      HALFWAY,
+      SETTLING,
+      'Acting',
+      10_000,
+    ],
+    ['in a minute', 'a dry run finds no relief', HALFWAY, {}, 'DryRun', 60_000],
+    [
+      'in a minute',
+      'the relief starts now, because it may not get that far',
+      HALFWAY,
+      RELIEF,
+      'Acting',
+      60_000,
+    ],
+    ['never', 'a dry run shows the relief', HALFWAY, RELIEF, 'DryRun', Number.POSITIVE_INFINITY],
+  ] as const) {
+    it(`comes ${when} if ${situation}`, () => {
+      const found = { migrations: [], skipped: [], fullNodes: [{ name: 'pve1' }], ...plan };
+      const live = { settings, plan: found } as unknown as LivePlan;
+
+      expect(nextReliefAttempt(live, { kind }, NOW)).to.equal(NOW + delayMs);
     });
   }
 });
