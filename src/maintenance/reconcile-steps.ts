@@ -21,7 +21,7 @@ import { acquireHold, releaseHold } from './hold/hold-parts.ts';
 import { holdLock, isRenewalDue, recoverFromLock, whyUnfinished } from './hold/reboot-lock.ts';
 import { type MaintenanceStep, nextMaintenanceStep, type Observations } from './maintenance-step.ts';
 import { refreshPreview } from './preview/refresh-preview.ts';
-import { recordEarlyBoot, recordLateBoots, reportInterruptedGuests } from './reboot/early-boots.ts';
+import { recordEarlyBoot, recordOutsideBoots, reportInterruptedGuests } from './reboot/early-boots.ts';
 import { failedPollMs, recoveryOf } from './reboot/failed-node.ts';
 import { findNodeDefects } from './reboot/find-defects.ts';
 import { followReboot } from './reboot/follow-reboot.ts';
@@ -149,6 +149,8 @@ async function takeStep(context: MaintenanceContext, step: MaintenanceStep): Pro
     case 'ReturnGuests':
       // Renew the lock, but migrate the guests back even if that fails, because this phase has a timeout.
       await holdLock(context, step.node.name, step.inventory);
+      // A guest that a boot has left down is found on its host, so look before that guest returns.
+      await recordOutsideBoots(context, step.inventory);
       return await returnGuests(context, step.node, step.inventory);
   }
 }
@@ -230,13 +232,13 @@ async function startNextNode(context: MaintenanceContext, inventory: Inventory):
   for (const node of record.status.nodes ?? [])
     if (node.state === 'Waiting' && entryOf(candidates, node.name)?.state === 'Done')
       await recordEarlyBoot(context, node, inventory);
-  await recordLateBoots(context, inventory);
   const isOver = candidates.waiting.length === 0 && candidates.why === undefined;
   await record.store((status) => ({
     // A passed gate counts only for the turn that has ended.
     ...withoutGate(withoutLastRound({ ...record.object, status }, candidates.waiting, clock.now())),
     nodes: isOver ? candidates.nodes.map(withoutDefectCheck) : candidates.nodes,
   }));
+  await recordOutsideBoots(context, inventory);
   await refreshPreview(context, candidates, inventory);
   const unfinished = await whyUnfinished(context, inventory);
   let first = unfinished ?? candidates.why ?? whyDefective(record.object, context.host.terms);

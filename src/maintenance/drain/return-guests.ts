@@ -18,6 +18,7 @@ import {
   type AbsentGuest,
   absentGuests,
   guestsDueToReturn,
+  type Homes,
   homesOf,
   homesOfAbsent,
   returningGuests,
@@ -103,7 +104,8 @@ export async function returnGuests(
   const absent = absentGuests(returning, cluster);
   const finish = (reasonOf: (guest: AbsentGuest) => string) => {
     const staying = describeStaying(absent, reasonOf);
-    const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, staying]) });
+    const stopped = cause === 'Reboot' && describeReturnedStopped(record.status, returning, cluster.guests);
+    const entry = inState(node, 'Done', clock.now(), { notes: present([node.message, staying, stopped]) });
     const event =
       staying === undefined ? `All guests have returned to ${name}.` : `${name} is done, but ${staying}`;
     return advance(context, entry, event, (status) =>
@@ -134,29 +136,20 @@ export async function returnGuests(
     const requeueMs = why ? pollDelayUntil(why.until?.time, now) : RETURN_POLL_MS;
     return await report(context, { node: name, why, requeueMs });
   }
-  // Wait for guests that are unreadable or busy, for example with a nightly backup. A permanently locked guest
-  // cannot be among them, because it could not have left the node in the first place.
-  const isAbsent = ({ vmid }: Pick<Guest, 'vmid'>) => absent.some((each) => each.vmid === vmid);
-  const busy = [
-    ...cluster.guests.filter(
-      ({ lock, activeTask, mayAwaitBackup }) => (lock ?? activeTask) !== undefined || mayAwaitBackup,
-    ),
-    ...cluster.unreadable,
-  ].filter(isAbsent);
-  const reasons = new Map(back.plan.skipped.map(({ vmid, reason }) => [vmid, reason]));
-  if (busy.length > 0) {
-    const known = busy.flatMap((guest) => {
-      const reason = reasons.get(guest.vmid);
-      return reason === undefined ? [] : [`${vmidAndName(guest)}: ${reason}`];
+  const reasons = new Map([
+    // A plan gives no reason for a stopped guest.
+    ...cluster.guests.flatMap(({ vmid, lock }) => (lock ? [[vmid, `locked (${lock})`] as const] : [])),
+    ...back.plan.skipped.map(({ vmid, reason }) => [vmid, reason] as const),
+  ]);
+  const busy = [...cluster.guests.filter(isBusyForNow), ...cluster.unreadable].filter(({ vmid }) =>
+    absent.some((each) => each.vmid === vmid),
+  );
+  if (busy.length > 0)
+    return await report(context, {
+      node: name,
+      why: whyBusy(busy, reasons, deadline),
+      requeueMs: WAITING_POLL_MS,
     });
-    const why: Wait = {
-      reason: 'NodeBusy',
-      cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(busy.map(({ vmid }) => vmid))}.`,
-      until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
-      details: known.length === 0 ? undefined : asSentence(abbreviateList(known, 3, '; ')),
-    };
-    return await report(context, { node: name, why, requeueMs: WAITING_POLL_MS });
-  }
   return await finish(
     ({ vmid, home, isStopped }) =>
       whyJustFailed(context, vmid) ??
@@ -165,6 +158,44 @@ export async function returnGuests(
       tieAgainstReturn(vmid, home, back) ??
       (isStopped && !movesStopped ? 'it is stopped' : `capacity or a rule keeps it off ${home}`),
   );
+}
+
+/**
+ * Whether a guest is worth waiting for, as during a nightly backup. A permanently locked guest could not have left its
+ * node in the first place, unless a user has hibernated it since.
+ */
+function isBusyForNow({ lock, activeTask, mayAwaitBackup }: Guest): boolean {
+  return (lock !== undefined && lock !== 'suspended') || activeTask !== undefined || mayAwaitBackup === true;
+}
+
+function whyBusy(
+  guests: readonly Parameters<typeof vmidAndName>[0][],
+  reasons: ReadonlyMap<number, string>,
+  deadline: number,
+): Wait {
+  const known = guests.flatMap((guest) => {
+    const reason = reasons.get(guest.vmid);
+    return reason === undefined ? [] : [`${vmidAndName(guest)}: ${reason}`];
+  });
+  return {
+    reason: 'NodeBusy',
+    cause: `Guests cannot return yet, because they are busy or unreadable: ${abbreviateList(guests.map(({ vmid }) => vmid))}.`,
+    until: untilTime(deadline, (time) => `They are awaited until ${time}, and then stay where they are.`),
+    details: known.length === 0 ? undefined : asSentence(abbreviateList(known, 3, '; ')),
+  };
+}
+
+/** Names the guests that were running when a reboot's drain moved them, and that have come home stopped. */
+function describeReturnedStopped(
+  { history = [] }: NodeMaintenanceStatus,
+  homes: Homes,
+  guests: readonly Guest[],
+): string | undefined {
+  const stopped = guests.filter(({ vmid, node, status }) => {
+    const last = history.find((entry) => entry.vmid === vmid);
+    return status === 'stopped' && homes.get(vmid) === node && last?.target === node;
+  });
+  return stopped.length === 0 ? undefined : `Back, but stopped: ${abbreviateList(stopped.map(vmidAndName))}.`;
 }
 
 /** Returns the first plan that brings stopped guests home. Each plan is for one pair of nodes. */

@@ -42,13 +42,15 @@ export async function recordEarlyBoot(
   if (found.length > 0) await reportInterruptedGuests(context, inventory, found);
 }
 
-/** Finds the guests that a boot has left down after their node's turn. It asks only nodes that have booted since. */
-export async function recordLateBoots(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+/** Like `recordEarlyBoot`, for all nodes that await their turn or have had it. It asks only nodes that have booted since. */
+export async function recordOutsideBoots(context: MaintenanceContext, inventory: Inventory): Promise<void> {
   const { record, clock } = context;
   const { nodes = [], conditions } = record.status;
   // The nodes of a complete maintenance stay `Done` until the next kernel, and are their users' again.
   if (findCondition(conditions, 'Complete')?.status === 'True') return;
-  for (const node of nodes.filter(({ state, doneTime }) => state === 'Done' && doneTime !== undefined)) {
+  for (const node of nodes.filter(
+    ({ state, doneTime }) => state === 'Waiting' || (state === 'Done' && doneTime !== undefined),
+  )) {
     const { uptimeSeconds } = inventory.cluster.nodes.find(({ name }) => name === node.name) ?? {};
     if (uptimeSeconds && uptimeSeconds * 1_000 < clock.now() - Date.parse(node.since))
       await recordEarlyBoot(context, node, inventory);

@@ -160,6 +160,33 @@ describe('cslb reboot --return', function () {
     await clock.advance(300_000);
     const { code, text } = await cslb(words);
     expect([code, absent(), down()], text).to.deep.equal([0, [], [202]]);
+    expect(text).to.include('Back, but stopped: 202 media.');
+  });
+
+  it('does not wait for a VM that a user has hibernated while it was away, and names its lock @extended', async () => {
+    const { cslb, control, clock, reboots } = await open(FULL_UNTIL_ROOM_IS_MADE);
+    const words = ['reboot', 'pve1', '--return', ...CONSENT];
+    await cslb(words, { stopsWhen: () => reboots().length > 0 });
+    await clock.advance(300_000);
+    control.actAsUser(101, 'hibernate');
+    await clock.advance(300_000);
+    const { text } = await cslb(words);
+    expect(text)
+      .to.include('cloud (101) stays on pve2: locked (suspended)')
+      .and.not.include('cannot return yet');
+  });
+
+  it('names a guest as down that has returned after the boot of a waiting node had stopped it @extended', async () => {
+    const { cslb, control, clock, reboots, nodeOf } = await open(FULL_WITH_CONTAINERS);
+    const words = ['reboot', 'pve1', 'pve3', '--return', '--shut-down-guests', ...CONSENT];
+    await cslb(words, { stopsWhen: () => reboots().length > 0 });
+    await clock.advance(600_000);
+    expect(nodeOf(211)).to.equal('pve3');
+    control.reboot('pve3');
+    await clock.advance(600_000);
+    const { code, text } = await cslb(words);
+    expect([code, nodeOf(211)], text).to.deep.equal([3, 'pve1']);
+    expect(text).to.match(/Warning: .*Guests of pve1 are down: 211 proxy\./);
   });
 
   it('with --end leaves a new guest alone that has the VMID of a deleted one, but returns a renamed guest @extended', async () => {

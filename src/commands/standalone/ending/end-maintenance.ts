@@ -12,7 +12,7 @@ import { abbreviateList, present } from '../../../lib/text/listing.ts';
 import { formatTime } from '../../../lib/timestamp.ts';
 import { forgetDeletedGuests } from '../../../maintenance/drain/deleted-guests.ts';
 import { policySpecOf } from '../../../maintenance/drain/maintenance-migrations.ts';
-import { recordEarlyBoot, recordLateBoots } from '../../../maintenance/reboot/early-boots.ts';
+import { recordOutsideBoots } from '../../../maintenance/reboot/early-boots.ts';
 import { readGuestsLeftDown } from '../../../maintenance/reboot/interrupted-guests.ts';
 import { absentGuests, homesOf, withoutHomesOf } from '../../../maintenance/state/guest-homes.ts';
 import { whyHarmed } from '../../../maintenance/state/harm.ts';
@@ -136,9 +136,7 @@ async function release(
   const { failure, down } = await windDown(engine, say);
   const inventory = await proxmox.readInventory(signal);
   const { cluster } = inventory;
-  for (const node of record.status.nodes ?? [])
-    if (node.state === 'Waiting') await recordEarlyBoot(engine.context, node, inventory);
-  await recordLateBoots(engine.context, inventory);
+  await recordOutsideBoots(engine.context, inventory);
   const guestsDown = present([
     down && describeGuestsDown(down.node, down.guests ?? [], cluster),
     ...describeGuestsDownByNode(
