@@ -33,7 +33,10 @@ export function digestOf(value: object): string {
 }
 
 function sortKeys(_key: string, value: unknown): unknown {
-  return isRecord(value) ? Object.fromEntries(Object.entries(value).sort()) : value;
+  if (!isRecord(value)) return value;
+  const sorted: Record<string, unknown> = {};
+  for (const key of Object.keys(value).sort()) sorted[key] = value[key];
+  return sorted;
 }
 
 /** Returns a digest of which nodes are there, and of each guest's node, status and tags. */
