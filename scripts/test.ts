@@ -29,44 +29,56 @@ import {
 import { runLintSuite } from './test/lint-suite.ts';
 import { type MochaSuite, runMochaSuite, testFiles } from './test/mocha-suite.ts';
 import { type Part, runConcurrently, runSequentially, splitIntoParts } from './test/test-parts.ts';
-import { filesOfTier, TIERS, type Tier } from './test/tiers.ts';
+import { filesOfTier, TIERS } from './test/tiers.ts';
 
 interface Suite extends MochaSuite {
-  /** The number of processes. Each pays for loading and compiling the sources, and many for a control plane. */
-  readonly parts: Readonly<Record<Tier, number>>;
+  /** The number of processes outside the core tier. Each compiles the sources, and many start a control plane. */
+  readonly parts: number;
+  /** The files that get a second process in the core tier. They run the same code, and share its cached plans. */
+  readonly coreGroup?: RegExp;
 }
 
 const SEED_HOOKS = ['test/support/properties/seed-hooks.ts'];
 const CONTROL_PLANE_HOOKS = ['test/support/control-plane/e2e-hooks.ts'];
+const POLICY_WORLD_TESTS = /^test\/unit\/(controllers|guards|kubernetes-nodes|maintenance)\//;
 
 // The timeouts only catch tests that hang. They are generous because a busy machine can be many times slower.
 // Suites that wait a lot come before those that compute, so that the last parts end at about the same time.
 const MOCHA_SUITES: readonly Suite[] = [
-  { name: 'repo', parts: { core: 1, extended: 1 }, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'repo', parts: 1, timeoutSeconds: 600, require: SEED_HOOKS },
   {
     name: 'image',
-    parts: { core: 1, extended: 1 },
+    parts: 1,
     timeoutSeconds: 1_200,
     require: ['test/support/image/image-hooks.ts'],
   },
-  { name: 'e2e', parts: { core: 1, extended: 5 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'chart', parts: { core: 1, extended: 2 }, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
-  { name: 'unit', parts: { core: 2, extended: 2 }, timeoutSeconds: 600, require: SEED_HOOKS },
-  { name: 'integration', parts: { core: 2, extended: 4 }, timeoutSeconds: 1_200, require: [] },
-  { name: 'property', parts: { core: 1, extended: 4 }, timeoutSeconds: 1_200, require: SEED_HOOKS },
+  { name: 'e2e', parts: 5, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'chart', parts: 2, timeoutSeconds: 1_200, require: CONTROL_PLANE_HOOKS },
+  { name: 'unit', parts: 2, coreGroup: POLICY_WORLD_TESTS, timeoutSeconds: 600, require: SEED_HOOKS },
+  { name: 'integration', parts: 4, timeoutSeconds: 1_200, require: [] },
+  { name: 'property', parts: 4, timeoutSeconds: 1_200, require: SEED_HOOKS },
 ];
 
 const SUITES: readonly string[] = [...MOCHA_SUITES.map(({ name }) => name), 'lint'];
+/** The core tier keeps the cores busy from the start, so its longest parts come first. */
+const FIRST_IN_CORE: readonly string[] = ['integration', 'e2e', 'unit', 'property', 'lint'];
 /** These suites run completely in the core tier. */
 const CORE_ONLY_SUITES: readonly string[] = ['lint', 'repo'];
+
+function splitSuite({ parts, coreGroup }: Suite, files: readonly string[], isFiltered: boolean) {
+  if (isFiltered || tier !== 'core') return splitIntoParts(files, isFiltered ? 1 : parts);
+  const { grouped, others } = Object.groupBy(files, (file) => (coreGroup?.test(file) ? 'grouped' : 'others'));
+  return [grouped, others].filter((part) => part !== undefined);
+}
 
 function partsOf(name: string, mochaOptions: readonly string[]): readonly Part[] {
   if (tier === 'extended' && CORE_ONLY_SUITES.includes(name)) return [];
   if (name === 'lint') return [{ suite: name, title: name, run: runLintSuite }];
   return MOCHA_SUITES.filter((suite) => suite.name === name).flatMap((suite) => {
-    const all = splitIntoParts(
+    const all = splitSuite(
+      suite,
       filesOfTier(testFiles(suite), tier).filter((file) => chosen.length === 0 || chosen.includes(file)),
-      mochaOptions.length + chosen.length === 0 ? suite.parts[tier ?? 'extended'] : 1,
+      mochaOptions.length + chosen.length > 0,
     );
     return all.map((files, index) => ({
       suite: name,
@@ -106,7 +118,8 @@ const suiteOf = (file: string) => MOCHA_SUITES.find((suite) => testFiles(suite).
 const named = chosen.length === 0 ? operands : chosen.map(suiteOf);
 const unknown = named.find((name) => !SUITES.includes(name));
 if (unknown === undefined) {
-  const names = SUITES.filter((name) =>
+  const ordered = tier === 'core' ? new Set([...FIRST_IN_CORE, ...SUITES]) : SUITES;
+  const names = [...ordered].filter((name) =>
     named.length === 0 ? partsOf(name, []).length > 0 : named.includes(name),
   );
   const parts = names.flatMap((name) => partsOf(name, mochaOptions));

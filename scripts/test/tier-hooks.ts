@@ -1,3 +1,4 @@
+import { flushCompileCache } from 'node:module';
 import { tierOf } from './tiers.ts';
 
 /**
@@ -8,6 +9,8 @@ export const mochaHooks = {
   beforeAll(this: Mocha.Context): void {
     const root = this.runnable().parent;
     if (root !== undefined) prune(root);
+    // Node writes its cache only at the exit, which is too late for the other parts and for this one's children.
+    flushCompileCache();
   },
 };
 
