@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { indexBy } from '../../src/lib/collections.ts';
 import { renderChart } from '../support/chart/render-chart.ts';
 import { readReleases } from '../support/released/release-folder.ts';
 import { renderTogether } from '../support/released/render-together.ts';
@@ -16,22 +17,24 @@ for (const chart of [OPERATOR, 'pve-cslb-policies']) {
         ]),
       ),
     );
+    // Most values are the same in several releases.
+    const distinct = new Map(indexBy([...recorded], ([, values]) => JSON.stringify(values)).values());
 
     it('accepts them', async () => {
-      const { code, stderr } = await renderTogether(chart, recorded);
+      const { code, stderr } = await renderTogether(chart, distinct);
       expect(code, stderr).to.equal(0);
     });
 
     for (const [title, defaults] of recorded) {
       if (!title.endsWith(' defaults')) continue;
       it(`accepts them with --reuse-values, beside the ${title}${title.startsWith('7f9d7f4') ? '' : ' @extended'}`, async () => {
-        const { code, stderr } = await renderTogether(chart, recorded, defaults);
+        const { code, stderr } = await renderTogether(chart, distinct, defaults);
         expect(code, stderr).to.equal(0);
       });
     }
 
     it('rejects others', async () => {
-      const values = new Map([...recorded, ['nonsense', { nonsense: true }]]);
+      const values = new Map([...distinct, ['nonsense', { nonsense: true }]]);
       const { stderr } = await renderTogether(chart, values);
       expect(stderr).to.match(/^nonsense:\n.*additional properties 'nonsense' not allowed/m);
     });

@@ -21,7 +21,7 @@ import type { Planner } from '../../../src/plan-worker/planner.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
 import type { StoredCluster, StoredMaintenance, StoredPolicy } from '../../../src/resources/kinds.ts';
 import { createRecordingLogger, type RecordingLogger } from '../commands/recording-logger.ts';
-import { statusProblems } from '../crds/crd-status.ts';
+import { createStatusJudge } from '../crds/crd-status.ts';
 import { createFakeApiClient, type FakeApiClient, type FakeObject } from '../kubernetes/fake-api-client.ts';
 import { cacheOf } from '../kubernetes/instant-cache.ts';
 import {
@@ -139,7 +139,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
   const queue = createReconcileQueue(clock);
   const calls = createKillableCalls();
   const states = new Map<string, ClusterState>();
-  const judged = new WeakSet<object>();
+  const newProblemsOf = createStatusJudge();
   let started: Process | undefined;
   let reconciles = 0;
   let late = new AbortController();
@@ -382,9 +382,7 @@ export function createPolicyWorld(equalNodes?: number, guestsEach = 12, other?: 
         if (running().dead) restart();
         else queue.schedule(key, result);
         for (const { kind, status } of [...policies(), ...maintenances()]) {
-          if (!status || judged.has(status)) continue;
-          judged.add(status);
-          const problems = statusProblems(kind, status);
+          const problems = status ? newProblemsOf(kind, status) : [];
           if (problems.length > 0) violations.push(`a status the CRD refuses: ${problems.join('; ')}`);
         }
       }

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { commandBreaks } from '../../support/released/command-breaks.ts';
-import { runCommandLine } from '../../support/released/command-line-run.ts';
+import { runCommandLineOnce } from '../../support/released/command-line-run.ts';
 import { readReleases } from '../../support/released/release-folder.ts';
 
 for (const { name, folder, commands, situations } of readReleases()) {
@@ -8,7 +8,7 @@ for (const { name, folder, commands, situations } of readReleases()) {
     const place = { files: `${folder}files/`, situations };
     for (const record of commands) {
       it(`do the same: ${record.line}`, async () => {
-        expect(commandBreaks(record, await runCommandLine(record, place))).to.deep.equal([]);
+        expect(commandBreaks(record, await runCommandLineOnce(record, place))).to.deep.equal([]);
       });
     }
   });
