@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { APPROVE } from '../../../src/api/resource.ts';
+import { APPROVE, RETRY_NODES } from '../../../src/api/resource.ts';
 import type { PlannedMigration } from '../../../src/balancing/model/plan.ts';
 import { MAX_PLANNED_COMPANIONS } from '../../../src/migrations/record/companions.ts';
 import { gib } from '../../support/balancing/cluster-model.ts';
 import { byOperator, type OperatorBalancer } from '../../support/guards/balancers.ts';
-import { cooldown, migratedByRoot, operatorTime } from '../../support/guards/earlier-work.ts';
+import { cooldown, failures, migratedByRoot, operatorTime } from '../../support/guards/earlier-work.ts';
 import {
   BOTH,
   changeGuest,
@@ -65,6 +65,14 @@ describe('a policy', () => {
       expect(await run(1)).to.deep.equal(requests);
     });
   }
+
+  it('ends its pause after three failed migrations once a user asks for a retry', async () => {
+    const { world, proxmox, remember, run } = byOperator();
+    remember({ history: failures(proxmox) });
+    expect(await run(1)).to.deep.equal([]);
+    world.apply('lab', { annotations: { [RETRY_NODES]: 'now' } });
+    expect(await run(1)).to.deep.equal(BOTH);
+  });
 
   it("may move a guest that the task list shows as just migrated by the operator's own user", async () => {
     const { proxmox, run } = byOperator();
