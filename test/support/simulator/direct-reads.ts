@@ -1,6 +1,7 @@
 import type { ClusterIdentity } from '../../../simulator/access/certificates.ts';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../../simulator/simulator.ts';
 import { orAborted } from '../../../src/lib/abort.ts';
+import { DAY_MS } from '../../../src/lib/duration.ts';
 import type { HttpResponse } from '../../../src/proxmox/client/http-response.ts';
 import { createHttpsTransport, type ExchangeRequest } from '../../../src/proxmox/client/transport.ts';
 
@@ -17,7 +18,8 @@ export async function startDirectSimulator(options: SimulatorOptions): Promise<S
     scenario.cluster?.name,
     scenario.nodes.map(({ name, ip }) => [name, ip]),
     host,
-    clock?.now(),
+    // The time decides only from which day on a certificate is valid.
+    clock && Math.floor(clock.now() / DAY_MS),
   ]);
   const identity = spareIdentities.get(key);
   spareIdentities.delete(key);

@@ -181,6 +181,8 @@ describe('cslb check', () => {
       });
     }
     const { stdout } = await runCslb(['check', '--output', 'json'], { env });
+    // The next cluster can then take over its certificates.
+    await simulator.stop();
     const report: { answer: string; message: string; losses: readonly ReportedLoss[] } = JSON.parse(stdout);
     return report;
   }
