@@ -1,8 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
+import { API_VERSION } from '../../../src/api/resource.ts';
+import { missingFields } from '../../../src/api/validation/fit.ts';
+import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import type { ApiObject } from '../control-plane/admin-api.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { untilServed } from '../control-plane/until-served.ts';
+import { waitFor } from '../processes/wait-for.ts';
 import { CRD_FILES } from './crd-files.ts';
 
 interface Crd extends ApiObject {
@@ -13,17 +17,49 @@ const installed = new WeakMap<ControlPlane, Promise<void>>();
 
 /** Installs the project's CRDs, at most once per control plane. */
 export function installCrds(controlPlane: ControlPlane): Promise<void> {
-  const begun = installed.get(controlPlane) ?? applyCrds(controlPlane);
+  const begun = installed.get(controlPlane) ?? serve(controlPlane, currentCrds());
   installed.set(controlPlane, begun);
   return begun;
 }
 
 /** Replaces the installed CRDs, by default with this checkout's. */
-export async function applyCrds(
-  controlPlane: ControlPlane,
-  crds: readonly Crd[] = CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8'))),
-): Promise<void> {
+export async function applyCrds(controlPlane: ControlPlane, crds = currentCrds()): Promise<void> {
+  await serve(controlPlane, crds);
+  await untilPublished(controlPlane, crds);
+}
+
+function currentCrds(): readonly Crd[] {
+  return CRD_FILES.map(({ path }) => parse(readFileSync(path, 'utf8')));
+}
+
+async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<void> {
   await Promise.all(crds.map((crd) => controlPlane.api.apply(crd, { fieldManager: 'test' })));
   const kinds = crds.map(({ metadata }) => metadata.name);
   await untilServed(controlPlane, kinds);
+}
+
+/**
+ * Waits until the OpenAPI index leads to these CRDs' schemas. It follows a change up to a second later, which
+ * is many minutes for an operator in virtual time.
+ */
+async function untilPublished({ api }: ControlPlane, crds: readonly Crd[]): Promise<void> {
+  const read = async () => {
+    const { paths } = await api.call({ method: 'GET', path: '/openapi/v3' });
+    const { components } = await api.call({
+      method: 'GET',
+      path: paths[`apis/${API_VERSION}`].serverRelativeURL,
+    });
+    const published = Object.values<StructuralSchema>(components.schemas);
+    return crds
+      .filter(({ spec }) => {
+        const wanted = spec.versions[0].schema.openAPIV3Schema;
+        return !published.some((schema) => haveSameFields(schema, wanted));
+      })
+      .map(({ metadata }) => metadata.name);
+  };
+  await waitFor('no CRD is unpublished', read, (unpublished) => unpublished.length === 0);
+}
+
+function haveSameFields(one: StructuralSchema, other: StructuralSchema): boolean {
+  return missingFields(one, other).length + missingFields(other, one).length === 0;
 }
