@@ -210,6 +210,11 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
       settle();
       cephOf(cluster).hasOldKeys = hasOldKeys;
     },
+    /** Replaces the flags of `ceph osd set`, such as `noout`. */
+    setCephFlags(flags: readonly string[]): void {
+      settle();
+      cephOf(cluster).flags = flags;
+    },
     /** Does what `ceph health mute` does. */
     muteCephCheck(check: string): void {
       settle();

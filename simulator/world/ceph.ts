@@ -15,6 +15,8 @@ export interface Ceph {
   error: string | undefined;
   /** Whether Ceph's keys are from before the fix for CVE-2025-30156. */
   hasOldKeys: boolean;
+  /** The cluster-wide OSD flags that an admin has set. They raise `OSDMAP_FLAGS`, and change nothing else. */
+  flags: readonly string[];
   /** The names of the health checks that an admin has muted. */
   readonly muted: Set<string>;
   osdStateOf(node: Node): 'up' | 'down' | 'out';
@@ -58,6 +60,7 @@ export function createCeph(
     warning: undefined,
     error: undefined,
     hasOldKeys: false,
+    flags: [],
     muted: new Set(),
     osdStateOf,
     down,

@@ -34,6 +34,9 @@ function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
     ...(offline === 0
       ? {}
       : { MON_DOWN: { severity, message: `${offline}/${ceph.nodes.length} mons down` } }),
+    ...(ceph.flags.length === 0
+      ? {}
+      : { OSDMAP_FLAGS: { severity, message: `${ceph.flags.join(',')} flag(s) set` } }),
     // OSDs that are out raise no check of their own.
     ...(hosts === 0
       ? {}

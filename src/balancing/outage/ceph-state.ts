@@ -72,6 +72,8 @@ export interface CephHealthIssue {
   readonly check?: string;
   /** The description of the issue, without a final period. */
   readonly message: string;
+  /** What ends an issue that muting does not, as a clause in the imperative. */
+  readonly remedy?: string;
 }
 
 export interface StopCheck {

@@ -41,10 +41,11 @@ function assessShutdown({ nodes }: Outage, ceph: CephState): readonly Finding[] 
   );
   if (!hasData && !hasService) return [];
   const health = ceph.health.map(
-    ({ weight, message, check }): Finding => ({
+    ({ weight, message, check, remedy }): Finding => ({
       verdict: weight === 'Harmless' ? 'Safe' : 'Unsafe',
       message,
       ...(weight === 'Doubtful' && check !== undefined && { check }),
+      ...(remedy !== undefined && { remedy }),
     }),
   );
   // Ceph looks healthy between two steps of a rolling restart, so running tasks are checked too.

@@ -141,7 +141,7 @@ function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenancePr
     : 'If Ceph does not recover, `ceph health detail` says what to repair.';
   if (findings.some(({ check }) => check === undefined)) return repair;
   const ignore = advise(program, 'IgnoreCephWarnings', checks.join(', '));
-  if (ignore !== undefined || !checks.every(canBeMuted)) return ignore ?? repair;
+  if (ignore !== undefined || hasRemedy || !checks.every(canBeMuted)) return ignore ?? repair;
   const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
   return `To reboot anyway, run \`${commands}\` on a node.`;
 }

@@ -1,5 +1,5 @@
 import type { CephHealthIssue } from '../../balancing/outage/ceph-state.ts';
-import { sumBy } from '../../lib/collections.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
 import { type Infer, integer, list, object, oneOf, partial, record, text } from '../responses/schema.ts';
 
 const TEXT = text({ maxLength: 10_000 });
@@ -59,11 +59,23 @@ const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
 export const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
 /** The Ceph flags that admins set for a reboot. With these flags, OSDs can still rejoin and recover data. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
+/**
+ * The cluster-wide flags with which guests would hang, or the node's OSDs could not rejoin, and the name that
+ * unsets each. They count even if muted, because admins mute their check for a harmless flag.
+ */
+const BLOCKING_FLAGS: ReadonlyMap<string, string> = new Map([
+  ['nodown', 'nodown'],
+  ['noup', 'noup'],
+  ['pauserd', 'pause'],
+  ['pausewr', 'pause'],
+]);
 
-/** Classifies one health check. Returns undefined if it is muted and not about missing data. */
+/** Classifies one health check. Returns undefined if it is muted, unless data is missing or a flag blocks. */
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
   const message = `Ceph reports ${name} (${check.summary.message.slice(0, 200)})`;
   if (DATA_CHECKS.test(name)) return { weight: 'Unsafe', message };
+  const remedy = name === 'OSDMAP_FLAGS' ? remedyForFlags(check) : undefined;
+  if (remedy !== undefined) return { weight: 'Doubtful', check: name, message, remedy };
   if (check.muted) return undefined;
   const isDoubtful = FLAGS.test(name)
     ? !hasOnlyHarmlessFlags(check)
@@ -71,14 +83,22 @@ function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined 
   return { weight: isDoubtful ? 'Doubtful' : 'Harmless', check: name, message };
 }
 
-function hasOnlyHarmlessFlags({ summary, detail = [] }: CephCheck): boolean {
-  const lists = [summary, ...detail].flatMap(({ message }) => {
+function flagsOf({ summary, detail = [] }: CephCheck): readonly string[] {
+  return [summary, ...detail].flatMap(({ message }) => {
     const [, clusterFlags, osdFlags] = FLAG_LIST.exec(message) ?? [];
-    return clusterFlags ?? osdFlags ?? [];
+    return (clusterFlags ?? osdFlags)?.split(',') ?? [];
   });
-  return (
-    lists.length > 0 && lists.flatMap((list) => list.split(',')).every((flag) => HARMLESS_FLAG.test(flag))
-  );
+}
+
+function hasOnlyHarmlessFlags(check: CephCheck): boolean {
+  const flags = flagsOf(check);
+  return flags.length > 0 && flags.every((flag) => HARMLESS_FLAG.test(flag));
+}
+
+function remedyForFlags(check: CephCheck): string | undefined {
+  const names = unique(flagsOf(check).flatMap((flag) => BLOCKING_FLAGS.get(flag) ?? []));
+  if (names.length === 0) return undefined;
+  return `run \`${names.map((name) => `ceph osd unset ${name}`).join(' && ')}\` on a node`;
 }
 
 /** Whether a placement group has all replicas, as in `active+clean` or `active+remapped+backfilling`. */

@@ -56,6 +56,24 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     expect(muted.text).not.to.match(/AUTH_BAD_CAPS|waits/);
   });
 
+  for (const isMuted of [false, true]) {
+    it(`waits for the flag nodown${isMuted ? ' although it is muted' : ''}, and goes on after the command that it names`, async () => {
+      const { cslb, simulator } = await start(WITH_CEPH);
+      const flags = ['nodown', 'noscrub'];
+      simulator.control.setCephFlags(flags);
+      if (isMuted) simulator.control.muteCephCheck('OSDMAP_FLAGS');
+
+      const blocked = await cslb('reboot pve1 --dry-run');
+      const [, named] = /`ceph osd unset (\w+)`/.exec(blocked.text) ?? [];
+      simulator.control.setCephFlags(flags.filter((flag) => flag !== named));
+      const unset = await cslb('reboot pve1 --dry-run');
+
+      expect(named, blocked.text).to.equal('nodown');
+      expect(blocked.text).to.include('waits').and.not.include('mute');
+      expect(unset.text).not.to.match(/nodown|waits/);
+    });
+  }
+
   for (const [kind, check] of [
     ['damaged data', 'PG_DAMAGED'],
     ['a check whose name is no single word', 'ODD; NAME'],

@@ -138,6 +138,12 @@ describe("Ceph's objection to a node outage", () => {
     ['missing copies, muted', { PG_DEGRADED: { muted: true } }, ['Unsafe']],
     ['noout for all', { OSDMAP_FLAGS: { message: 'noout,noscrub flag(s) set' } }, ['Harmless OSDMAP_FLAGS']],
     ['norecover', { OSDMAP_FLAGS: { message: 'noout,norecover flag(s) set' } }, ['Doubtful OSDMAP_FLAGS']],
+    ['norecover, muted', { OSDMAP_FLAGS: { message: 'noout,norecover flag(s) set', muted: true } }, []],
+    [
+      'noup, muted',
+      { OSDMAP_FLAGS: { message: 'noup flag(s) set', muted: true } },
+      ['Doubtful OSDMAP_FLAGS'],
+    ],
     [
       'noout for one node',
       {
@@ -154,6 +160,13 @@ describe("Ceph's objection to a node outage", () => {
       expect(await weights({ checks })).to.deep.equal(expected);
     });
   }
+
+  it('names one command that unsets all flags with which guests would hang', async () => {
+    const checks = { OSDMAP_FLAGS: { message: 'pauserd,pausewr,nodown,noout flag(s) set', muted: true } };
+    const [found] = await findings({ checks });
+
+    expect(found?.remedy).to.equal('run `ceph osd unset pause && ceph osd unset nodown` on a node');
+  });
 
   it('counts missing copies that no check reports', async () => {
     const [found] = await findings({ pgs: { 'active+clean': 100, 'active+undersized+degraded': 28 } });
