@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../../src/api/resource.ts';
 import { missingFields } from '../../../src/api/validation/fit.ts';
 import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
-import type { ApiObject } from '../control-plane/admin-api.ts';
+import type { AdminApi, ApiObject } from '../control-plane/admin-api.ts';
 import type { ControlPlane } from '../control-plane/control-plane.ts';
 import { untilServed } from '../control-plane/until-served.ts';
 import { waitFor } from '../processes/wait-for.ts';
@@ -11,6 +11,17 @@ import { CRD_FILES } from './crd-files.ts';
 
 interface Crd extends ApiObject {
   readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly versions: readonly [{ readonly schema: { readonly openAPIV3Schema: StructuralSchema } }];
+  };
+}
+
+interface OpenApiIndex {
+  readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string }>>;
+}
+
+interface OpenApiDocument {
+  readonly components: { readonly schemas: Readonly<Record<string, StructuralSchema>> };
 }
 
 const installed = new WeakMap<ControlPlane, Promise<void>>();
@@ -44,12 +55,7 @@ async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<
  */
 async function untilPublished({ api }: ControlPlane, crds: readonly Crd[]): Promise<void> {
   const read = async () => {
-    const { paths } = await api.call({ method: 'GET', path: '/openapi/v3' });
-    const { components } = await api.call({
-      method: 'GET',
-      path: paths[`apis/${API_VERSION}`].serverRelativeURL,
-    });
-    const published = Object.values<StructuralSchema>(components.schemas);
+    const published = await readPublishedSchemas(api);
     return crds
       .filter(({ spec }) => {
         const wanted = spec.versions[0].schema.openAPIV3Schema;
@@ -58,6 +64,14 @@ async function untilPublished({ api }: ControlPlane, crds: readonly Crd[]): Prom
       .map(({ metadata }) => metadata.name);
   };
   await waitFor('no CRD is unpublished', read, (unpublished) => unpublished.length === 0);
+}
+
+async function readPublishedSchemas(api: AdminApi): Promise<readonly StructuralSchema[]> {
+  const { paths } = await api.call<OpenApiIndex>({ method: 'GET', path: '/openapi/v3' });
+  const path = paths[`apis/${API_VERSION}`]?.serverRelativeURL;
+  if (!path) return [];
+  const { components } = await api.call<OpenApiDocument>({ method: 'GET', path });
+  return Object.values(components.schemas);
 }
 
 function haveSameFields(one: StructuralSchema, other: StructuralSchema): boolean {

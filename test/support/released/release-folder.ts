@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import type { MigrationEntry } from '../../../src/api/generated/balance-policy.ts';
+import type { StructuralSchema } from '../../../src/api/validation/structural-schema.ts';
 import type { KubernetesObject } from '../../../src/kubernetes/client/kubernetes-object.ts';
 import type { StoredPolicy } from '../../../src/resources/kinds.ts';
 
@@ -41,7 +42,7 @@ export interface ReleasedCrd {
 }
 
 export interface ReleasedSchema {
-  readonly type: string;
+  readonly type: StructuralSchema['type'];
   readonly properties?: Readonly<Record<string, ReleasedSchema>>;
   readonly items?: ReleasedSchema;
   readonly [keyword: string]: unknown;

@@ -64,7 +64,7 @@ describe('the compatibility guard', () => {
 
   it('accepts a wider CRD', () => {
     const wider = { ...mode, enum: ['A', 'B', 'C'], maxLength: 9 };
-    const properties = { ...OLD.properties, mode: wider, extra: { type: 'integer' } };
+    const properties = { ...OLD.properties, mode: wider, extra: { type: 'integer' } } as const;
     expect(crdBreaks(crd(OLD), crd({ ...OLD, properties }, ['Mode', 'Age', 'New']))).to.deep.equal([]);
   });
 
