@@ -72,7 +72,7 @@ export interface CephHealthIssue {
   readonly check?: string;
   /** The description of the issue, without a final period. */
   readonly message: string;
-  /** What ends an issue that muting does not, as a clause in the imperative. */
+  /** What ends an issue that does not pass by itself, as a clause in the imperative. */
   readonly remedy?: string;
 }
 

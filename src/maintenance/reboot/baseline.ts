@@ -173,7 +173,7 @@ export async function readLosses(
       readDown: async () =>
         (await proxmox.readCephDaemons(node, nodeNames(cluster), signal))?.down ?? cephDaemons,
       describe: (lost) =>
-        `Ceph daemons do not run on ${node} any more: ${lost}. See \`journalctl -b -u 'ceph*'\` there.`,
+        `Ceph daemons do not run on ${node} any more: ${lost}. See \`ceph health detail\` and \`journalctl -b -u 'ceph*'\` there.`,
     },
   ];
   return present(await Promise.all(checks.map((check) => readLoss(node, check))));

@@ -113,7 +113,7 @@ const UNTIL_IT_HAS_PASSED = untilEvent(REMEDIES.Wait);
 /** Returns one reason to wait for each subject that objects. A check whose result is `Unknown` objects too. */
 function outageObstacles({ objections }: OutageAssessment, { program, impact }: NodeSurvey): readonly Wait[] {
   return [...Map.groupBy(objections, ({ subject }) => subject)].map(([subject, findings]) => {
-    const shown = [...indexBy(findings, describeFinding).values()].slice(0, MAX_FINDINGS);
+    const shown = findingsToShow(findings);
     const { message, remedy } = shown.at(-1) ?? {};
     const earlier = shown.slice(0, -1).map(describeFinding);
     const advice = present([
@@ -132,16 +132,28 @@ function outageObstacles({ objections }: OutageAssessment, { program, impact }: 
   });
 }
 
-/** Says how to get past Ceph's findings. It names all health checks, so that a user can accept them in one step. */
+/** Returns the first few findings, and each later finding that adds a remedy. */
+function findingsToShow(findings: readonly OutageFinding[]): readonly OutageFinding[] {
+  const distinct = [...indexBy(findings, describeFinding).values()];
+  const remedies = distinct.map(({ remedy }) => remedy);
+  return distinct.filter(
+    ({ remedy }, at) => at < MAX_FINDINGS || (remedy !== undefined && remedies.indexOf(remedy) === at),
+  );
+}
+
+/**
+ * Says how to get past Ceph's findings. It names all health checks without a remedy, so that a user can accept
+ * them in one step. Accepting the check of a flag would also accept every worse flag that is set later.
+ */
 function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenanceProgram): string | undefined {
-  const checks = unique(findings.flatMap(({ check }) => check ?? []));
+  const checks = unique(findings.flatMap(({ check, remedy }) => (remedy === undefined && check) || []));
   const hasRemedy = findings.some(({ remedy }) => remedy !== undefined);
   const repair = hasRemedy
     ? undefined
     : 'If Ceph does not recover, `ceph health detail` says what to repair.';
-  if (findings.some(({ check }) => check === undefined)) return repair;
+  if (checks.length === 0 || findings.some(({ check }) => check === undefined)) return repair;
   const ignore = advise(program, 'IgnoreCephWarnings', checks.join(', '));
-  if (ignore !== undefined || hasRemedy || !checks.every(canBeMuted)) return ignore ?? repair;
+  if (ignore !== undefined || !checks.every(canBeMuted)) return ignore ?? repair;
   const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
   return `To reboot anyway, run \`${commands}\` on a node.`;
 }

@@ -60,15 +60,12 @@ export const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
 /** The Ceph flags that admins set for a reboot. With these flags, OSDs can still rejoin and recover data. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
 /**
- * The cluster-wide flags with which guests would hang, or the node's OSDs could not rejoin, and the name that
- * unsets each. They count even if muted, because admins mute their check for a harmless flag.
+ * The cluster-wide flags with which guests would hang, or the node's OSDs could not rejoin. They count even if
+ * muted, because admins mute their check for a harmless flag.
  */
-const BLOCKING_FLAGS: ReadonlyMap<string, string> = new Map([
-  ['nodown', 'nodown'],
-  ['noup', 'noup'],
-  ['pauserd', 'pause'],
-  ['pausewr', 'pause'],
-]);
+const BLOCKING_FLAG = /^(?:nodown|noup|pauserd|pausewr)$/;
+/** The cluster-wide flags with which the node's replicas could not catch up after its reboot. */
+const NO_RECOVERY_FLAG = /^(?:noin|nobackfill|norecover)$/;
 
 /** Classifies one health check. Returns undefined if it is muted, unless data is missing or a flag blocks. */
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
@@ -96,8 +93,12 @@ function hasOnlyHarmlessFlags(check: CephCheck): boolean {
 }
 
 function remedyForFlags(check: CephCheck): string | undefined {
-  const names = unique(flagsOf(check).flatMap((flag) => BLOCKING_FLAGS.get(flag) ?? []));
-  if (names.length === 0) return undefined;
+  const flags = flagsOf(check).filter(
+    (flag) => BLOCKING_FLAG.test(flag) || (!check.muted && NO_RECOVERY_FLAG.test(flag)),
+  );
+  if (flags.length === 0) return undefined;
+  // Ceph reports `pause` as the two flags `pauserd` and `pausewr`.
+  const names = unique(flags.map((flag) => (flag.startsWith('pause') ? 'pause' : flag)));
   return `run \`${names.map((name) => `ceph osd unset ${name}`).join(' && ')}\` on a node`;
 }
 

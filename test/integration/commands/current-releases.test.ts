@@ -4,7 +4,7 @@ import type { ScenarioDocument } from '../../../simulator/scenario/document.ts';
 import { liveLabs } from '../../support/commands/live-lab.ts';
 import { policyArguments } from '../../support/commands/memory-lab.ts';
 import { runCslb } from '../../support/commands/run-cslb.ts';
-import { hostWorlds, outdatedCluster } from '../../support/maintenance/host-world.ts';
+import { answerWith, hostWorlds, outdatedCluster } from '../../support/maintenance/host-world.ts';
 import { container, nodes, ON_ZFS, vm } from '../../support/maintenance/ordinary-clusters.ts';
 import { standaloneCommand } from '../../support/maintenance/standalone-command.ts';
 
@@ -74,6 +74,41 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     });
   }
 
+  it('names all flags and another warning at once, and goes on after the commands that it names', async () => {
+    const { cslb, simulator } = await start(WITH_CEPH);
+    const flags = ['nodown', 'noout', 'norecover'];
+    simulator.control.setCephFlags(flags);
+    simulator.control.setCephWarning('SLOW_OPS');
+
+    const { text } = await cslb('reboot pve1 --dry-run');
+    const left = flags.filter((flag) => !text.includes(`ceph osd unset ${flag}`));
+    const muted = text.match(/(?<=ceph health mute )\w+/g) ?? [];
+    simulator.control.setCephFlags(left);
+    for (const check of muted) simulator.control.muteCephCheck(check);
+
+    expect([left, muted], text).to.deep.equal([['noout'], ['SLOW_OPS']]);
+    expect((await cslb('reboot pve1 --dry-run')).text).not.to.include('waits');
+  });
+
+  it('names the remedy for a flag that Ceph lists after three other findings', async () => {
+    const { cslb, simulator } = await start(WITH_CEPH);
+    const warning = (message: string) => ({ severity: 'HEALTH_WARN', summary: { message } });
+    const checks = {
+      OSD_NEARFULL: warning('1 nearfull osd(s)'),
+      SLOW_OPS: warning('3 slow ops'),
+      MGR_DOWN: warning('no active mgr'),
+      OSDMAP_FLAGS: warning('noup flag(s) set'),
+    };
+    const monitors = ['pve1', 'pve2', 'pve3'];
+    answerWith(simulator, /ceph\/status/, {
+      health: { status: 'HEALTH_WARN', checks },
+      quorum_names: monitors,
+      monmap: { mons: monitors.map((name) => ({ name })) },
+    });
+
+    expect((await cslb('reboot pve1 --dry-run')).text).to.include('`ceph osd unset noup`');
+  });
+
   for (const [kind, check] of [
     ['damaged data', 'PG_DAMAGED'],
     ['a check whose name is no single word', 'ODD; NAME'],
@@ -132,5 +167,27 @@ describe('a NodeMaintenance on current Ceph', () => {
 
     expect(await world.finish(90), world.ready()?.message).to.equal(true);
     expect(world.rebooted()).to.have.length(3);
+  });
+
+  for (const flag of ['nodown', 'norecover']) {
+    it(`advises to unset the flag ${flag}, and not to ignore the check of all flags`, async () => {
+      const world = await open(WITH_CEPH);
+      world.simulator.control.setCephFlags([flag]);
+
+      await world.pass(600_000, () => world.ready()?.reason === 'CephUnhealthy');
+
+      expect(world.ready()?.message)
+        .to.include(`\`ceph osd unset ${flag}\``)
+        .and.not.include('ignoredCephWarnings');
+    });
+  }
+
+  it('reboots a node in spite of a flag if its spec ignores OSDMAP_FLAGS @extended', async () => {
+    const world = await open(WITH_CEPH, { ignoredCephWarnings: ['OSDMAP_FLAGS'] });
+    world.simulator.control.setCephFlags(['nodown']);
+
+    await world.pass(3_600_000, () => world.rebooted().length > 0);
+
+    expect(world.rebooted()).to.have.length(1);
   });
 });
