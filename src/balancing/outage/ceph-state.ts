@@ -1,5 +1,8 @@
 import type { Reading } from './outage.ts';
 
+/** The health check that reports all of Ceph's cluster-wide flags, such as `noout`. */
+export const CLUSTER_FLAGS_CHECK = 'OSDMAP_FLAGS';
+
 /** The Ceph cluster that runs on the Proxmox nodes (docs/development/proxmox-api.md §14.5). */
 export interface CephState {
   readonly monitors: readonly CephDaemon[];
@@ -72,7 +75,7 @@ export interface CephHealthIssue {
   readonly check?: string;
   /** The description of the issue, without a final period. */
   readonly message: string;
-  /** What ends an issue that does not pass by itself, as a clause in the imperative. */
+  /** The fix for an issue that does not pass by itself, as an imperative in lower case without a period. */
   readonly remedy?: string;
 }
 

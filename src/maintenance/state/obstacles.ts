@@ -12,6 +12,7 @@ import {
   type OutageFacts,
 } from '../../balancing/outage/assess-outage.ts';
 import { NO_MDS_CHECK } from '../../balancing/outage/ceph.ts';
+import { CLUSTER_FLAGS_CHECK } from '../../balancing/outage/ceph-state.ts';
 import type { OutageFinding } from '../../balancing/outage/outage.ts';
 import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
@@ -141,12 +142,9 @@ function findingsToShow(findings: readonly OutageFinding[]): readonly OutageFind
   );
 }
 
-/**
- * Says how to get past Ceph's findings. It names all health checks without a remedy, so that a user can accept
- * them in one step. Accepting the check of a flag would also accept every worse flag that is set later.
- */
+/** Says how to get past Ceph's findings. It names all health checks, so that a user can accept them in one step. */
 function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenanceProgram): string | undefined {
-  const checks = unique(findings.flatMap(({ check, remedy }) => (remedy === undefined && check) || []));
+  const checks = unique(present(findings.map(checkToAccept)));
   const hasRemedy = findings.some(({ remedy }) => remedy !== undefined);
   const repair = hasRemedy
     ? undefined
@@ -156,6 +154,11 @@ function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenancePr
   if (ignore !== undefined || !checks.every(canBeMuted)) return ignore ?? repair;
   const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
   return `To reboot anyway, run \`${commands}\` on a node.`;
+}
+
+/** Leaves out flags that can be unset, because accepting their check also accepts worse flags that are set later. */
+function checkToAccept({ check, remedy }: OutageFinding): string | undefined {
+  return check === CLUSTER_FLAGS_CHECK && remedy !== undefined ? undefined : check;
 }
 
 /** The lack of a standby is our own prediction, which Ceph cannot mute. An odd name must not reach a shell. */

@@ -1,4 +1,4 @@
-import type { CephHealthIssue } from '../../balancing/outage/ceph-state.ts';
+import { type CephHealthIssue, CLUSTER_FLAGS_CHECK } from '../../balancing/outage/ceph-state.ts';
 import { sumBy, unique } from '../../lib/collections.ts';
 import { type Infer, integer, list, object, oneOf, partial, record, text } from '../responses/schema.ts';
 
@@ -71,7 +71,7 @@ const NO_RECOVERY_FLAG = /^(?:noin|nobackfill|norecover)$/;
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
   const message = `Ceph reports ${name} (${check.summary.message.slice(0, 200)})`;
   if (DATA_CHECKS.test(name)) return { weight: 'Unsafe', message };
-  const remedy = name === 'OSDMAP_FLAGS' ? remedyForFlags(check) : undefined;
+  const remedy = name === CLUSTER_FLAGS_CHECK ? remedyForFlags(check) : undefined;
   if (remedy !== undefined) return { weight: 'Doubtful', check: name, message, remedy };
   if (check.muted) return undefined;
   const isDoubtful = FLAGS.test(name)

@@ -182,6 +182,19 @@ describe('a NodeMaintenance on current Ceph', () => {
     });
   }
 
+  it('offers to ignore MDS_ALL_DOWN if a node has all metadata servers, although each is ok to stop', async () => {
+    const world = await open(outdatedCluster([], { ceph: { metadataServers: ['pve1'] } }), {
+      nodes: ['pve1'],
+    });
+    answerWith(world.simulator, /ceph\/cmd-safety/, { safe: 1 });
+
+    await world.pass(600_000, () => world.ready()?.reason === 'CephUnhealthy');
+
+    expect(world.ready()?.message)
+      .to.include('add a standby MDS')
+      .and.include('name MDS_ALL_DOWN in spec.ignoredCephWarnings');
+  });
+
   it('reboots a node in spite of a flag if its spec ignores OSDMAP_FLAGS @extended', async () => {
     const world = await open(WITH_CEPH, { ignoredCephWarnings: ['OSDMAP_FLAGS'] });
     world.simulator.control.setCephFlags(['nodown']);
