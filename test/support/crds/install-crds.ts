@@ -50,8 +50,8 @@ async function serve(controlPlane: ControlPlane, crds: readonly Crd[]): Promise<
 }
 
 /**
- * Waits until the OpenAPI index leads to these CRDs' schemas. It follows a change up to a second later, which
- * is many minutes for an operator in virtual time.
+ * Waits until the OpenAPI index leads to these CRDs' schemas. The index lags a change by up to a second,
+ * which is many minutes for an operator in virtual time.
  */
 async function untilPublished({ api }: ControlPlane, crds: readonly Crd[]): Promise<void> {
   const read = async () => {
@@ -63,7 +63,7 @@ async function untilPublished({ api }: ControlPlane, crds: readonly Crd[]): Prom
       })
       .map(({ metadata }) => metadata.name);
   };
-  await waitFor('no CRD is unpublished', read, (unpublished) => unpublished.length === 0);
+  await waitFor('all CRDs are published', read, (unpublished) => unpublished.length === 0);
 }
 
 async function readPublishedSchemas(api: AdminApi): Promise<readonly StructuralSchema[]> {
