@@ -10,6 +10,7 @@ import type { StateAfterFailure } from './scenario/event-document.ts';
 import { resourceInState } from './scenario/guests.ts';
 import type { OptionsDocument } from './scenario/values.ts';
 import type { Ceph } from './world/ceph.ts';
+import { type MuteOptions, muteCheck } from './world/ceph-health.ts';
 import type { Cluster, Corosync } from './world/cluster.ts';
 import { delay, type Process } from './world/engine/process.ts';
 import { createGuest, type Guest } from './world/guest.ts';
@@ -213,12 +214,14 @@ function createClusterControl({ cluster, settle, nodeOf }: ClusterAccess) {
     /** Replaces the flags of `ceph osd set`, such as `noout`. */
     setCephFlags(flags: readonly string[]): void {
       settle();
-      cephOf(cluster).flags = flags;
+      const ceph = cephOf(cluster);
+      ceph.flags = flags;
+      ceph.osdMapEpoch += 1;
     },
     /** Does what `ceph health mute` does. */
-    muteCephCheck(check: string): void {
+    muteCephCheck(check: string, options: MuteOptions = {}): void {
       settle();
-      cephOf(cluster).muted.add(check);
+      muteCheck(cephOf(cluster), check, options, cluster.now());
     },
     /**
      * Sets the state of the QDevice, Corosync's external quorum voter. `stoppedOn` lists the nodes whose

@@ -8,6 +8,8 @@ export function applyEvent(control: Control, event: ScenarioEvent): void {
   applyToGuests(control, event);
   applyHarm(control, event);
   applyToCeph(control, event);
+  if (event.bulkShutdown)
+    control.runTask({ ...event.bulkShutdown, type: 'bulk-shutdown', id: '', user: 'root@pam' });
   if (event.disarmHa) control.disarmHa(event.disarmHa === 'off' ? undefined : event.disarmHa);
   if (event.options) control.setOptions(event.options);
   if (event.revokeToken !== undefined) control.revokeToken(event.revokeToken);
@@ -17,9 +19,13 @@ export function applyEvent(control: Control, event: ScenarioEvent): void {
   if (event.fault) control.addFault(faultOf(event.fault));
 }
 
-function applyToCeph(control: Control, { cephWarning, cephError, oldCephKeys }: ScenarioEvent): void {
+function applyToCeph(
+  control: Control,
+  { cephWarning, cephError, cephFlags, oldCephKeys }: ScenarioEvent,
+): void {
   if (cephWarning !== undefined) control.setCephWarning(cephWarning === 'none' ? undefined : cephWarning);
   if (cephError !== undefined) control.setCephError(cephError === 'none' ? undefined : cephError);
+  if (cephFlags) control.setCephFlags(cephFlags);
   if (oldCephKeys !== undefined) control.setOldCephKeys(oldCephKeys);
 }
 

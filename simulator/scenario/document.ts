@@ -70,6 +70,13 @@ const NODE = record(
       ),
       {},
     ),
+    /**
+     * The load average for each CPU that is in demand. Real nodes report up to 2, because tasks that wait for a
+     * disk count too.
+     */
+    loadPerBusyCpu: or(value({ type: 'number', minimum: 1, maximum: 100 }), 1),
+    /** The fraction of the unused memory that holds the page cache, which counts as neither used nor free. */
+    pageCacheShare: or(value({ type: 'number', minimum: 0, maximum: 1 }), 0.1),
     /** The size of the ZFS cache (ARC). The cache counts as used memory, and shrinks if memory runs short. */
     zfsCache: or(SIZE, 0),
     /** The memory usage above which the node reports memory pressure. If unset, no pressure is reported. */
@@ -195,6 +202,8 @@ const CEPH = record(
     nodes: list(NAME, 1),
     /** The Ceph nodes that run a monitor. Defaults to all. */
     monitors: list(NAME, 1),
+    /** The Ceph nodes that run a manager. Defaults to the first monitor's node. */
+    managers: list(NAME, 1),
     /** The Ceph nodes that run a metadata server for the single CephFS. */
     metadataServers: list(NAME),
     /** A suffix appended to each node's name to name its CRUSH bucket, monitor and metadata server. */

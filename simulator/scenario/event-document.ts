@@ -58,6 +58,8 @@ const FIELDS = record(
     cephWarning: CEPH_CHECK,
     /** Raises a Ceph health error, such as `AUTH_BAD_CAPS`. `none` clears the error. */
     cephError: CEPH_CHECK,
+    /** Replaces Ceph's cluster-wide flags, such as `noout`. */
+    cephFlags: list(TEXT),
     /** Raises or clears the `AUTH_INSECURE_*` checks of a Ceph whose keys are from before its upgrade. */
     oldCephKeys: FLAG,
     quorum: FLAG,
@@ -88,6 +90,8 @@ const FIELDS = record(
     backup: record({ vmid: VMID, duration: TIME }, { mode: BACKUP_MODE }),
     /** Starts a vzdump task without an ID, which saves one guest after another, each for `duration`. */
     backupJob: record({ node: NAME, duration: TIME }, { guests: list(VMID, 1), mode: BACKUP_MODE }),
+    /** Runs the task of the datacenter's Bulk Shutdown on the node. It stops no guest. */
+    bulkShutdown: record({ node: NAME, duration: TIME }, {}),
     /** Starts a snapshot task, which locks the guest, and keeps a VM's QEMU from answering. */
     snapshot: record({ vmid: VMID, duration: TIME }, {}),
     user: record({ vmid: VMID, action: USER_ACTION }, {}),

@@ -79,6 +79,11 @@ const COMMON_FIELDS = {
    * while the VM is paused.
    */
   hotMemory: SIZE,
+  /**
+   * What further threads, such as Ceph's, add to the address space of the VM's QEMU. It takes no memory, but
+   * makes Proxmox VE 8 report less of the VM's.
+   */
+  extraAddressSpace: or(SIZE, 0),
   /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
   /** How long a VM takes from its start or reset until its balloon driver reports its memory. */

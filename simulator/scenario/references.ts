@@ -32,8 +32,13 @@ export function checkReferences(scenario: Scenario, events: readonly EventDocume
   }
   const unknown = scenario.ceph?.nodes?.find((node) => !nodes.has(node));
   if (unknown !== undefined) throw invalidScenario(`ceph: there is no node '${unknown}'`);
-  const { nodes: withCeph = [...nodes], monitors = [], metadataServers = [] } = scenario.ceph ?? {};
-  const stray = [...monitors, ...metadataServers].find((node) => !withCeph.includes(node));
+  const {
+    nodes: withCeph = [...nodes],
+    monitors = [],
+    managers = [],
+    metadataServers = [],
+  } = scenario.ceph ?? {};
+  const stray = [...monitors, ...managers, ...metadataServers].find((node) => !withCeph.includes(node));
   if (stray !== undefined) throw invalidScenario(`ceph: '${stray}' is not one of its nodes`);
   checkEvents(scenario, events, nodes, vmids);
   if (scenario.judge) checkJudge(scenario.judge, nodes, vmids);
@@ -119,6 +124,7 @@ function unknownNode(event: EventDocument, nodes: ReadonlySet<string>): string |
       event.halfInstallKernel ??
       event.detach ??
       event.backupJob ??
+      event.bulkShutdown ??
       event.harm ??
       event.bootFault
     )?.node;
@@ -140,8 +146,9 @@ function unknownGuest(event: EventDocument, vmids: ReadonlySet<number>): string 
 }
 
 function missingInCluster(event: EventDocument, scenario: Scenario): string | undefined {
-  const { cephWarning, cephError, oldCephKeys, bootFault } = event;
-  const needsCeph = (cephWarning ?? cephError ?? oldCephKeys) !== undefined || bootFault?.osdsDown;
+  const { cephWarning, cephError, cephFlags, oldCephKeys, bootFault } = event;
+  const needsCeph =
+    (cephWarning ?? cephError ?? cephFlags ?? oldCephKeys) !== undefined || bootFault?.osdsDown;
   if (needsCeph && !scenario.ceph) return 'the cluster has no ceph';
   const bridge = bootFault?.missingBridge;
   if (

@@ -2,6 +2,7 @@ import type { NetworkSpecification, PoolSpecification, StorageSpecification } fr
 import type { StateAfterFailure } from '../scenario/event-document.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type Ceph, createCeph } from './ceph.ts';
+import { dropLapsedMutes } from './ceph-health.ts';
 import { createTimeline, type Timeline } from './engine/timeline.ts';
 import { createGuest, type Guest } from './guest.ts';
 import type { Ha } from './ha.ts';
@@ -105,6 +106,10 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
   let forcedQuorum: boolean | undefined;
   const isOnNode = (name: string) => (each: { readonly nodes: readonly string[] | undefined }) =>
     each.nodes?.includes(name) ?? true;
+  const ceph =
+    scenario.ceph &&
+    createCeph(scenario.ceph, (scenario.ceph.nodes ?? [...nodes.keys()]).map(node), timeline.now);
+  if (ceph) timeline.observe(() => dropLapsedMutes(ceph, timeline.now()));
 
   return {
     scenario,
@@ -116,9 +121,7 @@ export function createCluster(scenario: Scenario, ha: Ha, start: number): Cluste
     pools: new Map(scenario.pools.map((pool) => [pool.name, pool])),
     network: createNetwork(timeline, scenario.migrationBandwidthBytes),
     ha,
-    ceph:
-      scenario.ceph &&
-      createCeph(scenario.ceph, (scenario.ceph.nodes ?? [...nodes.keys()]).map(node), timeline.now),
+    ceph,
     options: createOptions(scenario.options),
     replication: createReplication(scenario.replication),
     arrivals: new Map(),

@@ -28,7 +28,7 @@ export function reportedMemory(guest: Guest, node: Node, mergedFraction: number,
  * A release without `memhost` multiplies the VM's size by the resident share of QEMU's address space, which also
  * holds libraries, and a stack and heap for each thread.
  */
-function scaledToSize({ memoryBytes, cpus }: Guest, residentBytes: number): number {
-  const virtualBytes = 1.01 * memoryBytes + (640 + 72 * cpus) * 1024 ** 2;
+function scaledToSize({ memoryBytes, cpus, extraAddressSpaceBytes }: Guest, residentBytes: number): number {
+  const virtualBytes = 1.01 * memoryBytes + (640 + 72 * cpus) * 1024 ** 2 + extraAddressSpaceBytes;
   return Math.floor((residentBytes / virtualBytes) * memoryBytes);
 }

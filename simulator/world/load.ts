@@ -32,7 +32,6 @@ export interface NodeLoad {
 
 // ksmtuned's default: it starts to merge pages when less than a fifth of the memory is free.
 const KSM_THRESHOLD = 0.8;
-const CACHE_FRACTION = 0.1;
 
 export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
   const elapsed = cluster.elapsedMs();
@@ -63,7 +62,7 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
     memoryLeftBytes: node.memoryBytes - need + shared,
     memoryUsedBytes: used,
     zfsCacheBytes,
-    memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - CACHE_FRACTION)),
+    memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - node.pageCacheShare)),
   };
 }
 
@@ -87,6 +86,11 @@ export function hasMemoryFor(cluster: Cluster, node: Node, guest: Guest): boolea
   return hostMemoryBytes({ ...guest, status: 'running' }, cluster.elapsedMs()) <= left;
 }
 
+/** Returns the value that the load averages approach while the present demand lasts. */
+export function settledLoadAverage(cluster: Cluster, node: Node): number {
+  return node.loadPerBusyCpu * nodeCores(cluster, node);
+}
+
 const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
 
 /**
@@ -96,7 +100,7 @@ const WINDOWS_MS = [60_000, 300_000, 900_000] as const;
 export function updateLoadAverage(cluster: Cluster, node: Node): void {
   const elapsed = cluster.now() - node.loadTime;
   if (elapsed <= 0) return;
-  const target = nodeCores(cluster, node);
+  const target = settledLoadAverage(cluster, node);
   const [one, five, fifteen] = WINDOWS_MS.map((window, index) => {
     const before = node.loadAverage[index] ?? 0;
     return target + (before - target) * Math.exp(-elapsed / window);

@@ -1,7 +1,7 @@
 import type { Cluster } from './cluster.ts';
 import { countersOf, demandedCores, type Guest, type GuestStatistics } from './guest.ts';
 import { reportedMemory } from './guest-memory.ts';
-import { type NodeLoad, nodeLoad, updateLoadAverage } from './load.ts';
+import { type NodeLoad, nodeLoad, settledLoadAverage, updateLoadAverage } from './load.ts';
 import { type Node, ROOT_USED_BYTES, uptimeSeconds } from './node.ts';
 
 const ROUND_MS = 10_000;
@@ -14,7 +14,7 @@ export function startStatistics(cluster: Cluster): void {
   const nodes = [...cluster.nodes.values()];
   nodes.forEach((node, index) => {
     const offset = Math.round(((index + 1) / nodes.length) * ROUND_MS);
-    const load = nodeLoad(cluster, node).demandedCores;
+    const load = settledLoadAverage(cluster, node);
     node.loadAverage = [load, load, load];
     reportStatistics(cluster, node, true);
     const round = () => {

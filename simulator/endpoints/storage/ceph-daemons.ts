@@ -1,8 +1,7 @@
-import { blockedPools, type Ceph, hasMonitorQuorum } from '../../world/ceph.ts';
+import { activeManager, blockedPools, type Ceph, hasMonitorQuorum, OSDS_PER_NODE } from '../../world/ceph.ts';
 import { serverError } from '../common/api-error.ts';
 import { AUDIT, type Call, get, type Route } from '../common/route.ts';
 
-export const OSDS_PER_NODE = 2;
 export const AUDIT_CEPH = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datastore.Audit'] } };
 
 /**
@@ -11,6 +10,13 @@ export const AUDIT_CEPH = { permission: { path: '/', anyOf: ['Sys.Audit', 'Datas
 export function cephOf({ cluster: { ceph }, node }: Call): Ceph {
   if (ceph?.nodes.includes(node)) return ceph;
   throw serverError('binary not installed: /usr/bin/ceph-mon');
+}
+
+/** Like `cephOf`, for a command that Ceph's active manager answers. Without a manager, the command times out. */
+export function cephWithManager(call: Call): Ceph {
+  const ceph = cephOf(call);
+  if (activeManager(ceph)) return ceph;
+  throw serverError('got timeout');
 }
 
 function monitors(call: Call) {
@@ -34,14 +40,13 @@ function metadataServers(call: Call) {
   }));
 }
 
-/** Lists the managers, which run beside the monitors. The first one that is up is active. */
 function managers(call: Call) {
   const ceph = cephOf(call);
-  const active = ceph.monitors.find(({ online }) => online);
-  return ceph.monitors.map((node) => ({
+  const active = activeManager(ceph);
+  return ceph.managers.map((node) => ({
     name: ceph.nameOf(node),
     host: node.name,
-    state: node === active ? 'active' : node.online ? 'standby' : 'stopped',
+    state: node === active ? 'active' : active && node.online ? 'standby' : 'stopped',
   }));
 }
 
@@ -63,7 +68,7 @@ function commandSafety(call: Call) {
   const id = call.parameters.text('id');
   const others = (nodes: Ceph['nodes']) =>
     nodes.filter((node) => node.online && ceph.nameOf(node) !== id).length;
-  const respond = (safe: boolean, status: string) => (safe ? { safe } : { safe, status });
+  const respond = (safe: boolean, objection: string) => ({ safe, status: safe ? 'safe to stop' : objection });
   switch (call.parameters.text('service')) {
     case 'mon':
       return respond(hasMonitorQuorum(ceph, others(ceph.monitors)), 'too few monitors would be left');
@@ -71,7 +76,8 @@ function commandSafety(call: Call) {
       return respond(others(ceph.metadataServers) > 0, 'no standby is left');
     default: {
       const missing = Math.max(ceph.down().length, Number(ceph.isDegraded()));
-      return respond(blockedPools(ceph, missing + 1).length === 0, 'PGs would become inactive');
+      const safe = blockedPools(cephWithManager(call), missing + 1).length === 0;
+      return safe ? { safe } : { safe, status: 'PGs would become inactive' };
     }
   }
 }

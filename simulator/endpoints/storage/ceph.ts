@@ -1,65 +1,16 @@
-import { blockedPools, type Ceph } from '../../world/ceph.ts';
+import { blockedPools, countHosts, OSDS_PER_NODE } from '../../world/ceph.ts';
+import { healthChecks } from '../../world/ceph-health.ts';
 import { type Call, get, type Route } from '../common/route.ts';
-import { AUDIT_CEPH, cephDaemonRoutes, cephOf, OSDS_PER_NODE } from './ceph-daemons.ts';
+import { AUDIT_CEPH, cephDaemonRoutes, cephOf, cephWithManager } from './ceph-daemons.ts';
 
 const PGS_PER_POOL = 32;
 const OSD_BYTES = 2 * 1024 ** 4;
 
-interface HealthCheck {
-  readonly severity: 'HEALTH_WARN' | 'HEALTH_ERR';
-  readonly message: string;
-}
-
-const OLD_KEY_CHECKS: Readonly<Record<string, HealthCheck>> = {
-  AUTH_INSECURE_CLIENT_KEY_TYPE: { severity: 'HEALTH_WARN', message: 'old client keys' },
-  AUTH_INSECURE_KEYS_ALLOWED: { severity: 'HEALTH_WARN', message: 'old keys are allowed' },
-  AUTH_INSECURE_KEYS_CREATABLE: { severity: 'HEALTH_WARN', message: 'old keys can be created' },
-  AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE: { severity: 'HEALTH_WARN', message: 'old rotating keys' },
-  AUTH_INSECURE_SERVICE_KEY_TYPE: { severity: 'HEALTH_ERR', message: 'old daemon keys' },
-  AUTH_INSECURE_SERVICE_TICKETS: { severity: 'HEALTH_ERR', message: 'old service tickets' },
-};
-
-function healthChecks(ceph: Ceph): Readonly<Record<string, HealthCheck>> {
-  const down = ceph.down().length;
-  const offline = ceph.nodes.filter(({ online }) => !online).length;
-  const hosts = countHosts(ceph, 'down');
-  const osds = hosts * OSDS_PER_NODE;
-  const severity = 'HEALTH_WARN';
-  return {
-    ...(ceph.warning === undefined ? {} : { [ceph.warning]: { severity, message: 'simulated warning' } }),
-    ...(ceph.error === undefined
-      ? {}
-      : { [ceph.error]: { severity: 'HEALTH_ERR', message: 'simulated error' } }),
-    ...(ceph.hasOldKeys ? OLD_KEY_CHECKS : {}),
-    ...(offline === 0
-      ? {}
-      : { MON_DOWN: { severity, message: `${offline}/${ceph.nodes.length} mons down` } }),
-    ...(ceph.flags.length === 0
-      ? {}
-      : { OSDMAP_FLAGS: { severity, message: `${ceph.flags.join(',')} flag(s) set` } }),
-    // OSDs that are out raise no check of their own.
-    ...(hosts === 0
-      ? {}
-      : {
-          OSD_DOWN: { severity, message: `${osds} osds down` },
-          OSD_HOST_DOWN: { severity, message: `${hosts} host (${osds} osds) down` },
-        }),
-    ...(blockedPools(ceph, down).length === 0
-      ? {}
-      : { PG_AVAILABILITY: { severity, message: 'Reduced data availability: pgs inactive' } }),
-    ...(ceph.isDegraded() ? { PG_DEGRADED: { severity, message: 'Degraded data redundancy' } } : {}),
-  };
-}
-
-function countHosts({ nodes, osdStateOf }: Ceph, state: ReturnType<Ceph['osdStateOf']>): number {
-  return nodes.filter((node) => osdStateOf(node) === state).length;
-}
-
 function status(call: Call) {
   const ceph = cephOf(call);
   const checks = Object.entries(healthChecks(ceph));
-  const { down, nodes, pools, muted } = ceph;
-  const severities = checks.flatMap(([name, { severity }]) => (muted.has(name) ? [] : [severity]));
+  const { down, nodes, pools, mutes } = ceph;
+  const severities = checks.flatMap(([name, { severity }]) => (mutes.has(name) ? [] : [severity]));
   const pgs = pools.length * PGS_PER_POOL;
   const blocked = blockedPools(ceph, down().length).length * PGS_PER_POOL;
   const states = {
@@ -73,17 +24,28 @@ function status(call: Call) {
     health: {
       status: severities.find((each) => each === 'HEALTH_ERR') ?? severities[0] ?? 'HEALTH_OK',
       checks: Object.fromEntries(
-        checks.map(([name, { severity, message }]) => [
+        checks.map(([name, { severity, message, count, hasDetail = true }]) => [
           name,
-          { severity, summary: { message, count: 1 }, detail: [{ message }], muted: muted.has(name) },
+          {
+            severity,
+            summary: { message, count },
+            detail: hasDetail ? [{ message }] : [],
+            muted: mutes.has(name),
+          },
         ]),
       ),
-      mutes: [...muted].map((code) => ({ code, sticky: false })),
+      mutes: [...mutes].map(([code, { isSticky, count, summary, endTime }]) => ({
+        code,
+        sticky: isSticky,
+        count,
+        summary,
+        ttl: endTime === undefined ? undefined : new Date(endTime).toISOString().replace('Z', '000+0000'),
+      })),
     },
     quorum_names: ceph.monitors.filter(({ online }) => online).map(ceph.nameOf),
     monmap: { epoch: 3, mons: ceph.monitors.map((node, rank) => ({ rank, name: ceph.nameOf(node) })) },
     osdmap: {
-      epoch: 100,
+      epoch: ceph.osdMapEpoch,
       num_osds: nodes.length * OSDS_PER_NODE,
       num_up_osds: countHosts(ceph, 'up') * OSDS_PER_NODE,
       num_in_osds: (nodes.length - countHosts(ceph, 'out')) * OSDS_PER_NODE,
@@ -115,7 +77,7 @@ function poolList(call: Call) {
 
 /** Returns the OSD tree in ExtJS format: a root that contains each node with its OSDs. */
 function osdTree(call: Call) {
-  const { nodes, nameOf, osdStateOf } = cephOf(call);
+  const { nodes, nameOf, osdStateOf } = cephWithManager(call);
   const hosts = nodes.map((node, index) => ({
     id: String(-2 - index),
     name: nameOf(node),

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { demandAt } from '../../../simulator/scenario/demand.ts';
+import type { NodeDocument } from '../../../simulator/scenario/document.ts';
 import type { Cluster } from '../../../simulator/world/cluster.ts';
 import { createTimeline } from '../../../simulator/world/engine/timeline.ts';
 import { nodeLoad, updateLoadAverage } from '../../../simulator/world/load.ts';
@@ -73,6 +74,42 @@ describe('the simulated load', () => {
     expect(load()).to.include({ zfsCacheBytes: 30 * GIB, memoryUsedBytes: 42 * GIB });
     wait(cluster, 601);
     expect(load()).to.include({ zfsCacheBytes: 12 * GIB, memoryUsedBytes: 64 * GIB });
+  });
+
+  it('counts the page cache as neither used nor free, and gives it a tenth of the unused memory by default', () => {
+    const loadWith = (settings: Partial<NodeDocument>) => {
+      const node = { name: 'pve1', cpus: 16, memory: '102Gi', base: { memory: '2Gi' }, ...settings };
+      const cluster = createWorld({ nodes: [node], guests: [] });
+      return nodeLoad(cluster, cluster.node('pve1'));
+    };
+    const unchanged = { memoryUsedBytes: 2 * GIB, memoryLeftBytes: 100 * GIB };
+    expect(loadWith({})).to.include({ ...unchanged, memoryFreeBytes: 90 * GIB });
+    expect(loadWith({ pageCacheShare: 0.98 })).to.include({ ...unchanged, memoryFreeBytes: 2 * GIB });
+  });
+
+  it('multiplies the load averages by `loadPerBusyCpu`, and leaves the CPU usage as it is', () => {
+    const cluster = createWorld({
+      nodes: [{ name: 'pve1', cpus: 16, memory: '64Gi', base: { cpu: 4 }, loadPerBusyCpu: 2 }],
+      guests: [],
+    });
+    const node = cluster.node('pve1');
+    expect(node.loadAverage).to.deep.equal([8, 8, 8]);
+    wait(cluster, 600);
+    expect(node.loadAverage).to.deep.equal([8, 8, 8]);
+    expect(node.history.at(-1)).to.include({ loadAverage: 8, cpu: 0.25, cpuPressure: 0 });
+  });
+
+  it("reports less of a VM's memory on Proxmox VE 8 if its address space is larger, but not on 9", () => {
+    const hostViewGib = (version: '8.4' | '9.1', extraAddressSpace: string) => {
+      const size = { cpus: 2, memory: '4Gi', demand: { memory: '4Gi' } };
+      const cluster = createWorld({
+        cluster: { version },
+        guests: [{ vmid: 100, type: 'qemu', node: 'pve1', ...size, extraAddressSpace }],
+      });
+      return ((cluster.guests.get(100)?.statistics?.hostMemoryBytes ?? 0) / GIB).toFixed(1);
+    };
+    expect([hostViewGib('8.4', '0'), hostViewGib('8.4', '2Gi')]).to.deep.equal(['3.4', '2.4']);
+    expect([hostViewGib('9.1', '0'), hostViewGib('9.1', '2Gi')]).to.deep.equal(['4.1', '4.1']);
   });
 
   it('lets guests wait for memory on a node that has more in use than it can manage', () => {
