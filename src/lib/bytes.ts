@@ -8,6 +8,14 @@ export function formatBytes(bytes: number): string {
   return `${value}${UNITS[power - 1]}`;
 }
 
+/** Rounds up to a multiple of `stepBytes`, and on to the next amount that `formatBytes` prints without rounding. */
+export function roundUpBytes(bytes: number, stepBytes = 1): number {
+  // A fraction of a byte is floating-point noise.
+  const upTo = (value: number, step: number) => Math.ceil(Math.floor(value) / step) * step;
+  const stepped = upTo(Math.max(1, bytes), stepBytes);
+  return Math.round(upTo(stepped, 1024 ** Math.floor(Math.log2(stepped) / 10) / 10));
+}
+
 /**
  * Parses a binary quantity such as `64Gi`, `1.5Mi` or `4096` into whole bytes. Undefined for any other text.
  */

@@ -1,6 +1,6 @@
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs';
 import { invalidInput } from './errors.ts';
-import { createFileDecoder, withLineFeeds } from './text/decode-file.ts';
+import { createFileDecoder, createLineEndConverter } from './text/decode-file.ts';
 
 /** Reads the files that users give us. A pipe or a device has no size, so bytes are counted as they arrive. */
 
@@ -48,22 +48,23 @@ export function readLimitedFileSync(file: string, limit: FileLimit): string {
 
 function collect({ mebibytes, advice, inspect }: FileLimit) {
   const decoder = createFileDecoder();
+  const withLineFeeds = createLineEndConverter();
   const parts: string[] = [];
   let bytes = 0;
-  function keep(text: string): void {
+  function keep(text: string, isLast: boolean): void {
     inspect?.(Buffer.from(text));
-    parts.push(text);
+    parts.push(withLineFeeds(text, isLast));
   }
   return {
     add(chunk: Uint8Array): void {
       bytes += chunk.length;
       if (bytes > mebibytes * MEBIBYTE)
         throw invalidInput(`it is larger than ${mebibytes} MiB, so ${advice}`);
-      keep(decoder.read(chunk));
+      keep(decoder.read(chunk), false);
     },
     end(): string {
-      keep(decoder.end());
-      return withLineFeeds(parts.join(''));
+      keep(decoder.end(), true);
+      return parts.join('');
     },
   };
 }

@@ -3,6 +3,7 @@ import { invalidInput, isOperatorError, messageOf, orInvalidInput } from '../../
 import { isRecord } from '../../lib/fields.ts';
 import type { FileLimit } from '../../lib/limited-file.ts';
 import { YAML_FILE, type YamlOptions, yamlValues } from '../../lib/limited-yaml.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
 import type { CommandIo } from '../command.ts';
 import { readIfPresent } from './state-directory.ts';
 
@@ -65,7 +66,7 @@ export function nameOf(file: string): string {
  */
 export async function readText(file: string, io: CommandIo, limit: FileLimit): Promise<string> {
   const reading = file === '-' ? io.readStdin(limit) : readIfPresent(file, limit);
-  const text = await orInvalidInput(reading, (why) => `${nameOf(file)}: cannot be read: ${why}.`);
+  const text = await orInvalidInput(reading, (why) => `${nameOf(file)}: cannot be read: ${asPhrase(why)}.`);
   if (text === undefined) throw invalidInput(`${file}: does not exist.`);
   return text;
 }

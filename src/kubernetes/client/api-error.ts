@@ -1,5 +1,6 @@
 import { type ErrorCode, messageOf, OperatorError } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 
 /** The API server refused a request or could not be reached. */
 export class ApiError extends OperatorError {
@@ -69,7 +70,7 @@ function describe({ method, path }: RequestSummary): string {
 
 function statusMessage(body: string): string {
   const { message } = parseFields(body);
-  const text = typeof message === 'string' ? message : body.trim();
+  const text = withoutBackticks(typeof message === 'string' ? message : body.trim());
   if (text === '') return 'no message';
   return text.length > MAX_MESSAGE_LENGTH ? `${text.slice(0, MAX_MESSAGE_LENGTH)}…` : text;
 }

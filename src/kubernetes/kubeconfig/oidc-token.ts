@@ -6,6 +6,7 @@ import { type Fields, fieldsOf, listOf, parseFields, textOf } from '../../lib/fi
 import { readLimitedFile } from '../../lib/limited-file.ts';
 import { editableYaml, YAML_FILE } from '../../lib/limited-yaml.ts';
 import { trimEndOf } from '../../lib/text/trim-end.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { proxyFor } from './environment-proxy.ts';
 import type { KubeConnectionSettings, KubeUser } from './kubeconfig.ts';
 import { PooledKubeConfig } from './pooled-kube-config.ts';
@@ -83,7 +84,8 @@ async function refresh(issuer: string, config: Fields, dispatcher: Dispatcher): 
 async function requestJson(url: string, options: Parameters<typeof request>[1]): Promise<Fields> {
   const { statusCode, body } = await request(url, options);
   const text = await body.text();
-  if (statusCode !== 200) throw new Error(`${url} answered ${statusCode}: ${text.slice(0, 200)}`);
+  if (statusCode !== 200)
+    throw new Error(`${url} answered ${statusCode}: ${withoutBackticks(text.slice(0, 200))}`);
   return fieldsOf(JSON.parse(text));
 }
 

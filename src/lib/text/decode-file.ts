@@ -40,7 +40,28 @@ function encodingOf(head: Buffer): string {
   return /^(feff|00(?!00)..)/.test(start) ? 'utf-16be' : 'utf-8';
 }
 
-/** Replaces the line ends of classic Mac OS, which are carriage returns alone. Those of Windows stay. */
-export function withLineFeeds(text: string): string {
-  return text.replaceAll(/\r(?!\n)/g, '\n');
+/**
+ * Returns a function that replaces the line ends of classic Mac OS, which are carriage returns alone, in one chunk
+ * after another. Those of Windows stay. The file is never held twice.
+ */
+export function createLineEndConverter(): (chunk: string, isLast: boolean) => string {
+  let pending = '';
+  return (chunk, isLast) => {
+    const text = pending + chunk;
+    // Only the next chunk shows whether a line feed follows.
+    pending = !isLast && text.endsWith('\r') ? '\r' : '';
+    const complete = text.slice(0, text.length - pending.length);
+    return complete.includes('\r') ? withLineFeeds(complete) : complete;
+  };
+}
+
+const CARRIAGE_RETURN = 0x0d;
+const LINE_FEED = 0x0a;
+
+/** It uses a loop, because a regular expression allocates memory for each match, and a file can have millions. */
+function withLineFeeds(text: string): string {
+  const bytes = Buffer.from(text);
+  for (let index = 0; index < bytes.length; index += 1)
+    if (bytes[index] === CARRIAGE_RETURN && bytes[index + 1] !== LINE_FEED) bytes[index] = LINE_FEED;
+  return bytes.toString();
 }

@@ -9,9 +9,23 @@ const UNPRINTABLE_IN_JSON = /\\[bfnrtu]|[\u007F-\u009F\u2028\u2029\u202A-\u202E\
 const WHITESPACE_ESCAPES = 'bfnrt';
 const BACKSLASH = 0x5c;
 const SPACE = 0x20;
+const BACKTICK = 0x60;
+const APOSTROPHE = 0x27;
 
 export function oneLine(text: string): string {
   return text.replace(UNPRINTABLE, ' ');
+}
+
+/**
+ * Replaces backticks with apostrophes. Our messages put commands in backticks, so a single one in quoted text would
+ * turn the rest of the message inside out. It uses a loop for the same reason as `printableJson`.
+ */
+export function withoutBackticks(text: string): string {
+  if (!text.includes('`')) return text;
+  const bytes = Buffer.from(text);
+  for (let index = 0; index < bytes.length; index += 1)
+    if (bytes[index] === BACKTICK) bytes[index] = APOSTROPHE;
+  return bytes.toString();
 }
 
 /**

@@ -1,7 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import { OperatorError } from '../../lib/errors.ts';
 import { fieldsOf } from '../../lib/fields.ts';
-import { oneLine, printableJson } from '../../lib/text/untrusted-text.ts';
+import { oneLine } from '../../lib/text/untrusted-text.ts';
+import { parseProxmoxJson } from '../responses/parse-json.ts';
 import type { ProxmoxResponse } from '../responses/reader.ts';
 import { ANYTHING, type Infer, integer, matches, object, record, text } from '../responses/schema.ts';
 import type { Redaction } from './redaction.ts';
@@ -43,7 +44,7 @@ export function isSuccess({ status }: HttpResponse): boolean {
 /** Parses the JSON envelope that wraps every PVE response. Returns undefined for any other body. */
 export function envelopeOf(response: HttpResponse): Infer<typeof envelopeSchema> | undefined {
   try {
-    const json: unknown = JSON.parse(printableJson(response.body));
+    const json = parseProxmoxJson(response.body);
     return matches(envelopeSchema, json) ? json : undefined;
   } catch {
     return undefined;

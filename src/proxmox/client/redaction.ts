@@ -1,6 +1,6 @@
 import { descending, unique } from '../../lib/collections.ts';
 import { isRecord } from '../../lib/fields.ts';
-import { oneLine } from '../../lib/text/untrusted-text.ts';
+import { oneLine, withoutBackticks } from '../../lib/text/untrusted-text.ts';
 
 /**
  * How many tickets and CSRF tokens are remembered. They are renewed hourly and valid for two hours, so any
@@ -44,9 +44,9 @@ export function createRedaction() {
       temporary.push(encodings(secret));
       if (temporary.length > MAX_TEMPORARY_SECRETS) temporary.shift();
     },
-    /** Returns one line of limited length, without secrets and control characters. */
+    /** Returns one line of limited length, without secrets, control characters and backticks. */
     clean(text: string): string {
-      return oneLine(mask(text.slice(0, MAX_INPUT_LENGTH), allSecrets()))
+      return withoutBackticks(oneLine(mask(text.slice(0, MAX_INPUT_LENGTH), allSecrets())))
         .trim()
         .slice(0, MAX_OUTPUT_LENGTH);
     },
@@ -67,9 +67,15 @@ function mask(text: string, secrets: readonly string[]): string {
   return secrets.reduce((masked, secret) => masked.replaceAll(secret, '[secret]'), text);
 }
 
-/** Returns the secret as is, and as encoded in a cookie, a form and JSON. */
+/** Returns the secret as is, as a parsed response has it, and as encoded in a cookie, a form and JSON. */
 function encodings(secret: string): readonly string[] {
   if (secret === '') return [];
   const form = new URLSearchParams([['', secret]]).toString().slice(1);
-  return unique([secret, encodeURIComponent(secret), form, JSON.stringify(secret).slice(1, -1)]);
+  return unique([
+    secret,
+    withoutBackticks(secret),
+    encodeURIComponent(secret),
+    form,
+    JSON.stringify(secret).slice(1, -1),
+  ]);
 }

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Environment } from '../../lib/environment.ts';
 import { OperatorError } from '../../lib/errors.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 
 /** A root POSIX shell on Proxmox VE nodes. */
 export interface NodeShell {
@@ -77,7 +78,7 @@ export function killGroup({ pid }: ChildProcess): void {
 
 /** Returns the last line of a program's output, or an empty string if there is none. */
 export function lastLine(stderr: string): string {
-  return stderr.trim().split('\n').at(-1)?.trim() ?? '';
+  return withoutBackticks(stderr.trim().split('\n').at(-1)?.trim() ?? '');
 }
 
 /** Quotes words and joins them into a command line. */

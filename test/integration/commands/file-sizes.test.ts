@@ -39,7 +39,7 @@ describe('the size limits of files', () => {
     return file;
   }
 
-  async function inSmallHeap(args: readonly string[], input: string) {
+  async function inSmallHeap(args: readonly string[], input: string | Buffer) {
     const command = ['--max-old-space-size=256', await builtMain(), ...args];
     return spawnSync(process.execPath, command, { input, encoding: 'utf8', maxBuffer: 256 * MIB, env: {} });
   }
@@ -97,6 +97,12 @@ describe('the size limits of files', () => {
     expect(status).to.equal(2);
   });
 
+  it('refuse a snapshot that is nested too deeply in one sentence', async () => {
+    const { code, stderr } = await runCslb(['plan', '--snapshot', fileWith('['.repeat(20_000))]);
+    expect(stderr).to.match(/nested too deeply\.\n$/);
+    expect(code).to.equal(2);
+  });
+
   it('admit a JSON list that would be too long as YAML', async () => {
     const items = [...Array.from({ length: 40_000 }, () => ({ kind: 'ConfigMap' })), POLICY];
     const file = fileWith(JSON.stringify({ kind: 'List', items }, undefined, 2));
@@ -140,6 +146,38 @@ spec: {clusterRef: {name: lab}, nodes: [pve1], action: Drain, suspend: true}`;
         expect(stdout).to.include('No difference');
       }).timeout(1_200_000);
     }
+
+    const ENCODINGS = {
+      'UTF-8': (text: string) => Buffer.from(text),
+      'UTF-16': (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
+    };
+    for (const [encoding, encode] of Object.entries(ENCODINGS)) {
+      for (const padding of ['\r', '\r\n', '\r\r\n', '\n']) {
+        const padded = (text: string, bytes: number) =>
+          encode(text + padding.repeat(bytes / (encode(padding + padding).length - encode(padding).length)));
+        const what = `${encoding} that is filled with ${JSON.stringify(padding)}`;
+
+        it(`let \`cslb plan\` read a snapshot of 40 MB in ${what}`, async () => {
+          const input = padded(readFileSync(SNAPSHOT, 'utf8'), 40e6);
+          const { status, stderr } = await inSmallHeap(['plan', '--snapshot', '-'], input);
+          expect(status, stderr.slice(0, 500)).to.equal(0);
+        });
+
+        it(`let \`cslb validate\` refuse a policy of 8 MB in ${what}`, async () => {
+          const { status, stderr } = await inSmallHeap(['validate', '-'], padded(VALID, 8.3e6));
+          expect([status, stderr.slice(0, 500).includes('tokens')], stderr.slice(0, 500)).to.deep.equal([
+            2,
+            true,
+          ]);
+        });
+      }
+    }
+
+    it('let `cslb plan` read a snapshot with 30 MB of backticks', async () => {
+      const snapshot = { ...JSON.parse(readFileSync(SNAPSHOT, 'utf8')), note: '`'.repeat(30e6) };
+      const { status, stderr } = await inSmallHeap(['plan', '--snapshot', '-'], JSON.stringify(snapshot));
+      expect(status, stderr.slice(0, 500)).to.equal(0);
+    });
 
     for (const [what, make] of Object.entries(LARGEST)) {
       it(`let \`cslb validate\` read ${what}`, async () => {

@@ -1,6 +1,7 @@
 import type { V1Deployment, V1Pod } from '@kubernetes/client-node';
 import type { Json, KubernetesObject } from '../../../kubernetes/client/kubernetes-object.ts';
 import { countOf } from '../../../lib/text/listing.ts';
+import { withoutBackticks } from '../../../lib/text/untrusted-text.ts';
 
 export type Deployment = KubernetesObject & Json<Pick<V1Deployment, 'spec' | 'status'>>;
 export type PodObject = KubernetesObject & Json<Pick<V1Pod, 'status'>>;
@@ -35,7 +36,7 @@ export function operatorState(deployment: Deployment, rollout: Rollout): Operato
   );
   const [failure] = [...currentPods(deployment, rollout).flatMap(failuresOf), rejection];
   if (!failure) return { kind: 'Starting', description: count };
-  const cause = [failure.reason, failure.message].filter(Boolean).join(': ');
+  const cause = withoutBackticks([failure.reason, failure.message].filter(Boolean).join(': '));
   return { kind: 'Failing', description: `${count}; ${cause}` };
 }
 
