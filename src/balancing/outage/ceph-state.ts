@@ -1,7 +1,6 @@
+import { unique } from '../../lib/collections.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { Reading } from './outage.ts';
-
-/** The health check that reports all of Ceph's cluster-wide flags, such as `noout`. */
-export const CLUSTER_FLAGS_CHECK = 'OSDMAP_FLAGS';
 
 /** The Ceph cluster that runs on the Proxmox nodes (docs/development/proxmox-api.md §14.5). */
 export interface CephState {
@@ -11,6 +10,8 @@ export interface CephState {
   readonly osds: readonly Osd[];
   readonly pools: readonly CephPool[];
   readonly health: readonly CephHealthIssue[];
+  /** The flags with which guests hang, whether their health check is muted or not. Absent if none is set. */
+  readonly hangingFlags?: readonly HangingFlag[];
   /**
    * The results of Ceph's `ok-to-stop` check, by daemon name. They are read only for the daemons that a
    * planned outage would stop.
@@ -77,6 +78,26 @@ export interface CephHealthIssue {
   readonly message: string;
   /** The fix for an issue that does not pass by itself, as an imperative in lower case without a period. */
   readonly remedy?: string;
+}
+
+/**
+ * With `pause`, Ceph serves nothing. With `nodown`, it waits for a lost OSD instead of using the other replicas. With
+ * `noup`, an OSD cannot rejoin after a reboot.
+ */
+export interface HangingFlag {
+  readonly name: 'pause' | 'nodown' | 'noup';
+  /** The OSD, CRUSH bucket or device class that has the flag. Absent if the whole cluster has it. */
+  readonly group?: string;
+}
+
+/** Returns the advice to unset flags, as an imperative in lower case without a period. */
+export function adviseUnsetting(
+  flags: readonly { readonly name: string; readonly group?: string }[],
+): string {
+  const commands = flags.map(({ name, group }) =>
+    group === undefined ? `ceph osd unset ${name}` : `ceph osd unset-group ${name} ${shellQuote(group)}`,
+  );
+  return `run \`${unique(commands).join(' && ')}\` on a node`;
 }
 
 export interface StopCheck {

@@ -1,6 +1,15 @@
+import { unique } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { replicasLeft } from './ceph-replicas.ts';
-import { type CephDaemon, type CephPool, type CephState, daemonsOn } from './ceph-state.ts';
+import {
+  adviseUnsetting,
+  type CephDaemon,
+  type CephPool,
+  type CephState,
+  daemonsOn,
+  type HangingFlag,
+  type Osd,
+} from './ceph-state.ts';
 import { type Outage, type OutageFinding, type Reading, unreadableFinding } from './outage.ts';
 
 type Finding = Omit<OutageFinding, 'subject'>;
@@ -8,6 +17,8 @@ type IsDown = (daemon: CephDaemon) => boolean;
 
 /** The health check that Ceph raises while a file system has no metadata server. */
 export const NO_MDS_CHECK = 'MDS_ALL_DOWN';
+/** The health check for flags on single OSDs, CRUSH buckets and device classes. */
+const GROUP_FLAGS_CHECK = 'OSD_FLAGS';
 /** The internal pools of the Ceph manager. No guest depends on them. */
 const MANAGER_POOLS = ['.mgr', 'device_health_metrics'];
 
@@ -30,7 +41,7 @@ export function assessCeph(
  * Whether the nodes may hold Ceph data. Also true if an OSD's host name matches no Proxmox node: the name
  * could be an alias of one of these nodes, or belong to a VM that runs on one of them.
  */
-function mayHoldData({ osds }: CephState, nodes: readonly string[]): boolean {
+function mayHoldData({ osds }: Pick<CephState, 'osds'>, nodes: readonly string[]): boolean {
   return osds.some(({ host = '', isOnNode, isIn, isUp }) => (isOnNode ? nodes.includes(host) : isIn || isUp));
 }
 
@@ -52,7 +63,12 @@ function assessShutdown({ nodes }: Outage, ceph: CephState): readonly Finding[] 
   const restarts = ceph.restartTasks.map(
     (task): Finding => ({ verdict: 'Unsafe', message: `The task ${task} stops Ceph daemons` }),
   );
-  const found = [...assessRedundancy(hasData ? ceph : { ...ceph, pools: [] }, nodes), ...health, ...restarts];
+  const found = [
+    ...assessRedundancy(hasData ? ceph : { ...ceph, pools: [] }, nodes),
+    ...health,
+    ...mutedGroupFlagFindings(ceph, nodes),
+    ...restarts,
+  ];
   const isDecided = found.some(({ verdict, check }) => verdict === 'Unsafe' && check === undefined);
   return isDecided ? found : [...found, ...stopCheckFindings(ceph, nodes)];
 }
@@ -60,7 +76,10 @@ function assessShutdown({ nodes }: Outage, ceph: CephState): readonly Finding[] 
 function assessFailure({ nodes }: Outage, ceph: CephState): readonly Finding[] {
   const pools = ceph.pools.filter(({ name }) => !MANAGER_POOLS.includes(name));
   const degraded = mayHoldData(ceph, nodes) ? ceph.health.filter(({ weight }) => weight === 'Unsafe') : [];
+  // Guests survive the loss of a node even if its OSDs cannot rejoin.
+  const flags = (ceph.hangingFlags ?? []).filter(({ name }) => name !== 'noup');
   return [
+    ...flagFindings(flags, ceph.osds, nodes),
     ...assessRedundancy({ ...ceph, pools }, nodes),
     ...degraded.map(
       ({ message }): Finding => ({
@@ -69,6 +88,43 @@ function assessFailure({ nodes }: Outage, ceph: CephState): readonly Finding[] {
       }),
     ),
   ];
+}
+
+const FLAG_EFFECTS: Readonly<Record<HangingFlag['name'], string>> = {
+  pause: 'The flag pause is set, so Ceph serves nothing even now',
+  nodown: 'The flag nodown is set, so Ceph waits for lost OSDs instead of using the other replicas',
+  noup: "The flag noup is set, so the node's OSDs could not rejoin",
+};
+
+/** Reports the flags on the nodes' running OSDs that a mute hides. Admins mute their check for `noout` on one host. */
+function mutedGroupFlagFindings(
+  { hangingFlags = [], osds, health }: CephState,
+  nodes: readonly string[],
+): readonly Finding[] {
+  if (health.some(({ check }) => check === GROUP_FLAGS_CHECK)) return [];
+  const flags = hangingFlags.filter(({ group }) => group !== undefined);
+  const running = osds.filter(({ isUp }) => isUp);
+  return flagFindings(flags, running, nodes).map((finding) => ({ ...finding, check: GROUP_FLAGS_CHECK }));
+}
+
+/** Reports the flags that take effect when the nodes go down. Its remedy unsets them for all nodes at once. */
+function flagFindings(
+  hangingFlags: readonly HangingFlag[],
+  osds: readonly Osd[],
+  nodes: readonly string[],
+): readonly Finding[] {
+  const isHitBy = (flag: HangingFlag) =>
+    flag.name === 'pause' || mayHoldData({ osds: osds.filter((osd) => hasFlag(osd, flag)) }, nodes);
+  const names = unique(hangingFlags.filter(isHitBy).map(({ name }) => name));
+  return names.map((name) => ({
+    verdict: 'Unsafe',
+    message: FLAG_EFFECTS[name],
+    remedy: adviseUnsetting(hangingFlags),
+  }));
+}
+
+function hasFlag({ name, deviceClass, buckets }: Osd, { group }: HangingFlag): boolean {
+  return group === undefined || [name, deviceClass, ...buckets.map((bucket) => bucket.name)].includes(group);
 }
 
 /**

@@ -12,16 +12,18 @@ import {
   type OutageFacts,
 } from '../../balancing/outage/assess-outage.ts';
 import { NO_MDS_CHECK } from '../../balancing/outage/ceph.ts';
-import { CLUSTER_FLAGS_CHECK } from '../../balancing/outage/ceph-state.ts';
 import type { OutageFinding } from '../../balancing/outage/outage.ts';
 import { describeFinding, type OutageSubject } from '../../balancing/outage/outage.ts';
 import { ascending, indexBy, partition, unique } from '../../lib/collections.ts';
 import { matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
+import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { haResetCommands } from '../../migrations/record/harm-messages.ts';
 import type { NodeFitness } from '../../proxmox/nodes/node-fitness.ts';
 import type { ShutdownImpact } from '../../proxmox/nodes/shutdown-impact.ts';
+import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { advise, type MaintenanceProgram } from './advice.ts';
 import { assessFitness, nameGuests } from './fitness.ts';
 import type { HeldNode } from './held-nodes.ts';
@@ -42,6 +44,7 @@ export interface NodeSurvey {
   readonly lock: Wait | undefined;
   /** Running migrations that no maintenance or policy started, formatted for messages. */
   readonly foreignMigrations: readonly string[];
+  readonly bulkShutdown?: BulkShutdown | undefined;
   /** The privileges that the credentials lack, such as `Sys.PowerMgmt on /nodes`. */
   readonly missingPrivileges: readonly string[];
   /** Whether the credentials can see every guest of the cluster. */
@@ -87,6 +90,7 @@ export function assessObstacles(facts: RebootPreconditions) {
     // Report unavailable nodes first, because they are the root cause of most of the problems below.
     obstacle('NodeUnavailable', absentNodes(facts)),
     obstacle('NodeUnavailable', recentlyBootedNodes(facts)),
+    facts.bulkShutdown && bulkShutdownWait(facts.bulkShutdown),
     obstacle('HaBusy', busyHa(facts)),
     ...services,
     ...fitness.obstacles,
@@ -152,13 +156,17 @@ function adviseOnCeph(findings: readonly OutageFinding[], program: MaintenancePr
   if (checks.length === 0 || findings.some(({ check }) => check === undefined)) return repair;
   const ignore = advise(program, 'IgnoreCephWarnings', checks.join(', '));
   if (ignore !== undefined || !checks.every(canBeMuted)) return ignore ?? repair;
-  const commands = checks.map((check) => `ceph health mute ${check} 1d`).join(' && ');
+  // Without `--sticky`, Ceph drops a mute when the check's count rises, as it does when a rebooted node's OSDs return.
+  const commands = checks.map((check) => `ceph health mute ${check} 1d --sticky`).join(' && ');
   return `To reboot anyway, run \`${commands}\` on a node.`;
 }
 
-/** Leaves out flags that can be unset, because accepting their check also accepts worse flags that are set later. */
+/**
+ * Leaves out the checks that a command ends. Accepting a check of flags would also accept worse flags that are set
+ * later, and accepting a missing manager leaves Ceph unreadable.
+ */
 function checkToAccept({ check, remedy }: OutageFinding): string | undefined {
-  return check === CLUSTER_FLAGS_CHECK && remedy !== undefined ? undefined : check;
+  return remedy === undefined || check === NO_MDS_CHECK ? check : undefined;
 }
 
 /** The lack of a standby is our own prediction, which Ceph cannot mute. An odd name must not reach a shell. */
@@ -247,7 +255,7 @@ function tasks({ node, impact, foreignMigrations }: RebootPreconditions): Found 
   const cause = present([
     impact.tasks.length > 0 && `Tasks run on ${node}: ${abbreviateList(impact.tasks)}.`,
     foreignMigrations.length > 0 &&
-      `Another client is migrating guests: ${abbreviateList(foreignMigrations)}.`,
+      `Another client is migrating guests: ${withoutBackticks(abbreviateList(foreignMigrations))}.`,
     old && `${old.name} has run for more than a day.`,
   ]).join(' ');
   if (!old)

@@ -1,5 +1,9 @@
-import { type CephHealthIssue, CLUSTER_FLAGS_CHECK } from '../../balancing/outage/ceph-state.ts';
-import { sumBy, unique } from '../../lib/collections.ts';
+import {
+  adviseUnsetting,
+  type CephHealthIssue,
+  type HangingFlag,
+} from '../../balancing/outage/ceph-state.ts';
+import { sumBy } from '../../lib/collections.ts';
 import { type Infer, integer, list, object, oneOf, partial, record, text } from '../responses/schema.ts';
 
 const TEXT = text({ maxLength: 10_000 });
@@ -49,21 +53,29 @@ export function healthIssues({ health, pgmap }: CephStatus): readonly CephHealth
 /** The Ceph health checks that report missing or damaged replicas. They count as unsafe even if muted. */
 const DATA_CHECKS = /^(?:PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|PG_RECOVERY_FULL|OBJECT_UNFOUND|OSD_FULL)$/;
 /** The checks for OSDs that are down, hanging or too full to recover. */
-const DOUBTFUL_CHECKS =
-  /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS|MGR_DOWN)$/;
+const DOUBTFUL_CHECKS = /^(?:OSD_(?:\w+_)?DOWN|OSD_(?:NEAR|BACKFILL)FULL|PG_BACKFILL_FULL|SLOW_OPS)$/;
 /** The checks for outdated keys. Some are errors, but they last until an admin renews the keys, and cost no replica. */
 const OLD_KEY_CHECKS = /^AUTH_INSECURE_/;
 /** The checks that report cluster-wide or per-OSD flags. */
-const FLAGS = /^(?:OSDMAP_FLAGS|OSD_FLAGS)$/;
-/** Matches `noout,noscrub flag(s) set` and `host pve3 has flags noout`. */
-export const FLAG_LIST = /^([\w,-]+) flag\(s\) set$|has flags ([\w,-]+)$/;
+const FLAG_CHECKS = ['OSDMAP_FLAGS', 'OSD_FLAGS'];
+/** Matches `noout,noscrub flag(s) set`. */
+export const CLUSTER_FLAGS = /^([\w,-]+) flag\(s\) set$/;
+/**
+ * Matches `host pve3 has flags noout`, and the same for `osd.3` and `device class 'ssd'`. The anonymised snapshots of
+ * earlier releases lack the name.
+ */
+export const GROUP_FLAGS = /(?:^|(?<![\w.-])([\w.-]+)'? )has flags ([\w,-]+)$/;
 /** The Ceph flags that admins set for a reboot. With these flags, OSDs can still rejoin and recover data. */
 const HARMLESS_FLAG = /^(?:noout|norebalance|noscrub|nodeep-scrub|nosnaptrim|notieragent|noautoscale)$/;
 /**
  * The cluster-wide flags with which guests would hang, or the node's OSDs could not rejoin. They count even if
  * muted, because admins mute their check for a harmless flag.
  */
-const BLOCKING_FLAG = /^(?:nodown|noup|pauserd|pausewr)$/;
+const BLOCKING_FLAG = /^(?:nodown|noup|pause)$/;
+const NO_MANAGER_CHECK = 'MGR_DOWN';
+/** What to do about `MGR_DOWN`. Accepting that check cannot help, because Ceph lists no OSDs without a manager. */
+export const START_MANAGER =
+  "run `systemctl restart ceph-mgr.target` on a manager's node, or `pveceph mgr create` on another one";
 /** The cluster-wide flags with which the node's replicas could not catch up after its reboot. */
 const NO_RECOVERY_FLAG = /^(?:noin|nobackfill|norecover)$/;
 
@@ -71,35 +83,54 @@ const NO_RECOVERY_FLAG = /^(?:noin|nobackfill|norecover)$/;
 function findingOf(name: string, check: CephCheck): CephHealthIssue | undefined {
   const message = `Ceph reports ${name} (${check.summary.message.slice(0, 200)})`;
   if (DATA_CHECKS.test(name)) return { weight: 'Unsafe', message };
-  const remedy = name === CLUSTER_FLAGS_CHECK ? remedyForFlags(check) : undefined;
+  const remedy = remedyFor(name, check);
   if (remedy !== undefined) return { weight: 'Doubtful', check: name, message, remedy };
   if (check.muted) return undefined;
-  const isDoubtful = FLAGS.test(name)
+  const isDoubtful = FLAG_CHECKS.includes(name)
     ? !hasOnlyHarmlessFlags(check)
     : (check.severity === 'HEALTH_ERR' && !OLD_KEY_CHECKS.test(name)) || DOUBTFUL_CHECKS.test(name);
   return { weight: isDoubtful ? 'Doubtful' : 'Harmless', check: name, message };
 }
 
-function flagsOf({ summary, detail = [] }: CephCheck): readonly string[] {
+function flagsOf({ summary, detail = [] }: CephCheck) {
   return [summary, ...detail].flatMap(({ message }) => {
-    const [, clusterFlags, osdFlags] = FLAG_LIST.exec(message) ?? [];
-    return (clusterFlags ?? osdFlags)?.split(',') ?? [];
+    const [, group, groupFlags] = GROUP_FLAGS.exec(message) ?? [];
+    const names = (groupFlags ?? CLUSTER_FLAGS.exec(message)?.[1])?.split(',') ?? [];
+    // Ceph reports `pause` as the two flags `pauserd` and `pausewr`.
+    return names.map((name) => ({
+      name: name.startsWith('pause') ? 'pause' : name,
+      ...(group !== undefined && { group }),
+    }));
   });
 }
 
 function hasOnlyHarmlessFlags(check: CephCheck): boolean {
   const flags = flagsOf(check);
-  return flags.length > 0 && flags.every((flag) => HARMLESS_FLAG.test(flag));
+  return flags.length > 0 && flags.every(({ name }) => HARMLESS_FLAG.test(name));
 }
 
-function remedyForFlags(check: CephCheck): string | undefined {
-  const flags = flagsOf(check).filter(
-    (flag) => BLOCKING_FLAG.test(flag) || (!check.muted && NO_RECOVERY_FLAG.test(flag)),
+/** Returns the command that ends a check, if there is one and the check is not accepted by its mute. */
+function remedyFor(name: string, check: CephCheck): string | undefined {
+  if (name === NO_MANAGER_CHECK) return check.muted ? undefined : START_MANAGER;
+  const flags = FLAG_CHECKS.includes(name) ? flagsOf(check) : [];
+  const blocking = flags.filter((flag) =>
+    check.muted
+      ? name === 'OSDMAP_FLAGS' && BLOCKING_FLAG.test(flag.name)
+      : BLOCKING_FLAG.test(flag.name) || NO_RECOVERY_FLAG.test(flag.name),
   );
-  if (flags.length === 0) return undefined;
-  // Ceph reports `pause` as the two flags `pauserd` and `pausewr`.
-  const names = unique(flags.map((flag) => (flag.startsWith('pause') ? 'pause' : flag)));
-  return `run \`${names.map((name) => `ceph osd unset ${name}`).join(' && ')}\` on a node`;
+  return blocking.length === 0 ? undefined : adviseUnsetting(blocking);
+}
+
+/** Returns the flags with which guests or a rebooted node's OSDs would hang, even if their check is muted. */
+export function hangingFlags({ health: { checks = {} } }: CephStatus): readonly HangingFlag[] {
+  return FLAG_CHECKS.flatMap((check) => (checks[check] ? flagsOf(checks[check]) : [])).flatMap(
+    ({ name, ...scope }) =>
+      name === 'pause' || name === 'nodown' || name === 'noup' ? [{ name, ...scope }] : [],
+  );
+}
+
+export function lacksManager({ health }: CephStatus): boolean {
+  return health.checks?.[NO_MANAGER_CHECK] !== undefined;
 }
 
 /** Whether a placement group has all replicas, as in `active+clean` or `active+remapped+backfilling`. */

@@ -16,7 +16,14 @@ import {
   textOrNull,
   unexpectedResponse,
 } from '../responses/schema.ts';
-import { type CephStatus, cephStatus, healthIssues } from './ceph-health.ts';
+import {
+  type CephStatus,
+  cephStatus,
+  hangingFlags,
+  healthIssues,
+  lacksManager,
+  START_MANAGER,
+} from './ceph-health.ts';
 import { parseCrushRules } from './crush-rules.ts';
 
 /**
@@ -91,7 +98,7 @@ export async function readCeph(
   if (!status) return undefined;
   const path = (name: string) => apiPath('nodes', node, 'ceph', name);
   const [tree, hostnames, monitors, metadataServers, pools, crush] = await Promise.all([
-    reader.read(osdTree, path('osd')),
+    readOsdTree(reader, node, status),
     readOsdHostnames(reader),
     reader.read(cephServices, path('mon')),
     reader.read(cephServices, path('mds')),
@@ -102,13 +109,14 @@ export async function readCeph(
     nodes.find((name) => name.toLowerCase() === host?.split('.')[0]?.toLowerCase());
   const hostOf = (hostname: string | null | undefined) =>
     hostname ? (nodeNamed(hostname) ?? hostname) : undefined;
-  const osds = listOsds(tree.data.root, []).map((osd) => {
+  const osds = listOsds(tree, []).map((osd) => {
     // Bucket names are arbitrary, so they are used only if Ceph reports no host name.
     const host = hostOf(hostnames.get(osd.name)) ?? nodeNamed(osd.buckets.at(-1)?.name);
     return { ...osd, host, isOnNode: nodeNamed(host) !== undefined };
   });
   if (osds.length === 0 && pools.data.length > 0)
     throw unexpectedResponse(path('osd'), 'there are pools and no OSDs');
+  const flags = hangingFlags(status);
   const rules = parseCrushRules(crush.data);
   return {
     monitors: status.monmap.mons.map(({ name }) => ({
@@ -130,6 +138,7 @@ export async function readCeph(
       rule: rules.get(Number(id)),
     })),
     health: healthIssues(status),
+    ...(flags.length > 0 && { hangingFlags: flags }),
     stopChecks: {},
     restartTasks: [],
   };
@@ -162,7 +171,19 @@ export async function readCephRevision(reader: BoundReader, node: string): Promi
   if (!status) return undefined;
   const epochs = ['monmap', 'osdmap', 'fsmap'].map((map) => fieldsOf(fieldsOf(status)[map]).epoch);
   const health = healthIssues(status).map(({ weight, check }) => check ?? weight);
-  return JSON.stringify([epochs, status.quorum_names.toSorted(), health.sort()]);
+  return JSON.stringify([epochs, status.quorum_names.toSorted(), health.sort(), hangingFlags(status)]);
+}
+
+/** Ceph's manager answers this request. Without a manager it only times out, so the error names the cause. */
+async function readOsdTree(reader: BoundReader, node: string, status: CephStatus): Promise<OsdTree> {
+  try {
+    return (await reader.read(osdTree, apiPath('nodes', node, 'ceph', 'osd'))).data.root;
+  } catch (error) {
+    if (!(error instanceof ProxmoxError) || error.code !== 'ServerError' || !lacksManager(status))
+      throw error;
+    const message = `Ceph has no active manager (MGR_DOWN). To start one, ${START_MANAGER}.`;
+    throw new ProxmoxError(error.code, message, error);
+  }
 }
 
 async function readStopCheck(reader: BoundReader, node: string, daemon: string): Promise<StopCheck> {

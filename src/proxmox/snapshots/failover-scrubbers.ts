@@ -1,6 +1,6 @@
 import { permissions, seesAllGuests } from '../access/missing-privileges.ts';
 import type { cephMetadata, cephPools, cephServices, OsdTree } from '../nodes/ceph.ts';
-import { type CephCheck, type CephStatus, FLAG_LIST } from '../nodes/ceph-health.ts';
+import { type CephCheck, type CephStatus, CLUSTER_FLAGS, GROUP_FLAGS } from '../nodes/ceph-health.ts';
 import { parseCrushRules } from '../nodes/crush-rules.ts';
 import type { corosyncNodes, qdeviceStatus } from '../nodes/quorum.ts';
 import { reduceReport } from '../nodes/system-report.ts';
@@ -22,11 +22,15 @@ const host = text((name, rename) => rename('node', name.split('.')[0] ?? ''));
 /** Anonymises a Ceph CRUSH bucket type, because admins may define types with names of their own. */
 const bucketType = text((type, rename) => (type === 'osd' ? type : rename('ceph', type)));
 
+/** Anonymises the name of a CRUSH bucket or a device class, and keeps that of an OSD. */
+const crushName = (name: string, rename: Parameters<Scrubber>[1]) =>
+  /^osd\.\d+$/.test(name) ? name : rename('ceph', name);
+
 const bucket: Scrubber = record<OsdTree>({
   ...keep('status'),
   ...numeric('in', 'crush_weight'),
   type: bucketType,
-  name: text((name, rename) => (/^osd\.\d+$/.test(name) ? name : rename('ceph', name))),
+  name: text(crushName),
   device_class: cephName,
   children: listOf((child, rename) => bucket(child, rename)),
 });
@@ -45,9 +49,13 @@ const crushMap = text((map, rename) =>
     .join(' '),
 );
 
-/** Reduces the message of a health check to the Ceph flags that it lists. */
+/** Reduces the message of a health check to the Ceph flags that it lists, and to what has them. */
 const cephMessage = record<CephCheck['summary']>({
-  message: text((message) => FLAG_LIST.exec(message)?.[0] ?? 'left out'),
+  message: text((message, rename) => {
+    const [, group, flags] = GROUP_FLAGS.exec(message) ?? [];
+    if (group !== undefined) return `${crushName(group, rename)} has flags ${flags}`;
+    return (GROUP_FLAGS.exec(message) ?? CLUSTER_FLAGS.exec(message))?.[0] ?? 'left out';
+  }),
 });
 
 const cephCheck = record<CephCheck>({

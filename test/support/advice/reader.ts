@@ -22,7 +22,11 @@ const NODE_COMMANDS: readonly (readonly [RegExp, (control: Control, ...values: s
     /^ha-manager set \w+:(\d+) --state started$/,
     (control, vmid) => control.setHaState(Number(vmid), 'started'),
   ],
-  [/^ceph health mute (\w+) 1d$/, (control, check) => control.muteCephCheck(check)],
+  [
+    /^ceph health mute (\w+) (\d+)d( --sticky|)$/,
+    (control, check, days, sticky) =>
+      control.muteCephCheck(check, { durationMs: Number(days) * 86_400_000, isSticky: sticky !== '' }),
+  ],
   [
     /^pvesh set \/cluster\/options --ha shutdown_policy=migrate$/,
     (control) => control.setOptions({ ha: { shutdown_policy: 'migrate' } }),
@@ -32,7 +36,10 @@ const NODE_COMMANDS: readonly (readonly [RegExp, (control: Control, ...values: s
 /** Somebody who knows nothing but one message. Each method fails if the message does not say what it does. */
 export type Reader = ReturnType<typeof readerOf>;
 
-export function readerOf(message: string, site: Pick<SimulatedSite, 'clock' | 'pass' | 'simulator'>) {
+export function readerOf(
+  message: string,
+  site: Pick<SimulatedSite, 'pass' | 'simulator'> & { readonly clock: Pick<SimulatedSite['clock'], 'now'> },
+) {
   /** Returns the first group of what the message says, or else the whole match. */
   function reads(pattern: RegExp): string {
     const [whole, group] = pattern.exec(message) ?? expect.fail(`The message lacks ${pattern}: ${message}`);

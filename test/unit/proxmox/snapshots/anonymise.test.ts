@@ -69,7 +69,7 @@ describe('an anonymised snapshot', () => {
       "Ceph's flags",
       '/nodes/node1/ceph/status',
       { health: { checks: { OSD_FLAGS: { detail: [{ message: 'host acme has flags noout' }] } } } },
-      { health: { checks: { OSD_FLAGS: { detail: [{ message: 'has flags noout' }] } } } },
+      { health: { checks: { OSD_FLAGS: { detail: [{ message: 'ceph1 has flags noout' }] } } } },
     ],
   ] as const) {
     it(`keeps ${fact}, without names`, () => {
