@@ -1233,6 +1233,11 @@ spec:
                     again if the PveCluster is deleted and created again.
                   type: string
                   maxLength: 2048
+                roundTime:
+                  description: When nodes last needed a reboot again, after all had been done.
+                  type: string
+                  format: date-time
+                  maxLength: 20
                 lastEvaluationTime:
                   description: When migrations were last planned.
                   type: string

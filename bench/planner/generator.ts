@@ -247,7 +247,6 @@ function modelNodes(draft: Draft, start: Assignment): OnlineNode[] {
         cpuUsedShare: cpu[index] ?? 0,
         memoryTotalBytes: memoryBytes,
         memoryUsedBytes: used,
-        memoryFreeBytes: memoryBytes - used,
         ksmSharedBytes: 0,
       },
     };

@@ -41,6 +41,7 @@ export const REASONS = {
   MigrationsOverdue: 'A migration has exceeded `migration.timeout`, and blocks new ones.',
   ForeignMigrations:
     "Untracked migrations run with the operator's credentials, for example from another operator or a deleted policy.",
+  BulkShutdown: "Nothing starts while the datacenter's Bulk Shutdown or Bulk Suspend runs.",
 
   LeadershipUncertain: 'The Lease was not renewed in time. Nothing starts until leadership is confirmed.',
 

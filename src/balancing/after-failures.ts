@@ -8,36 +8,73 @@ import { failuresAgainst, makesFailureLikely } from './model/recent-failures.ts'
 
 export type PlanFor = (settings: BalanceSettings) => Plan;
 
+interface ReliefInput {
+  readonly cluster: Cluster;
+  readonly settings: BalanceSettings;
+  /** The settings of the last resort against a lack of memory. They let a target exceed its CPU threshold. */
+  readonly urgent: BalanceSettings;
+  readonly planFor: PlanFor;
+}
+
+interface ReliefStep {
+  readonly plan: (input: ReliefInput) => Plan;
+  /** Whether a guest may go to a node that a guest has failed to reach. A second failure would close that node. */
+  readonly risksFailedTarget: boolean;
+}
+
+/** The ways to relieve a node that an unfinished exchange has left too full, in the order in which they are tried. */
+const RELIEF_STEPS: readonly ReliefStep[] = [
+  { plan: moveWithinThresholds, risksFailedTarget: false },
+  { plan: moveAsLastResort, risksFailedTarget: false },
+  { plan: undoExchange, risksFailedTarget: true },
+  { plan: retryFailedTargets, risksFailedTarget: true },
+];
+
 /**
- * Returns a plan that takes a guest off a node that an unfinished exchange has left too full, if there is one. A second
- * failure would close a target, so a node that a guest has failed to reach is first offered only the guest that came
- * from it. That undoes the exchange, although it takes that node back above its CPU threshold.
- *
- * @param urgent The settings of the last resort against a lack of memory.
+ * Returns the plan of the first of `RELIEF_STEPS` that takes a guest off such a node, if there is one. While the
+ * statistics lag, it risks no failed target, and returns the last plan so that no other work begins.
  */
-export function planHalfwayRelief(
-  { guests }: Cluster,
-  settings: BalanceSettings,
-  urgent: BalanceSettings,
-  planFor: PlanFor,
-): Plan | undefined {
+export function planHalfwayRelief(input: ReliefInput): Plan | undefined {
+  const { settings } = input;
   const { halfwayGuests = [], recentFailures } = settings;
   if (halfwayGuests.length === 0) return undefined;
-  const relieves = ({ migrations }: Plan) =>
-    migrations.some(({ source }) => halfwayGuests.some(({ node }) => node === source));
-  const first = planFor({ ...onlyUrgent(settings), avoidsFailedTargets: true });
-  if (relieves(first)) return first;
-  // The last resort overlooks the nodes that lack CPU.
-  const fullNodes = first.fullNodes.filter(({ isContended }) => !isContended);
-  const elsewhere = planFor({ ...urgent, avoidsFailedTargets: true });
-  if (relieves(elsewhere) || awaitsStatistics(first, settings)) return { ...elsewhere, fullNodes };
-  if (recentFailures === undefined) return undefined;
-  const sparedVmids = guests
+  let first: Plan | undefined;
+  let latest: Plan | undefined;
+  for (const { plan, risksFailedTarget } of RELIEF_STEPS) {
+    if (risksFailedTarget && first && awaitsStatistics(first, settings)) return latest;
+    if (risksFailedTarget && recentFailures === undefined) return undefined;
+    latest = first ? withFullNodesOf(first, plan(input)) : plan(input);
+    first ??= latest;
+    if (latest.migrations.some(({ source }) => halfwayGuests.some(({ node }) => node === source)))
+      return latest;
+  }
+  return undefined;
+}
+
+function moveWithinThresholds({ settings, planFor }: ReliefInput): Plan {
+  return planFor({ ...onlyUrgent(settings), avoidsFailedTargets: true });
+}
+
+function moveAsLastResort({ urgent, planFor }: ReliefInput): Plan {
+  return planFor({ ...urgent, avoidsFailedTargets: true });
+}
+
+/** Moves only the guests that have filled the node, unless they have failed themselves. */
+function undoExchange({ cluster, urgent, planFor }: ReliefInput): Plan {
+  const { halfwayGuests = [], recentFailures } = urgent;
+  const sparedVmids = cluster.guests
     .map(({ vmid }) => vmid)
-    .filter((vmid) => recentFailures.guests.has(vmid) || !halfwayGuests.some((each) => each.vmid === vmid));
-  const undo = planFor({ ...urgent, sparedVmids });
-  const plan = relieves(undo) ? undo : planAroundFailures(urgent, planFor);
-  return relieves(plan) ? { ...plan, fullNodes } : undefined;
+    .filter((vmid) => recentFailures?.guests.has(vmid) || !halfwayGuests.some((each) => each.vmid === vmid));
+  return planFor({ ...urgent, sparedVmids });
+}
+
+function retryFailedTargets({ urgent, planFor }: ReliefInput): Plan {
+  return planAroundFailures(urgent, planFor);
+}
+
+/** Gives a last resort the full nodes of an ordinary plan, because it overlooks the nodes that lack CPU. */
+export function withFullNodesOf({ fullNodes }: Plan, lastResort: Plan): Plan {
+  return { ...lastResort, fullNodes: fullNodes.filter(({ isContended }) => !isContended) };
 }
 
 /** Whether a guest that overfills its node may leave within seconds, once the statistics show its arrival. */

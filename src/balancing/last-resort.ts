@@ -1,5 +1,5 @@
 import { indexBy } from '../lib/collections.ts';
-import { type PlanFor, planAroundFailures, planHalfwayRelief } from './after-failures.ts';
+import { type PlanFor, planAroundFailures, planHalfwayRelief, withFullNodesOf } from './after-failures.ts';
 import type { Cluster } from './model/cluster.ts';
 import { onlyUrgent } from './model/goals.ts';
 import { byVmid } from './model/order.ts';
@@ -21,7 +21,7 @@ export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, 
     startedGuestsMayLeave: cluster.nodes.map(({ name }) => name),
   };
   const first =
-    planHalfwayRelief(cluster, settings, urgent, planFor) ?? planAroundFailures(settings, planFor);
+    planHalfwayRelief({ cluster, settings, urgent, planFor }) ?? planAroundFailures(settings, planFor);
   const plan = nodesOfSparedStarts(cluster, first).length > 0 ? ifItHelps(first, urgent, planFor) : first;
   const sparesHardGuests = plan.skipped.some(({ block }) => block === 'HardToMigrate');
   return sparesHardGuests ? ifItHelps(plan, { ...urgent, usesLastResort: true }, planFor) : plan;
@@ -29,21 +29,18 @@ export function planWithLastResort(cluster: Cluster, settings: BalanceSettings, 
 
 /**
  * Plans without the guests that have started recently. Cslb repairs no rules and drains no nodes, so they move
- * only off a node that lacks memory, and only if no other guest moves.
+ * only off a full node that no other guest leaves.
  */
 export function planCslbWithLastResort(cluster: Cluster, settings: BalanceSettings, planFor: PlanFor): Plan {
   const plan = planFor(settings);
-  if (plan.migrations.length > 0) return plan;
   const spared = nodesOfSparedStarts(cluster, plan);
-  const full = plan.nodes
-    .filter(
-      ({ name, memoryUsedShare = 0 }) =>
-        spared.includes(name) && memoryUsedShare > settings.relieveAbove.memory,
-    )
-    .map(({ name }) => name);
+  const relieves = ({ migrations }: Plan, node: string) => migrations.some(({ source }) => source === node);
+  const full = plan.fullNodes
+    .map(({ name }) => name)
+    .filter((name) => spared.includes(name) && !relieves(plan, name));
   if (full.length === 0) return plan;
   const forced = planFor({ ...settings, startedGuestsMayLeave: full });
-  return forced.migrations.length > 0 ? forced : plan;
+  return full.some((name) => relieves(forced, name)) ? forced : plan;
 }
 
 /** Returns the nodes on which a guest that has started recently waits for the end of a cooldown. */
@@ -67,9 +64,7 @@ function ifItHelps(plan: Plan, urgent: BalanceSettings, planFor: PlanFor): Plan 
     ({ vmid, block }) => (block === 'HardToMigrate' || block === 'CoolingDown') && !moved.has(vmid),
   );
   return {
-    ...forced,
-    // The second plan overlooks the nodes that lack CPU.
-    fullNodes: plan.fullNodes.filter(({ isContended }) => !isContended),
+    ...withFullNodesOf(plan, forced),
     skipped: [...indexBy([...forced.skipped, ...spared], ({ vmid }) => vmid).values()].sort(byVmid),
   };
 }

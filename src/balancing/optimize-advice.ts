@@ -60,13 +60,8 @@ export function describeOptimizePlan(plan: Plan): string {
   return `Optimize would take ${effects} with ${count}${describeRemainder(plan)}`;
 }
 
-/** Says that Optimize would not help, for this reason. */
-export function describeStuck(reason: string): string {
-  return `Optimize is stuck too. ${reason}`;
-}
-
 function describeEmptyPlan({ result, countsTowardsDailyLimit, cpuSpread, imbalance }: Plan): string {
-  if (result.kind === 'Exhausted') return describeStuck(result.reason);
+  if (result.kind === 'Exhausted') return 'Optimize is stuck too';
   if (countsTowardsDailyLimit) return 'Optimize has a plan, but maxMigrationsPerDay is used up';
   if (cpuSpread === undefined) {
     return `Optimize would migrate nothing either: it accepts the spread of ${points(imbalance)} points`;

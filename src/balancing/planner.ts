@@ -1,5 +1,6 @@
 import { keepFailoverCapacity } from './capacity/keep-capacity.ts';
 import { evaluateNodeLoss } from './capacity/node-loss.ts';
+import { confirmMissingMemory } from './confirm-memory.ts';
 import { planCslb } from './cslb/cslb.ts';
 import { planWithinDailyLimit } from './daily-limit.ts';
 import { planKeepingTies, withHomeRules } from './keep-ties.ts';
@@ -31,6 +32,12 @@ export function makePlan(
   settings: BalanceSettings,
   shouldStop: TimeCheck = () => false,
 ): Plan {
+  const planFor = (given: Cluster, isTimeUp: TimeCheck) => planWithinLimits(given, settings, isTimeUp);
+  return confirmMissingMemory(planFor(cluster, shouldStop), cluster, planFor, shouldStop);
+}
+
+/** Makes a plan that keeps the daily limit, the guests' ties and the failover capacity. */
+function planWithinLimits(cluster: Cluster, settings: BalanceSettings, shouldStop: TimeCheck): Plan {
   const replan = (given: Cluster, wanted: BalanceSettings): Plan =>
     planWithinDailyLimit(accountMemory(given, wanted), wanted, (each, limited) =>
       planKeepingTies(

@@ -259,6 +259,8 @@ async function balanceOnce(
       `cslb: These exclusions match nothing now: ${printable(abbreviateList(misspelledEntries))}.\n`,
     );
   }
+  const unmatched = record.status.evaluation?.unmatchedExclusions;
+  if (unmatched && progress.plan === undefined) progressOutput.write(`Warning: ${printable(unmatched)}\n`);
   const result = balanceResult(record, progress);
   if (options.run.output === 'json') {
     writeReport(balanceReport(record, progress, result), 'json', [], io);

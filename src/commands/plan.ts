@@ -1,4 +1,6 @@
+import { describeFullNodes } from '../balancing/load/load-messages.ts';
 import { usageError } from '../lib/errors.ts';
+import { present } from '../lib/text/listing.ts';
 import { strategyOf } from './balance/balance-spec.ts';
 import type { Command, CommandIo, ExitCode } from './command.ts';
 import { CONNECTION_OPTIONS } from './connection/connection-options.ts';
@@ -138,6 +140,13 @@ async function print(
     const { renderPlanHtml } = await import('./ui/plan-feed.ts');
     return io.stdout.write(await renderPlanHtml(preview));
   }
-  const notes = [...preview.notes, ...maintenanceNotes(preview.maintenances)];
+  const { fullNodes } = preview.plan;
+  const staysFull = preview.impasse && fullNodes.length > 0 && `${describeFullNodes(fullNodes)}.`;
+  const notes = present([
+    ...preview.notes,
+    preview.impasse,
+    staysFull,
+    ...maintenanceNotes(preview.maintenances),
+  ]);
   writeReport(previewReport(preview, comparison), output, notes, io);
 }

@@ -1,5 +1,6 @@
 import type { ErrorOutcome } from '../api/error-outcomes.ts';
 import type { HistoryEntry, MigrationEntry } from '../api/generated/balance-policy.ts';
+import { memoryOutlookOf } from '../balancing/model/memory-outlook.ts';
 import type { Plan } from '../balancing/model/plan.ts';
 import type { Logger } from '../lib/logger.ts';
 import { formatPercent } from '../lib/percent.ts';
@@ -56,7 +57,7 @@ export function createPolicyAnnouncer(
         'Normal',
         'Planned',
         'Plan',
-        `Plan ${planId}, imbalance ${imbalanceChange}: ${abbreviateList(migrations, 10)}`,
+        `Plan ${planId}, imbalance ${imbalanceChange}: ${abbreviateList(migrations, 10)}. ${memoryOutlookOf(plan)}`,
       );
       logger.info({ planId, migrations: plan.migrations }, 'Planned migrations');
       unhonouredTags(plan);

@@ -15,8 +15,8 @@ import type { PlanSettings } from '../migrations/plan/planning-input.ts';
 const TARGET_SPREAD_FRACTION = 0.5;
 
 export const DEFAULT_WEIGHTS = { cpu: 40, memory: 60 };
-// These defaults are applied here rather than by the CRD, because the fields are valid only with the Optimize
-// strategy.
+// These defaults are applied here rather than by the CRD, because the strategy Cslb rejects most of the fields, and
+// because a value that a user has set is stricter than the same default.
 const DEFAULT_LOAD_WINDOW = '15m';
 const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
 /**
@@ -26,6 +26,8 @@ const DEFAULT_RELIEVE_ABOVE = { memory: '92%', cpu: '95%' };
 const CONTENTION_THRESHOLD = 0.85;
 /** See `BalanceSettings.halfwayMemory`. It applies only if `relieveAbove.memory` is unset. */
 const HALFWAY_MEMORY = 0.96;
+/** See `BalanceSettings.targetMemoryLimit`. It applies only if `relieveAbove.memory` is unset. */
+export const TARGET_MEMORY_LIMIT = 0.9;
 
 /**
  * Converts a policy's spec to the planner's settings. Throws `InvalidSpec` if an invalid spec bypassed
@@ -85,6 +87,7 @@ export function balanceSettings(spec: Omit<BalancePolicySpec, 'clusterRef' | 'mo
       memory: fractionOf(relieveAbove.memory, 'relieveAbove.memory'),
       cpu: fractionOf(relieveAbove.cpu, 'relieveAbove.cpu'),
     },
+    ...(!isOptimize && unsetThresholds.includes('memory') && { targetMemoryLimit: TARGET_MEMORY_LIMIT }),
     ...(isBalancingOff && { targetOnlyThresholds: unsetThresholds }),
     ...(relievesEarly('cpu') && { contentionThreshold: CONTENTION_THRESHOLD }),
     ...(relievesEarly('memory') &&

@@ -176,6 +176,8 @@ export interface PlanView {
   readonly count: number;
   /** The plan's progress, such as `1 of 2 done, imbalance 61.5% → 8.1%` or `2 of 2 failed`. */
   readonly summary: string;
+  /** The strategy, and how full the fullest target will be. Only a policy's plan has it, until a migration fails. */
+  readonly outlook?: string;
   /** The migrations that the status lists, which may be fewer than `count`. */
   readonly migrations: readonly MigrationView[];
   /** The name of the maintenance that owns the plan. Undefined for the policy's plan. */

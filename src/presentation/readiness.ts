@@ -27,6 +27,13 @@ export function readyMessage(policy: PolicyFacts): string {
   return (isFromEvaluation ? evaluation?.summary : undefined) ?? readyOf(policy).message;
 }
 
+/** Returns the warning about exclusions that match nothing, unless the policy has changed since its evaluation. */
+export function exclusionWarnings(policy: PolicyFacts | undefined): readonly string[] {
+  const { evaluation, observedGeneration } = policy?.status ?? {};
+  const isCurrent = observedGeneration === policy?.metadata?.generation;
+  return evaluation?.unmatchedExclusions && isCurrent ? [`Warning: ${evaluation.unmatchedExclusions}`] : [];
+}
+
 /** Appends since when the object is suspended and how to resume it, once the operator has reported that. */
 export function withSuspensionNote(message: string, { status }: PolicyFacts | StoredMaintenance): string {
   return status?.suspension ? `${message} ${status.suspension.message}` : message;

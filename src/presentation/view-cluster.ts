@@ -16,6 +16,7 @@ import {
 import { leadingMaintenance, summarizeCluster } from './cluster-headline.ts';
 import type { ClusterView, PlanView, PolicyView } from './cluster-view.ts';
 import { currentNodes, offlineNames } from './current-nodes.ts';
+import { exclusionWarnings } from './readiness.ts';
 import { viewStrategyAdvice } from './strategy-advice.ts';
 import { viewFailover } from './view-failover.ts';
 import { isMaintaining, viewMaintenance } from './view-maintenance.ts';
@@ -61,6 +62,7 @@ export function viewCluster(facts: ClusterFacts, now: number): Omit<ClusterView,
   return {
     ...view,
     strategyAdvice: isMaintaining(facts) ? undefined : viewStrategyAdvice(policy),
+    notes: exclusionWarnings(policy),
     // Migrations postpone evaluations, and beside a maintenance's message, a countdown would seem to be its own.
     next: status.activity === 'Migrating' || quoted ? undefined : status.nextEvaluationTime,
     failover: viewFailover(facts, now),

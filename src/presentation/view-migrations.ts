@@ -1,4 +1,5 @@
 import type { BalancePolicyStatus, HistoryEntry } from '../api/generated/balance-policy.ts';
+import { describeMemoryOutlook } from '../balancing/model/memory-outlook.ts';
 import type { PlannedMigration } from '../balancing/model/plan.ts';
 import { formatBytes } from '../lib/bytes.ts';
 import { descending } from '../lib/collections.ts';
@@ -58,7 +59,8 @@ export function viewPlanned(migrations: readonly PlannedMigration[]): readonly M
   }));
 }
 
-function policyPlan({ plan, migrations = [], history = [], imbalance }: BalancePolicyStatus): PlanView {
+function policyPlan(status: BalancePolicyStatus): PlanView {
+  const { plan, migrations = [], history = [], imbalance } = status;
   const planned = plan?.migrations ?? [];
   const ended = plan === undefined ? [] : history.filter((entry) => belongsToPlan(entry, plan.id));
   // Also list the in-flight migrations that are not in the plan. They may belong to an earlier plan, or the
@@ -82,11 +84,23 @@ function policyPlan({ plan, migrations = [], history = [], imbalance }: BalanceP
   const count = Math.max(views.length, (plan?.migrationCount ?? 0) + unplanned.length);
   const before = imbalance?.value;
   const after = plan?.predictedImbalance;
+  const isOnCourse = views.every(({ state }) => state !== 'Failed' && state !== 'Superseded');
+  const outlook = isOnCourse && storedOutlook(status);
   return {
     count,
     migrations: views,
+    ...(outlook && { outlook }),
     summary: summarize(views, count, before && after && `imbalance ${before} → ${after}`),
   };
+}
+
+function storedOutlook({ plan, nodes = [] }: BalancePolicyStatus): string | undefined {
+  if (plan?.strategy === undefined || plan.migrations.length === 0) return undefined;
+  const planned = nodes.map(({ name, plannedMemory }) => ({
+    name,
+    usedShare: plannedMemory === undefined ? undefined : Number.parseFloat(plannedMemory) / 100,
+  }));
+  return describeMemoryOutlook(plan.strategy, plan.migrations, planned);
 }
 
 /**

@@ -174,7 +174,7 @@ describe('kubectl cslb, with an operator running,', () => {
       );
     await shows('Automatic, suspended');
     await answer('editor', 'resume slow');
-    await shows(`BalancePolicy slow in namespace ${lab.namespace}, Automatic\n`);
+    await shows(`BalancePolicy slow in namespace ${lab.namespace}, Automatic, strategy Cslb\n`);
     watching.stdin.write('\u0003');
     const [code] = await closed;
     const screen = (await terminal.lines()).join('\n');

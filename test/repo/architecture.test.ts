@@ -53,7 +53,7 @@ const LAYERS: Readonly<Record<string, string>> = {
   'kubernetes-nodes': 'drain discovery access model',
   maintenance: '. preview reboot gates drain status hold state',
   migrations: 'follow-migrations.ts run plan watch outcome . record',
-  policy: 'evaluation status .',
+  policy: 'evaluation impasse status .',
   proxmox: '. snapshots nodes access loads inventory guests tasks pvesh client responses',
   ui: '. charts sections components data',
   '../simulator': '. http endpoints access judge nodes ha guests world scenario',

@@ -103,7 +103,6 @@ function withLoad(node: ClusterNode, load: NodeLoad | undefined): ClusterNode {
     stats: {
       ...stats,
       memoryUsedBytes: load.memoryBytes,
-      memoryFreeBytes: Math.max(0, stats.memoryFreeBytes - (load.memoryBytes - before.memoryBytes)),
       cpuUsedShare: Math.max(0, load.busyCpus / cpusOf(node)),
       loadAverage: [
         Math.max(0, one + moreBusy),

@@ -51,7 +51,7 @@ export interface BalancePolicySpec {
    */
   readonly interval: string;
   /**
-   * Cslb plans like pve-cslb: each of the heaviest nodes sends its lightest guest to a light node. Optimize balances CPU and memory with few migrations, and enforces `placement`.
+   * Cslb is the default. It plans like pve-cslb, where each of the heaviest nodes sends its lightest guest to a light node, but it keeps memory free on each target. Choose Optimize if the nodes are full, if there are only two, or to enforce `placement`. It relieves more CPU with fewer migrations.
    */
   readonly strategy: 'Cslb' | 'Optimize';
   /**
@@ -59,11 +59,11 @@ export interface BalancePolicySpec {
    */
   readonly tolerance: string;
   /**
-   * The thresholds above which Optimize moves guests off a node, even in a balanced cluster. Resources with weight 0 are ignored. With a tolerance of 100%, the thresholds apply only if this field is set.
+   * The thresholds above which guests leave a node. Optimize applies them even in a balanced cluster, ignores resources with weight 0, and with a tolerance of 100% applies only those that are set. Cslb accepts only `memory`, and applies it while the imbalance exceeds the tolerance.
    */
   readonly relieveAbove?: {
     /**
-     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. A value that you set is a hard limit.
+     * The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set replaces both figures and is a hard limit. It also limits how far a maintenance fills a node.
      */
     readonly memory?: string;
     /**
@@ -132,7 +132,7 @@ export interface BalancePolicySpec {
    */
   readonly maxMigrations: number;
   /**
-   * The maximum number of migrations for balance and optional relief in any 24 hours. Unlimited by default. Migrations for rules, drains and nodes above `relieveAbove` (with `Cslb`: overloaded nodes) are exempt.
+   * The maximum number of migrations for balance and optional relief in any 24 hours. Unlimited by default. Migrations for rules, drains and nodes above `relieveAbove` (with `Cslb`: also overloaded nodes) are exempt.
    */
   readonly maxMigrationsPerDay?: number;
   readonly migration: MigrationSettings;
@@ -474,6 +474,16 @@ export interface BalancePolicyStatus {
      * The required rules and drains that are not met. Only Cslb lists them.
      */
     readonly violations?: string;
+    /**
+     * A warning about the exclusions that match nothing.
+     */
+    readonly unmatchedExclusions?: string;
+    /**
+     * What an exhausted plan's remedy allows (Restart, LocalDisks, Replicas). Empty for another remedy.
+     *
+     * Items: A permission.
+     */
+    readonly helpfulPermissions?: readonly string[];
     /**
      * Set if Cslb lets the cluster down where Optimize would not.
      */

@@ -360,6 +360,10 @@ export interface NodeMaintenanceStatus {
    */
   readonly harmCopy?: string;
   /**
+   * When nodes last needed a reboot again, after all had been done.
+   */
+  readonly roundTime?: string;
+  /**
    * When migrations were last planned.
    */
   readonly lastEvaluationTime?: string;

@@ -60,7 +60,7 @@ export function assessFailover(
   let decided = 0;
   function evaluate(loss: Loss, isOver: TimeCheck): LossVerdict {
     onProgress?.(decided, losses.length);
-    const verdict = lossVerdict(model, placeAfterLoss(model, loss, isOver), hasMobileGuest);
+    const verdict = lossVerdict(model, placeAfterLoss(model, loss, isOver), hasMobileGuest, isOver);
     if (!verdict.isCutShort) decided += 1;
     return verdict;
   }
@@ -128,7 +128,12 @@ function worstOf(verdicts: readonly LossVerdict[]): LossVerdict | undefined {
     )[0];
 }
 
-function lossVerdict(model: FailoverModel, searched: LossPlacement, hasMobileGuest: boolean): LossVerdict {
+function lossVerdict(
+  model: FailoverModel,
+  searched: LossPlacement,
+  hasMobileGuest: boolean,
+  isOver: TimeCheck,
+): LossVerdict {
   const { placement, problems: storageProblems } = withLostStorage(model, searched);
   const { loss, waiting } = placement;
   const found = [
@@ -136,7 +141,7 @@ function lossVerdict(model: FailoverModel, searched: LossPlacement, hasMobileGue
     ...storageProblems,
     ...overfullProblems(model, loss),
     ...findUnknowns(model, placement),
-    ...placementProblems(model, placement),
+    ...placementProblems(model, placement, isOver),
     ...disarmedProblems(model, loss),
     ...(!hasMobileGuest && waiting.length > 0 ? [NOTHING_FAILS_OVER] : []),
   ];
@@ -193,7 +198,11 @@ function overfullProblems({ overfull }: FailoverModel, loss: Loss): readonly Fai
   return [{ answer: 'No', cause: 'Placement', message, remedy: `first ${shortage}` }];
 }
 
-function placementProblems(model: FailoverModel, placement: LossPlacement): readonly FailoverProblem[] {
+function placementProblems(
+  model: FailoverModel,
+  placement: LossPlacement,
+  isOver: TimeCheck,
+): readonly FailoverProblem[] {
   const { answer, unplaced } = placement;
   if (answer === 'Yes') return [];
   const guests = countOf(unplaced.length, 'guest');
@@ -203,7 +212,7 @@ function placementProblems(model: FailoverModel, placement: LossPlacement): read
   );
   if (answer === 'No') {
     const message = `${guests} ${unplaced.length === 1 ? 'has' : 'have'} no place: ${names}`;
-    return [{ answer, cause: 'Placement', message, remedy: findRemedy(model, placement) }];
+    return [{ answer, cause: 'Placement', message, remedy: findRemedy(model, placement, isOver) }];
   }
   const remedy = unplaced.find(({ obstacle }) => obstacle)?.obstacle?.remedy;
   const message = `no place was found for ${guests}, but there may be one: ${names}`;

@@ -2,12 +2,12 @@ import type { Cluster } from '../model/cluster.ts';
 import { onlyUrgent } from '../model/goals.ts';
 import {
   type BalanceSettings,
-  hasUrgentNeed,
   type Plan,
   type PlannedMigration,
   targetsOf,
   withoutMigrations,
 } from '../model/plan.ts';
+import { hasUrgentNeed, migrationsOffFullNodes } from '../model/urgency.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { withGuestsMoved } from './model/what-if.ts';
 import { type FailoverCapacity, findLostCapacity } from './node-loss.ts';
@@ -30,8 +30,12 @@ export function keepFailoverCapacity(
   const survives = (made: readonly PlannedMigration[]) =>
     findLostCapacity(withGuestsMoved(cluster, targetsOf(made)), settings, capacity, shouldStop) === undefined;
   if (migrations.length === 0 || survives(migrations)) return plan;
-  // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
-  if (hasUrgentNeed(plan)) {
+  if (settings.strategy === 'Cslb') {
+    // Cslb has no goals to choose from, but a shorter plan has the migrations off full nodes first.
+    const { length: maxMigrations } = migrationsOffFullNodes(plan);
+    if (maxMigrations > 0) return replan(cluster, { ...settings, maxMigrations });
+  } else if (hasUrgentNeed(plan)) {
+    // Do not require the plan to lower `unmet`, because it might just free capacity for a later plan that does.
     const needed = replan(cluster, onlyUrgent(settings));
     return needed.migrations.length > 0 ? needed : withoutBalancing(plan, shouldStop);
   }
@@ -50,7 +54,10 @@ export function keepFailoverCapacity(
 function withoutBalancing(plan: Plan, shouldStop: TimeCheck): Plan {
   return {
     ...withoutMigrations(plan),
-    result: plan.result.kind === 'Imbalanced' ? { kind: 'Exhausted', reason: CAPACITY_REASON } : plan.result,
+    result:
+      plan.result.kind === 'Imbalanced'
+        ? { kind: 'Exhausted', reason: CAPACITY_REASON, keepsFailoverCapacity: true }
+        : plan.result,
     // Report a timeout of the failover check too, because with more time it might have found enough capacity.
     cutShort: plan.cutShort || shouldStop(),
   };

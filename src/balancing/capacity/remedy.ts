@@ -2,18 +2,23 @@ import { descending } from '../../lib/collections.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { placementTargetBlock } from '../constraints/placement-block.ts';
 import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
+import { withoutFreed } from '../load/memory-account.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
+import type { TimeCheck } from '../optimize/state/deadlines.ts';
+import { dependsOnOtherGuests } from '../rules/rule-types.ts';
 import type { FailoverModel } from './model/failover-model.ts';
 import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
 import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
 import { asRestarted, localDependency } from './recovery/restart.ts';
 
+const GIB = 2 ** 30;
+
 /**
  * Returns the cheapest known fix for guests that could not restart anywhere after a node failure. Changing a
  * setting is preferred to adding memory.
  */
-export function findRemedy(model: FailoverModel, placement: LossPlacement): string {
+export function findRemedy(model: FailoverModel, placement: LossPlacement, shouldStop: TimeCheck): string {
   const { loss, unplaced, restarts, migrations } = placement;
   const { index } = model;
   const nodes = openNodes(model, loss.nodes);
@@ -44,6 +49,7 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement): stri
   }
   const fixes = new Set<string>();
   const short = new Set<string>();
+  const needingRoom = new Set<number>();
   for (const each of unplaced) {
     const { guest, haNode, obstacle } = each;
     const best = localDependency(guest, index) ? undefined : bestNodeFor(each);
@@ -57,18 +63,56 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement): stri
       fixes.add(obstacle?.remedy ?? 'add a node that the policy allows');
     } else {
       take(node, requiredMemoryBytes(guest));
+      needingRoom.add(guest.vmid);
       if (freeOn(node) < 0) short.add(node);
     }
   }
-  const all = [
-    ...(short.size > 0 ? [describeShortage([...short].map((node) => [node, -freeOn(node)]))] : []),
-    ...fixes,
-  ];
+  const missing = new Map([...short].map((node) => [node, Math.ceil(-freeOn(node) / GIB) * GIB]));
+  const adviseOnMemory = () =>
+    suffices(model, placement, { missing, needingRoom }, shouldStop)
+      ? describeShortage([...missing])
+      : 'free or add memory on the other nodes, or relax the required rules of these guests';
+  const all = [...(missing.size > 0 ? [adviseOnMemory()] : []), ...fixes];
   return all.length === 0 ? 'relax the required rules of these guests' : abbreviateList(all, 2, '; ');
+}
+
+interface Shortage {
+  /** The bytes that each node lacks, as they are printed. */
+  readonly missing: ReadonlyMap<string, number>;
+  /** The VMIDs of the guests that this memory is for. */
+  readonly needingRoom: ReadonlySet<number>;
+}
+
+/**
+ * Whether the guests have a place once the memory is free. The amounts come from a place for each guest, which ignores
+ * only the rules between restarted guests. With such a rule, the check therefore runs again.
+ */
+function suffices(
+  model: FailoverModel,
+  { loss, unplaced }: LossPlacement,
+  { missing, needingRoom }: Shortage,
+  shouldStop: TimeCheck,
+): boolean {
+  if (![...needingRoom].some((vmid) => model.index.requiredRulesOf(vmid).some(dependsOnOtherGuests)))
+    return true;
+  const trial = placeAfterLoss(withFreedMemory(model, missing), loss, shouldStop);
+  const hasOtherFix = ({ guest: { vmid } }: UnplacedGuest) =>
+    !needingRoom.has(vmid) && unplaced.some(({ guest }) => guest.vmid === vmid);
+  return trial.unplaced.every(hasOtherFix);
+}
+
+function withFreedMemory(model: FailoverModel, freed: ReadonlyMap<string, number>): FailoverModel {
+  const nodes = model.cluster.nodes.map((node) =>
+    node.availability === 'Online' ? withoutFreed(node, freed.get(node.name)) : node,
+  );
+  const freeMemory = new Map(
+    [...model.freeMemory].map(([node, bytes]) => [node, bytes + (freed.get(node) ?? 0)]),
+  );
+  return { ...model, cluster: { ...model.cluster, nodes }, freeMemory };
 }
 
 /** Advises how much memory to free or add, given the bytes that each node lacks. */
 export function describeShortage(missing: readonly (readonly [node: string, bytes: number])[]): string {
-  const amounts = missing.map(([node, bytes]) => `${Math.ceil(bytes / 2 ** 30)}Gi on ${node}`);
+  const amounts = missing.map(([node, bytes]) => `${Math.ceil(bytes / GIB)}Gi on ${node}`);
   return `free or add ${abbreviateList(amounts, 3)}`;
 }

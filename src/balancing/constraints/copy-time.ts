@@ -4,6 +4,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import type { Cluster, Guest } from '../model/cluster.ts';
 import type { BalanceSettings, Plan, PlannedMigration } from '../model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
+import { withNotes } from './migration-notes.ts';
 import { copiedBytes } from './volumes.ts';
 
 /** Estimates what a migration of local disks costs (docs/development/decisions/long-copies.md). */
@@ -45,9 +46,7 @@ export function withCopyCosts(plan: Plan, cluster: Cluster, settings: BalanceSet
   const index = indexCluster(cluster, settings);
   const migrations = plan.migrations.map((migration) => {
     const cost = describeCopy(migration, index);
-    if (cost === undefined) return migration;
-    const { purpose, reason } = migration;
-    return { ...migration, ...(purpose && { purpose: `${purpose} ${cost}` }), reason: `${reason} ${cost}` };
+    return cost === undefined ? migration : withNotes(migration, [cost]);
   });
   return { ...plan, migrations };
 }

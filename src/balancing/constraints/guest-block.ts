@@ -4,6 +4,7 @@ import { examined, type Guest, onlineNodes } from '../model/cluster.ts';
 import { exclusionOf, isDrained, isExcludedNode } from '../model/exclusions.ts';
 import type { GuestExamination } from '../model/guest-examination.ts';
 import { type HaService, serviceId } from '../model/high-availability.ts';
+import { isWaived } from '../model/impasse.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import { termsOf } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -51,6 +52,9 @@ function ownBlock(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
   if (node.availability !== 'Online') return { kind: 'NodeUnavailable', availability: node.availability };
   // Stopped guests move only when their node is drained.
   const mayMove = status === 'running' || (status === 'stopped' && isDrained(node.name, settings.placement));
+  // A task that holds a lock may have paused the guest itself.
+  const mayResume = status === 'paused' && guest.lock === undefined;
+  if ((mayMove || mayResume) && isWaived(guest, settings)) return keptTogether(guest, index);
   if (!mayMove) return { kind: 'NotRunning', status };
   return exclusionBlock(guest, index) ?? passingBlock(guest) ?? setUpBlock(guest, index);
 }
@@ -168,6 +172,7 @@ export function examinationBlock(
  * - If Proxmox has reported which guests would move along, that list must match the group.
  */
 function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBlock): GuestBlock | undefined {
+  if (index.settings.waiver?.splitsHaGroups) return undefined;
   const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
   const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
   const unknown = examined(guest)?.dependents?.filter((sid) => !known.has(sid)) ?? [];

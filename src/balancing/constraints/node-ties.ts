@@ -8,6 +8,7 @@ import { type BalanceSettings, type Plan, type PlannedMigration, targetsOf } fro
 import { ignoreTiesTerm } from '../model/setting-terms.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { forbidsNode, vouchesForNode } from '../rules/rule-types.ts';
+import { withNotes } from './migration-notes.ts';
 import { hasMixedPlatforms, isPlatformTie, platformTies } from './platform-ties.ts';
 
 type TieBlock = Extract<GuestBlock, { kind: 'TiedToNode' }>;
@@ -181,8 +182,8 @@ export function tieWarnings(
 }
 
 /**
- * Prepends the node tie warnings to each migration's `purpose` and `reason`, so that users see the warnings before they
- * approve the plan.
+ * Adds the node tie warnings to each migration. They open its `purpose`, so that users see them before they approve the
+ * plan, even if a stored text is cut off.
  */
 export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceSettings): Plan {
   const targets = targetsOf(plan.migrations);
@@ -192,11 +193,10 @@ export function withTieWarnings(plan: Plan, cluster: Cluster, settings: BalanceS
   if (guests.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
     const warnings = tieWarnings(migration, { guests, nodes: cluster.nodes }, settings);
-    const { purpose, reason } = migration;
+    const { purpose } = migration;
     return {
-      ...migration,
+      ...withNotes(migration, warnings),
       ...(purpose && { purpose: [...warnings, purpose].join(' ') }),
-      reason: [...warnings, reason].join(' '),
     };
   });
   return { ...plan, migrations };

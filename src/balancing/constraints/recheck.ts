@@ -6,6 +6,7 @@ import { isDrained } from '../model/exclusions.ts';
 import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../model/plan.ts';
 import { indexCluster } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
+import { headroomBlock } from './headroom.ts';
 import { ownTargetBlock, targetBlock } from './target-block.ts';
 import { copiedBytes } from './volumes.ts';
 
@@ -32,7 +33,9 @@ export function whyNoLongerPossible(
   if (!target) return `${migration.target} is no longer in the cluster`;
   const companions = companionsOf(guest, index);
   if (!isSameGroup(companions, migration)) return 'Proxmox HA would now move other guests along';
-  const targetsBlock = targetBlock(guest, target, index, companions);
+  const targetsBlock =
+    targetBlock(guest, target, index, companions) ??
+    (target.availability === 'Online' ? headroomBlock(guest, target, index) : undefined);
   return targetsBlock && describeTargetBlock(targetsBlock, target.name);
 }
 

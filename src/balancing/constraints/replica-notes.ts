@@ -7,6 +7,7 @@ import { type Cluster, examined, type Guest } from '../model/cluster.ts';
 import type { ReplicaDoubt } from '../model/guest-examination.ts';
 import { guestLabel } from '../model/guest-name.ts';
 import { type Plan, targetsOf } from '../model/plan.ts';
+import { withNotes } from './migration-notes.ts';
 
 /**
  * Names the replication jobs that are not known to work. Such a job blocks nothing, because jobs also fail while
@@ -18,7 +19,7 @@ type ReadJob = Exclude<DoubtfulJob, { kind: 'Unread' }>;
 
 /** More jobs than this are only listed, because one full pool makes all jobs to its node fail. */
 const MAX_DESCRIBED_JOBS = 3;
-/** A stored plan cuts each migration's text off, and must still show the start of its purpose. */
+/** A stored plan cuts each migration's text off, and has room for this much after its purpose. */
 const MAX_PLAN_NOTE_LENGTH = 200;
 
 /** @param target Selects the job that a migration to this node runs. Without it, all jobs of the guest count. */
@@ -54,24 +55,20 @@ export function failoverReplicaNotes({ guests }: Pick<Cluster, 'guests'>): reado
   );
 }
 
-/** Prepends a note on its replication job to each migration's `purpose` and `reason`. */
+/** Appends a note on its replication job to each migration's `purpose` and `reason`. */
 export function withReplicaNotes(plan: Plan, { guests }: Pick<Cluster, 'guests'>): Plan {
   const targets = targetsOf(plan.migrations);
   const doubtful = guests.filter((guest) => targets.has(guest.vmid) && examined(guest)?.replicaDoubts);
   if (doubtful.length === 0) return plan;
   const migrations = plan.migrations.map((migration) => {
-    const { target, companions, purpose, reason } = migration;
+    const { target, companions } = migration;
     const moved = doubtful.filter(({ vmid }) =>
       [migration, ...companions].some((each) => each.vmid === vmid),
     );
     const notes = migrationReplicaNotes(moved.map((guest) => ({ guest, target }))).map((note) =>
       shortenMessage(note, MAX_PLAN_NOTE_LENGTH),
     );
-    return {
-      ...migration,
-      ...(purpose && { purpose: [...notes, purpose].join(' ') }),
-      reason: [...notes, reason].join(' '),
-    };
+    return withNotes(migration, notes);
   });
   return { ...plan, migrations };
 }

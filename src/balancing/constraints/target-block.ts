@@ -16,6 +16,7 @@ import {
   isNeededToStart,
   type NeededRelease,
 } from '../model/guest-examination.ts';
+import { isWaived } from '../model/impasse.ts';
 import { NO_PLACEMENT, type Placement } from '../model/placement.ts';
 import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
@@ -84,6 +85,7 @@ export function ownTargetBlock(
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
+  if (isWaived(guest, index.settings)) return undefined;
   const { replicationTargets } = guest;
   if (replicationTargets?.includes(target.name) === false) return { kind: 'NotReplicated' };
   const examination = examined(guest);
@@ -101,10 +103,11 @@ export function ownTargetBlock(
 /** Returns why an online node accepts no guests, as a phrase that follows the node's name. */
 export function whyNotATarget(
   node: OnlineNode,
-  { exclusions, placement, avoidsFailedTargets, recentFailures }: BalanceSettings,
+  { exclusions, placement, avoidsFailedTargets, recentFailures, waiver }: BalanceSettings,
 ): string | undefined {
   if (isExcludedNode(node.name, exclusions)) return 'is excluded';
   if (isDrained(node.name, placement)) return 'is being drained';
+  if (waiver?.opensTargets) return undefined;
   if (node.uptimeSeconds < TARGET_UPTIME_SECONDS) return 'has been up for less than 5 minutes';
   const isAvoided = avoidsFailedTargets && recentFailures?.targets.has(node.name);
   return node.closedReason ?? (isAvoided ? 'has failed to receive a guest' : undefined);

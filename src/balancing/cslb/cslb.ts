@@ -1,4 +1,5 @@
 import { guestBlock } from '../constraints/guest-block.ts';
+import { headroomBlock } from '../constraints/headroom.ts';
 import { partitionGuests } from '../constraints/movable-guests.ts';
 import { measureOvercommitment, overcommitmentBlock } from '../constraints/overcommitment.ts';
 import { targetBlock, whyNotATarget } from '../constraints/target-block.ts';
@@ -12,7 +13,8 @@ import type { BalanceSettings, NodeRole, Plan } from '../model/plan.ts';
 import type { PlanResult } from '../model/plan-result.ts';
 import { type ClusterIndex, indexCluster } from '../rules/cluster-index.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
-import { describeMove, describeNoMoves, describeWeights } from './messages.ts';
+import { findFullNodes, relieveFullNodes } from './full-nodes.ts';
+import { describeNoMoves, explainMove } from './messages.ts';
 import {
   type CslbContext,
   type CslbMove,
@@ -23,7 +25,7 @@ import {
   isAboveLimit,
 } from './moves.ts';
 import { findParticipants, imbalanceOf, isBalanced, normalizeWeights, type Participant } from './weight.ts';
-import { chooseWorthwhileMoves, plannedLoads } from './worthwhile-moves.ts';
+import { chooseWorthwhileMoves, plannedLoads, predictNodes } from './worthwhile-moves.ts';
 
 /**
  * Plans one run of CSLB. The order of the lists in the cluster and in the settings does not change the plan.
@@ -39,7 +41,11 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
   const acting = undecided === undefined && !isBalanced(imbalance);
   const overcommitment = measureOvercommitment(index);
   const blockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
-    targetBlock(guest, node, indexAfter(after, index)) ?? overcommitmentBlock([guest], node, overcommitment);
+    targetBlock(guest, node, indexAfter(after, index)) ??
+    overcommitmentBlock([guest], node, overcommitment) ??
+    headroomBlock(guest, node, index);
+  const reliefBlockOf: CslbContext['blockOf'] = (guest, { node }, after = []) =>
+    targetBlock(guest, node, indexAfter(after, index)) ?? headroomBlock(guest, node, index);
 
   const lighter = acting ? findLighter(all, imbalance) : [];
   const targets = lighter.filter(({ node }) => whyNotATarget(node, settings) === undefined);
@@ -61,37 +67,49 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
       .map((guest) => ({ ...guest, examination: undefined }))
       .filter((guest) => !guestBlock(guest, index) && findStranded([guest], targets, blockOf).length === 0);
   const sources = acting ? findSources(participants, imbalance, shares, heldOn) : [];
-  const context = { settings, shares, participants, imbalance, sources, targets, blockOf };
+  const fullNodes = acting ? findFullNodes(all, index) : [];
+  const context = {
+    settings,
+    index,
+    shares,
+    participants,
+    imbalance,
+    sources,
+    targets,
+    fullNodes,
+    blockOf,
+    reliefBlockOf,
+  };
   const choice = chooseWorthwhileMoves(context);
-  const { moves, predicted } = choice;
-  const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)].sort(byVmid);
+  const relief = relieveFullNodes(all, choice.moves, context);
+  const moves = relief ?? choice.moves;
+  const predicted = relief
+    ? imbalanceOf(predictNodes(relief, context), settings.tolerance)
+    : choice.predicted;
+  const skipped = [...partitioned.skipped, ...stranded, ...findBlockedByCapacity(context)]
+    .filter(({ vmid }) => !moves.some(({ guest }) => guest.vmid === vmid))
+    .sort(byVmid);
   const result = (): PlanResult => {
     if (undecided !== undefined) return { kind: 'Undecided', reason: undecided };
     if (!acting) return { kind: 'Balanced' };
     if (moves.length > 0) return { kind: 'Imbalanced' };
     const reason = describeNoMoves(context, choice, skipped);
-    if (choice.slight !== undefined) return { kind: 'Exhausted', reason, gainsTooLittle: true };
-    // Without a source, the reason counts guests that stay.
-    if (context.sources.length > 0) return { kind: 'Exhausted', reason };
-    const finding = describeNoMoves(context, choice, []);
-    return { kind: 'Exhausted', reason, ...(finding !== reason && { finding }) };
+    return { kind: 'Exhausted', reason, ...(choice.slight && { gainsTooLittle: true }) };
   };
   return {
     strategy: 'Cslb',
     result: result(),
     imbalance,
     nodes: assessNodes(cluster, settings, nodeOutcomes(moves, context)),
-    migrations: moves.map(({ guest, source, target }) => ({
-      vmid: guest.vmid,
-      type: guest.type,
-      name: guest.name,
-      source: source.node.name,
-      target: target.node.name,
-      memoryBytes: guest.memoryBytes,
+    migrations: moves.map((move) => ({
+      vmid: move.guest.vmid,
+      type: move.guest.type,
+      name: move.guest.name,
+      source: move.source.node.name,
+      target: move.target.node.name,
+      memoryBytes: move.guest.memoryBytes,
       companions: [],
-      purpose: `${source.node.name} is ${source.overloaded ? 'overloaded' : 'busier than the rest'}.`,
-      evidence: describeWeights({ guest, source, target }),
-      reason: describeMove({ guest, source, target }, imbalance),
+      ...explainMove(move, context),
     })),
     predicted,
     skipped,
@@ -99,7 +117,7 @@ export function planCslb(cluster: Cluster, settings: BalanceSettings) {
     violations: findViolations(cluster, index),
     evensOut: 'No',
     imbalanceIsNew: false,
-    fullNodes: [],
+    fullNodes,
     idleBelow: undefined,
     cutShort: false,
     unmet: { before: 0, after: 0 },
@@ -129,7 +147,9 @@ function nodeOutcomes(moves: readonly CslbMove[], context: CslbContext): Readonl
   const loads = plannedLoads(moves, context);
   const roleOf = (participant: Participant): NodeRole => {
     if (participant.overloaded) return 'Overloaded';
-    if (sources.includes(participant)) return 'Source';
+    if (moves.some(({ target }) => target.node === participant.node)) return 'Target';
+    const isFull = moves.some(({ source, isRelief }) => isRelief && source.node === participant.node);
+    if (isFull || sources.includes(participant)) return 'Source';
     return targets.includes(participant) ? 'Target' : 'Neutral';
   };
   return new Map(

@@ -2,7 +2,8 @@ import { skippedGuest } from '../constraints/movable-guests.ts';
 import { describeTargetBlock, type TargetBlock } from '../model/block.ts';
 import type { Guest } from '../model/cluster.ts';
 import { compareGuests, compareNames } from '../model/order.ts';
-import type { BalanceSettings, SkippedGuest } from '../model/plan.ts';
+import type { BalanceSettings, FullNode, SkippedGuest } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
 import {
   cpuMhz,
   freeOf,
@@ -17,11 +18,14 @@ export interface CslbMove {
   readonly guest: Guest;
   readonly source: Participant;
   readonly target: Participant;
+  /** Set if the guest moves because its node is full, whatever the weights say. */
+  readonly isRelief?: true;
 }
 
 /** The inputs from which CSLB chooses moves. */
 export interface CslbContext {
   readonly settings: BalanceSettings;
+  readonly index: ClusterIndex;
   readonly shares: ResourceWeights;
   readonly participants: readonly Participant[];
   readonly imbalance: WeightImbalance;
@@ -29,15 +33,16 @@ export interface CslbContext {
   readonly sources: readonly Participant[];
   /** The nodes below the mean weight that accept guests, lightest first. */
   readonly targets: readonly Participant[];
-  /**
-   * Returns why a guest may not go to a target after the given moves. CSLB's own capacity check
-   * (`hasCapacity`) is not included.
-   */
+  /** The nodes that are nearly out of memory. There are none while the cluster is within its tolerance. */
+  readonly fullNodes: readonly FullNode[];
+  /** Returns why a guest may not go to a target after the given moves. The target's free CPU is not checked. */
   readonly blockOf: (
     guest: Guest,
     target: Participant,
     after?: readonly CslbMove[],
   ) => TargetBlock | undefined;
+  /** Like `blockOf`, but without the overcommit limits, which must not keep a node from being relieved. */
+  readonly reliefBlockOf: CslbContext['blockOf'];
 }
 
 /**
@@ -110,7 +115,7 @@ export function chooseMoves({
     const guest = lightestGuest(source, shares);
     if (guest === undefined) continue;
     const index = remaining.findIndex(
-      (target) => hasCapacity(target, guest, source) && blockOf(guest, target, moves) === undefined,
+      (target) => hasFreeCpu(target, guest, source) && blockOf(guest, target, moves) === undefined,
     );
     const [target] = index === -1 ? [] : remaining.splice(index, 1);
     if (target !== undefined) moves.push({ guest, source, target });
@@ -149,12 +154,11 @@ export function findBlockedByCapacity({
     const guest = lightestGuest(source, shares);
     if (guest === undefined) return [];
     const blocks = targets.map((target) => ({ target, block: blockOf(guest, target) }));
-    if (blocks.some(({ target, block }) => hasCapacity(target, guest, source) && block === undefined))
+    if (blocks.some(({ target, block }) => hasFreeCpu(target, guest, source) && block === undefined))
       return [];
     for (const { target, block } of blocks) {
-      const full = block ?? (hasMemory(target, guest) ? undefined : ({ kind: 'NoRoom' } as const));
-      if (full === undefined || !isCapacityBlock(full)) continue;
-      return skippedGuest(guest, full.kind, describeTargetBlock(full, target.node.name));
+      if (block === undefined || !isCapacityBlock(block)) continue;
+      return skippedGuest(guest, block.kind, describeTargetBlock(block, target.node.name), target.node.name);
     }
     return [];
   });
@@ -164,22 +168,32 @@ function isCapacityBlock({ kind }: TargetBlock): boolean {
   return kind === 'NoRoom' || kind === 'Overcommitted';
 }
 
+export function lightestFirst(source: Participant, shares: ResourceWeights): readonly Guest[] {
+  return weighGuests(source, shares)
+    .sort(byWeight)
+    .map(({ guest }) => guest);
+}
+
 function lightestGuest(source: Participant, shares: ResourceWeights): Guest | undefined {
-  const mhz = cpuMhz(source.node.stats);
-  let lightest: { readonly guest: Guest; readonly weight: number } | undefined;
-  for (const guest of source.movable) {
-    const weight = guestWeight(guest, mhz, shares);
-    const lighter = lightest && (weight - lightest.weight || compareGuests(guest, lightest.guest));
-    if (lighter === undefined || lighter < 0) lightest = { guest, weight };
-  }
-  return lightest?.guest;
+  const [first, ...others] = weighGuests(source, shares);
+  return (
+    first && others.reduce((lightest, each) => (byWeight(each, lightest) < 0 ? each : lightest), first).guest
+  );
 }
 
-/** Checks CSLB's own two conditions: enough free memory and enough free CPU. */
-function hasCapacity(target: Participant, guest: Guest, source: Participant): boolean {
-  return hasMemory(target, guest) && freeOf(target.load.cpu) > guestCpuMhz(guest, cpuMhz(source.node.stats));
+interface WeighedGuest {
+  readonly guest: Guest;
+  readonly weight: number;
 }
 
-function hasMemory(target: Participant, guest: Guest): boolean {
-  return target.node.stats.memoryFreeBytes > guest.memoryBytes;
+function weighGuests({ node, movable }: Participant, shares: ResourceWeights): WeighedGuest[] {
+  return movable.map((guest) => ({ guest, weight: guestWeight(guest, cpuMhz(node.stats), shares) }));
+}
+
+function byWeight(left: WeighedGuest, right: WeighedGuest): number {
+  return left.weight - right.weight || compareGuests(left.guest, right.guest);
+}
+
+function hasFreeCpu(target: Participant, guest: Guest, source: Participant): boolean {
+  return freeOf(target.load.cpu) > guestCpuMhz(guest, cpuMhz(source.node.stats));
 }

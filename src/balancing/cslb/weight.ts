@@ -1,3 +1,4 @@
+import { freedMemoryBytes } from '../load/load.ts';
 import { mean, sampleDeviation } from '../load/statistics.ts';
 import { type Guest, type NodeStats, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
@@ -106,6 +107,11 @@ function nodeWeight(load: NodeLoad, resourceWeights: ResourceWeights, limit: num
 /** Returns CSLB's estimate of the guest's CPU usage on a node with the given clock speed. */
 export function guestCpuMhz(guest: Guest, nodeMhz: number): number {
   return nodeMhz * guest.cpuUsedShare;
+}
+
+/** Returns Cslb's estimate of the memory that moves with a guest. Pages that KSM has merged do not count. */
+export function guestMemoryBytes(guest: Guest): number {
+  return Math.max(guest.memoryBytes, freedMemoryBytes(guest));
 }
 
 /**

@@ -1,11 +1,12 @@
 import { nodeUtilization } from '../diagnostics/node-assessment.ts';
-import { freedMemoryBytes } from '../load/load.ts';
+import { currentNodeLoad, memoryDemandBytes } from '../load/load.ts';
 import { isBelowMinimumGain } from '../load/minimum-gain.ts';
 import type { PlannedLoad, Resource } from '../model/plan.ts';
 import { type CslbContext, type CslbMove, chooseMoves, isAboveLimit } from './moves.ts';
 import {
   cpuMhz,
   guestCpuMhz,
+  guestMemoryBytes,
   imbalanceOf,
   isBalanced,
   type NodeLoad,
@@ -77,15 +78,48 @@ function withoutLoadShifts(moves: readonly CslbMove[], context: CslbContext): Pr
   if (moves.length === 0) return { moves, predicted: imbalance };
   const after = predictNodes(moves, context);
   const predicted = imbalanceOf(after, imbalance.tolerance);
-  const isHeavy = (node: Participant) =>
-    !isBalanced(predicted) && isAboveLimit(node, predicted, after.length);
-  const heavy = new Map(after.filter(isHeavy).map(({ node, weight }) => [node.name, weight]));
-  const stableMoves = moves.filter(
-    ({ source, target }) => (heavy.get(target.node.name) ?? 0) < source.weight * RELIEF_FRACTION,
+  const shifting = [after, predictNodes(moves, context, loadAverageMhz)].flatMap((nodes) =>
+    findLoadShifts(moves, nodes, imbalance.tolerance),
   );
+  const stableMoves = moves.filter((move) => !shifting.includes(move));
   if (stableMoves.length < moves.length) return withoutLoadShifts(stableMoves, context);
   const lowersImbalance = (predicted.value ?? 0) < (imbalance.value ?? 0);
   return lowersImbalance ? { moves, predicted } : { moves: [], predicted: imbalance };
+}
+
+/** Returns the moves whose target is so heavy `after` them that the next plan would take guests from it. */
+function findLoadShifts(
+  moves: readonly CslbMove[],
+  after: readonly Participant[],
+  tolerance: number,
+): readonly CslbMove[] {
+  const predicted = imbalanceOf(after, tolerance);
+  const isHeavy = (node: Participant) =>
+    !isBalanced(predicted) && isAboveLimit(node, predicted, after.length);
+  const heavy = new Map(after.filter(isHeavy).map(({ node, weight }) => [node.name, weight]));
+  return moves.filter(
+    ({ source, target }) => (heavy.get(target.node.name) ?? 0) >= source.weight * RELIEF_FRACTION,
+  );
+}
+
+/** Returns the guest's busy CPUs in megahertz, at the clock speed of its source. */
+function busyMhz({ guest, source }: CslbMove): number {
+  return guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.stats));
+}
+
+/** A guest is blamed for at most one thread that runs each of its CPUs, and one that does that CPU's I/O. */
+const MAX_THREADS_PER_CPU = 2;
+
+/**
+ * Returns the guest's share of its source's load average in megahertz. A load average also counts threads that wait,
+ * and those may move with the guest. They may also be the host's, so this figure can only speak against a move.
+ */
+function loadAverageMhz(move: CslbMove): number {
+  const { node, load } = move.source;
+  const nodeBusyMhz = currentNodeLoad(node).busyCpus * cpuMhz(node.stats);
+  const share = nodeBusyMhz > 0 ? Math.min(1, busyMhz(move) / nodeBusyMhz) : 0;
+  const mostMhz = MAX_THREADS_PER_CPU * move.guest.cpuCount * cpuMhz(node.stats);
+  return Math.max(busyMhz(move), Math.min(mostMhz, share * load.cpu.used));
 }
 
 /** Returns the predicted load of each source and target, by node name. */
@@ -99,13 +133,19 @@ export function plannedLoads(
     if (known === undefined || !moved.has(node.name)) return [];
     const { cpuUsedShare, memoryUsedShare } = nodeUtilization(node);
     const { cpuThreads, memoryTotalBytes } = node.stats;
-    const after = (share: number | undefined, resource: Resource, capacity: number) =>
+    const after = (share: number | undefined, resource: Resource, capacity: number, more = 0) =>
       share === undefined
         ? undefined
-        : Math.max(0, share + (load[resource].used - known[resource].used) / capacity);
+        : Math.max(0, share + (load[resource].used - known[resource].used + more) / capacity);
+    const arriving = moves.find(({ target }) => target.node === node)?.guest;
+    // A target also takes the guest's merged pages, and the guests that are already on their way.
+    const moreBytes = arriving
+      ? context.index.incomingBytes(node.name) +
+        Math.max(0, memoryDemandBytes(arriving) - guestMemoryBytes(arriving))
+      : 0;
     const shares = {
       cpuUsedShare: after(cpuUsedShare, 'cpu', cpuMhz(node.stats) * cpuThreads),
-      memoryUsedShare: after(memoryUsedShare, 'memory', memoryTotalBytes),
+      memoryUsedShare: after(memoryUsedShare, 'memory', memoryTotalBytes, moreBytes),
     };
     return [[node.name, { ...shares, weight }] as const];
   });
@@ -117,15 +157,19 @@ export function plannedLoads(
  * measured at the source's clock speed. (CSLB's own formula counts every guest as one CPU.) The KSM stats
  * stay unchanged and merged pages do not move, because an estimate must not overrule pve-cslb's choice. They do
  * count in the check that the target has room.
+ *
+ * @param movedMhz Returns the CPU load that a move transfers.
  */
-function predictNodes(
+export function predictNodes(
   moves: readonly CslbMove[],
   { participants, shares }: CslbContext,
+  movedMhz: (move: CslbMove) => number = busyMhz,
 ): readonly Participant[] {
   const loads = new Map(participants.map(({ node, load }) => [node.name, load]));
-  for (const { guest, source, target } of moves) {
-    const cpu = guest.cpuCount * guestCpuMhz(guest, cpuMhz(source.node.stats));
-    const memory = Math.max(guest.memoryBytes, freedMemoryBytes(guest));
+  for (const move of moves) {
+    const { guest, source, target } = move;
+    const cpu = movedMhz(move);
+    const memory = guestMemoryBytes(guest);
     const add = ({ node, load }: Participant, sign: number) =>
       loads.set(node.name, addLoad(loads.get(node.name) ?? load, { cpu: sign * cpu, memory: sign * memory }));
     add(source, -1);

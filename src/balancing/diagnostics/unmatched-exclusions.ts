@@ -2,6 +2,7 @@ import { unique } from '../../lib/collections.ts';
 import { isLiteralGlob, matchesAnyGlob } from '../../lib/text/glob.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { similarName } from '../../lib/text/similar-name.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { EXCLUSION_LISTS, type ExclusionEntry, type ExclusionLists } from '../model/exclusion-kinds.ts';
 import { compareNames } from '../model/order.ts';
@@ -34,7 +35,9 @@ export function listProblem(
   entries: readonly string[],
   kind: PlacementProblem['kind'] = 'Conflict',
 ): readonly PlacementProblem[] {
-  return entries.length === 0 ? [] : [{ subject, kind, reason: `${reason}: ${abbreviateList(entries)}` }];
+  return entries.length === 0
+    ? []
+    : [{ subject, kind, reason: `${reason}: ${withoutBackticks(abbreviateList(entries))}` }];
 }
 
 /** Returns the unmatched exclusions that resemble an existing name: `PVE1 (did you mean pve1?)`. */

@@ -4,6 +4,7 @@ import { abbreviateList } from '../../lib/text/listing.ts';
 import { freedMemoryBytes, memoryDemandBytes } from '../load/load.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../model/cluster.ts';
 import { isExcludedNode } from '../model/exclusions.ts';
+import { byName } from '../model/order.ts';
 import type { BalanceSettings, PlacementProblem } from '../model/plan.ts';
 
 /** A node uses far more than its guests if the difference exceeds these bytes plus this fraction of its memory. */
@@ -29,6 +30,7 @@ export function findUnstatedCache(
     .filter(
       (node) => hidesCache(node) && !unaccounted.has(node.name) && !isExcludedNode(node.name, exclusions),
     )
+    .sort(byName)
     .flatMap((node) => {
       const bytes = surplusBytes(node, byNode.get(node.name) ?? []);
       const isLarge = bytes > USUAL_HOST_BYTES + USUAL_HOST_FRACTION * node.stats.memoryTotalBytes;

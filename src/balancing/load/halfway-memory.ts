@@ -9,8 +9,12 @@ import { memoryDemandBytes } from './load.ts';
  */
 
 /** Returns that limit as a fraction of a node's memory. Without a load history there is none, because no peak is known. */
-export function halfwayLimit({ unsettledLoad }: Cluster, settings: BalanceSettings): number | undefined {
-  return unsettledLoad === undefined ? settings.halfwayMemory : undefined;
+export function halfwayLimit(
+  { cpuHistory, unsettledLoad }: Cluster,
+  settings: BalanceSettings,
+): number | undefined {
+  const hasLoadHistory = cpuHistory !== undefined && unsettledLoad === undefined;
+  return hasLoadHistory ? settings.halfwayMemory : undefined;
 }
 
 /** Returns how much more memory the guests may need at any moment. One that has just started may grow to its full size. */

@@ -26,7 +26,7 @@ export function accountMemory(
   const nodes = cluster.nodes.map((node) => {
     if (node.availability !== 'Online') return node;
     const uncached = withoutCache(node, byNode.get(node.name) ?? [], settings.zfsCacheBytes);
-    return countsSwap ? withSwap(uncached) : uncached;
+    return withoutFreed(countsSwap ? withSwap(uncached) : uncached, node.assumedFreedBytes);
   });
   return { ...cluster, nodes };
 }
@@ -55,11 +55,23 @@ function withoutCache(node: OnlineNode, guests: readonly Guest[], statedBytes = 
     stats: {
       ...stats,
       memoryUsedBytes,
-      memoryFreeBytes: stats.memoryFreeBytes + stats.memoryUsedBytes - memoryUsedBytes,
       ...(isStated && { memoryDoubtfulBytes: Math.max(0, mostUsedBytes - memoryUsedBytes) }),
     },
     ...(average && { average: averageInUse(average) }),
     ...(earlier && { earlier: averageInUse(earlier) }),
+  };
+}
+
+/** Lowers the node's present and average use of memory. */
+export function withoutFreed(node: OnlineNode, freedBytes: number | undefined): OnlineNode {
+  const { stats, average, earlier } = node;
+  if (freedBytes === undefined) return node;
+  const less = (bytes: number) => Math.max(0, bytes - freedBytes);
+  return {
+    ...node,
+    stats: { ...stats, memoryUsedBytes: less(stats.memoryUsedBytes) },
+    ...(average && { average: { ...average, memoryBytes: less(average.memoryBytes) } }),
+    ...(earlier && { earlier: { ...earlier, memoryBytes: less(earlier.memoryBytes) } }),
   };
 }
 

@@ -3,6 +3,9 @@ import type { Imbalance } from '../model/plan.ts';
 
 const EPSILON = 1e-9;
 
+/** A migration off a node that stays too full must free at least this fraction of the node's capacity. */
+export const MIN_RELIEF = 0.01;
+
 /** Whether a plan lowers the imbalance by less than `minimumGain`. */
 export function isBelowMinimumGain(before: Imbalance, after: Imbalance, minimumGain: number): boolean {
   return minimumGain > 0 && (before.value ?? 0) - (after.value ?? 0) < minimumGain - EPSILON;

@@ -30,6 +30,8 @@ export interface OnlineNode extends NodeBase {
   readonly earlier?: Load;
   /** How the node's load changes once the running migrations have ended. It is negative for a source. */
   readonly loadShift?: Load;
+  /** The memory that `accountMemory` counts as freed, so that a plan shows whether freeing it would help. */
+  readonly assumedFreedBytes?: number;
   /**
    * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
    * undefined if they were not read.
@@ -102,12 +104,8 @@ export interface NodeStats {
   /** The utilisation of all logical CPUs over the last 10 s, 0 to 1 (`/cluster/resources`). */
   readonly cpuUsedShare: number;
   readonly memoryTotalBytes: number;
+  /** The used memory, without the page cache. PVE's `memory.free` leaves that out too, so it is not read. */
   readonly memoryUsedBytes: number;
-  /**
-   * PVE's `memory.free`. On PVE 9 it is less than total − used, because the page cache counts as neither used
-   * nor free (docs/development/proxmox-api.md §4.5).
-   */
-  readonly memoryFreeBytes: number;
   /**
    * Memory that counts as ZFS cache, but that the VMs may hold instead. It is no load, but no guest may count on
    * it. Only `accountMemory` sets it, for a node whose cache size is stated and not measured.

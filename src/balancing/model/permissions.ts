@@ -1,7 +1,18 @@
-import type { BalanceSettings } from './plan.ts';
 import type { SettingTerms } from './setting-terms.ts';
 
-type PermissionSettings = Partial<Pick<BalanceSettings, 'containers' | 'localDisks' | 'replicatedDisks'>>;
+/** The planner's settings that permissions change. */
+export interface GrantedMoves {
+  readonly containers: 'Never' | 'Restart';
+  /** Whether a migration may copy disks that are on local storage. */
+  readonly localDisks: boolean;
+  /**
+   * Whether a guest may migrate to a node that has replicas of all its local disks, even if `localDisks` is
+   * false.
+   */
+  readonly replicatedDisks?: boolean | undefined;
+}
+
+type PermissionSettings = Partial<GrantedMoves>;
 
 interface PermissionTraits {
   /** The name under which `status.movability` stores the permission. */

@@ -1,5 +1,6 @@
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent } from '../../lib/percent.ts';
+import { abbreviateList } from '../../lib/text/listing.ts';
 import type { Guest } from './cluster.ts';
 
 /** What Optimize has found out about a load that it leaves as it is. */
@@ -14,18 +15,28 @@ export interface DominantGuest extends NamedGuest {
   readonly usedShare: number;
 }
 
-/** The memory that is missing to relieve a node that is out of CPU. */
-export interface MissingMemory {
+/** The memory that seems to be missing to relieve a node that is out of CPU. It is never printed. */
+export interface MemoryEstimate {
   readonly node: string;
-  /** The guest that would leave the node, and the one that would come back in an exchange. */
-  readonly guests: readonly NamedGuest[];
+  readonly isExchange: boolean;
   readonly lacks: readonly { readonly node: string; readonly bytes: number }[];
   /** Whether a lack is measured with the guests at their recent peaks, as it is halfway through an exchange. */
   readonly countsPeaks: boolean;
 }
 
+/** The memory with which the planner has relieved that node in a trial (see `confirm-memory.ts`). */
+export interface MissingMemory extends Omit<MemoryEstimate, 'isExchange'> {
+  readonly leaving: readonly NamedGuest[];
+  /** The guests that would come to the node in an exchange. */
+  readonly arriving: readonly NamedGuest[];
+  /** All guests that the trial moves, on any node. */
+  readonly movedVmids: readonly number[];
+}
+
 export interface LoadFindings {
   readonly dominantGuests?: readonly DominantGuest[];
+  /** Only a strategy's own plan has these. `makePlan` confirms or drops them. */
+  readonly memoryEstimates?: readonly MemoryEstimate[];
   readonly missingMemory?: readonly MissingMemory[];
   /** The later step of an exchange that does not begin, because that step is expected to fail until `untilMs`. */
   readonly avoidedMigration?: { readonly vmid: number; readonly target: string; readonly untilMs: number };
@@ -37,21 +48,26 @@ export function describeLoadFindings({
   missingMemory = [],
 }: LoadFindings): readonly string[] {
   return [
-    ...missingMemory.map(describeMissingMemory),
-    ...[...Map.groupBy(dominantGuests, ({ resource }) => resource).values()].flatMap(describeDominant),
+    ...missingMemory.map(explainMissingMemory).map(({ cause, remedy }) => `${cause} ${remedy}`),
+    ...describeDominantGuests(dominantGuests),
   ];
 }
 
-/** A lack is rounded up to this step, so that freeing the stated amount is enough. */
-const LACK_STEP_BYTES = 2 ** 30 / 10;
+/** Returns a sentence for each resource. */
+export function describeDominantGuests(guests: readonly DominantGuest[]): readonly string[] {
+  return [...Map.groupBy(guests, ({ resource }) => resource).values()].flatMap(describeDominant);
+}
 
-function describeMissingMemory({ node, guests, lacks, countsPeaks }: MissingMemory): string {
-  const cure = `${guests.length === 1 ? 'moving' : 'exchanging'} ${guests.map(nameOf).join(' for ')}`;
-  const amounts = lacks.map(
-    (lack) => `${formatBytes(Math.ceil(lack.bytes / LACK_STEP_BYTES) * LACK_STEP_BYTES)} on ${lack.node}`,
-  );
+export function explainMissingMemory({ node, leaving, arriving, lacks, countsPeaks }: MissingMemory) {
+  const list = (guests: readonly NamedGuest[]) => abbreviateList(guests.map(nameOf), 2);
+  const cure =
+    arriving.length === 0 ? `moving ${list(leaving)}` : `exchanging ${list(leaving)} for ${list(arriving)}`;
+  const amounts = lacks.map((lack) => `${formatBytes(lack.bytes)} on ${lack.node}`);
   const delay = countsPeaks ? ' Memory that a running guest gives up counts only after an hour.' : '';
-  return `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that: free ${amounts.join(' and ')}.${delay}`;
+  return {
+    cause: `${node} is out of CPU, and ${cure} would relieve it, but memory is missing for that:`,
+    remedy: `free ${amounts.join(' and ')}.${delay}`,
+  };
 }
 
 function describeDominant(guests: readonly DominantGuest[]): readonly string[] {

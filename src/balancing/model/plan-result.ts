@@ -7,12 +7,12 @@ export type PlanResult =
   | {
       readonly kind: 'Exhausted';
       readonly reason: string;
-      /** `reason` without its counts of guests, if it has any, for a view that lists the guests itself. */
-      readonly finding?: string;
       /** Set if `reason` only repeats the conflict of `drainNodes` in `Plan.problems`. */
       readonly isDrainImpossible?: true;
       /** Set if a plan exists, but gains less than `minimumGain`. */
       readonly gainsTooLittle?: true;
+      /** Set if a plan exists, but would use up the capacity for `placement.failures`. */
+      readonly keepsFailoverCapacity?: true;
     }
   /** The cluster cannot be evaluated, for example because too few nodes have stats. Nothing moves. */
   | {

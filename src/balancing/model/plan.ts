@@ -4,6 +4,8 @@ import type { ExclusionLists } from './exclusion-kinds.ts';
 import type { FailoverAnswer, FailoverProblem, NodeVerdict } from './failover-verdict.ts';
 import type { Goal, ReliefScope } from './goals.ts';
 import type { NodeTie } from './guest-examination.ts';
+import type { Impasse, Waiver } from './impasse.ts';
+import type { GrantedMoves } from './permissions.ts';
 import type { Placement, RuleGuests } from './placement.ts';
 import type { LoadFindings } from './plan-findings.ts';
 import type { PlanResult } from './plan-result.ts';
@@ -14,7 +16,7 @@ import type { StrategyAdvice } from './strategy-advice.ts';
 export type StrategyName = 'Cslb' | 'Optimize';
 
 /** The settings of a policy, in the units that planning uses. */
-export interface BalanceSettings extends HasTerms {
+export interface BalanceSettings extends HasTerms, GrantedMoves {
   readonly strategy: StrategyName;
   readonly goals: readonly Goal[];
   /** Narrows the goal `Relief`. Without it, optional relief is planned too. */
@@ -25,14 +27,6 @@ export interface BalanceSettings extends HasTerms {
   readonly weights: { readonly cpu: number; readonly memory: number };
   readonly exclusions: Exclusions;
   readonly maxMigrations: number;
-  readonly containers: 'Never' | 'Restart';
-  /** Whether a migration may copy disks that are on local storage. */
-  readonly localDisks: boolean;
-  /**
-   * Whether a guest may migrate to a node that has replicas of all its local disks, even if `localDisks` is
-   * false.
-   */
-  readonly replicatedDisks?: boolean | undefined;
   /** The policy's limit for each migration, in bytes per second. Planning uses it to estimate how long a copy takes. */
   readonly bandwidthLimitBytes?: number | undefined;
   readonly containerCopyLimit?: ContainerCopyLimit;
@@ -57,9 +51,12 @@ export interface BalanceSettings extends HasTerms {
   readonly continuedResources?: readonly Resource[] | undefined;
   /**
    * The utilisation threshold of each resource. Optimize moves guests off a node above the threshold
-   * ("relieves" it), even in a balanced cluster. A value of 1 disables the threshold.
+   * ("relieves" it), even in a balanced cluster. Cslb does so only for memory, and only in an unbalanced cluster. A
+   * value of 1 disables the threshold.
    */
   readonly relieveAbove: Readonly<Record<Resource, number>>;
+  /** The fraction of its memory to which Cslb fills a target. It defaults to `relieveAbove.memory`. */
+  readonly targetMemoryLimit?: number;
   /**
    * The resources for which `relieveAbove` only limits how full a target may get, and never evicts guests.
    */
@@ -88,6 +85,7 @@ export interface BalanceSettings extends HasTerms {
   readonly startedGuestsMayLeave?: readonly string[];
   /** Whether Optimize takes the guests that have a `homeNode` there, as if a rule pinned them. */
   readonly takesGuestsHome?: boolean;
+  readonly waiver?: Waiver;
   /** How many more migrations that count are allowed today. There is no limit if this is absent. */
   readonly remainingDailyMigrations?: number;
   /**
@@ -123,6 +121,7 @@ export interface CpuSpeed {
 export interface PlacementSettings {
   readonly placement: Placement;
   readonly strategy?: StrategyName;
+  readonly waiver?: Waiver;
   readonly exclusions: Pick<Exclusions, 'nodes'>;
 }
 
@@ -210,6 +209,8 @@ export interface SkippedGuest {
   readonly block: BlockKind;
   /** A phrase that explains why the guest may not move. */
   readonly reason: string;
+  /** The node that lacks memory for the guest, if `reason` names one. */
+  readonly target?: string;
 }
 
 export interface Imbalance {
@@ -346,7 +347,7 @@ export interface Plan extends LoadFindings {
    * The configuration problems. Problems with exclusions come first, and the others are sorted by subject.
    */
   readonly problems: readonly PlacementProblem[];
-  /** The full nodes, sorted by name. Any entry makes the cluster unbalanced. Always empty under Cslb. */
+  /** The full nodes, sorted by name. Any entry makes the cluster unbalanced. Cslb lists them only if it is. */
   readonly fullNodes: readonly FullNode[];
   /** The value of `ignoreBelow` if every node is below it. The cluster then counts as balanced. */
   readonly idleBelow: number | undefined;
@@ -361,18 +362,10 @@ export interface Plan extends LoadFindings {
   readonly violations?: readonly Violation[];
   /** What Optimize would do. It is set only under Cslb (see `optimize-advice.ts`). */
   readonly advice?: StrategyAdvice | undefined;
+  /** Set if the plan is a policy's, and is exhausted. */
+  readonly impasse?: Impasse | undefined;
   /** The result of the failover check before any migration. It is set only with `Placement.failures`. */
   readonly nodeLoss?: NodeLoss;
-}
-
-/** Whether the cluster needs migrations for `URGENT_GOALS`, whether or not the plan has found any. */
-export function hasUrgentNeed({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
-  return fullNodes.length > 0 || unmet.before > 0;
-}
-
-/** Whether the plan's migrations, if it has any, serve one of the `URGENT_GOALS`. */
-export function isUrgentPlan({ fullNodes, unmet }: Pick<Plan, 'fullNodes' | 'unmet'>): boolean {
-  return fullNodes.length > 0 || unmet.after < unmet.before;
 }
 
 /** Returns the plan's findings without its migrations. */

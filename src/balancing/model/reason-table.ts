@@ -1,4 +1,5 @@
 import { unique } from '../../lib/collections.ts';
+import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume, NeededRelease } from './guest-examination.ts';
@@ -309,12 +310,17 @@ export const TARGET_REASONS = reasonTable({
     'NoTarget',
     (lack: NetworkLack, target) => `${target} lacks ${describeLack(lack)}, which it needs`,
   ),
-  /** `isReserved` is set if the guest would fit only by using the target's memory reserve. */
+  /**
+   * `isReserved` is set if the guest would fit only by using the target's memory reserve. `limit` is set if it would
+   * fit, but fill more than this fraction of the target's memory.
+   */
   NoRoom: reason(
     'Capacity',
     'Momentary',
-    ({ isReserved }: { isReserved?: true }, target) =>
-      `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`,
+    ({ isReserved, limit }: { isReserved?: true; limit?: number }, target) =>
+      limit === undefined
+        ? `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`
+        : `it would take ${target} above ${formatPercent(limit)} of its memory`,
   ),
   /** The target's running guests would be configured with more memory or CPUs than the policy allows. */
   Overcommitted: reason(

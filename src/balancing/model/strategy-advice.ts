@@ -10,8 +10,6 @@ export type StrategyFault = 'Stuck' | 'Lopsided' | 'MovesBack';
 export interface StrategyAdvice {
   /** Whole sentences. They say how to choose Optimize if that would help. */
   readonly message: string;
-  /** `message` without its counts of guests, if it has any, for a view that lists the guests itself. */
-  readonly finding?: string;
   /** Set if Optimize would help. Its message leaves it to the view to say how to switch. */
   readonly fault?: { readonly kind: StrategyFault; readonly message: string };
 }

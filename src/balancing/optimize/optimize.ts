@@ -17,7 +17,7 @@ import { findUnevenCpu, repeatsSearch } from './cpu/uneven-cpu.ts';
 import { findDominantGuests } from './explain/dominant-guest.ts';
 import { describeExhaustion } from './explain/exhaustion.ts';
 import { describeMigrations } from './explain/migration-reasons.ts';
-import { findMissingMemory } from './explain/missing-memory.ts';
+import { estimateMissingMemory } from './explain/missing-memory.ts';
 import { overfillProblems } from './explain/overfilled-nodes.ts';
 import { explainStayingGuests } from './explain/staying-guests.ts';
 import { involvedGuests, needsOtherGuests } from './involved-guests.ts';
@@ -34,10 +34,10 @@ import { fullResources, overfullOf } from './state/full-nodes.ts';
 import {
   ignoresSpreads,
   isWithinTolerance,
+  plannedSharesOf,
   predictedImbalance,
   searchedImbalance,
   spreadImbalance,
-  usedSharesOf,
   wasWellWithinTolerance,
 } from './state/spread.ts';
 
@@ -224,9 +224,9 @@ function describePlan(
     if (reason !== undefined)
       return { ...plan, result: { kind: 'Exhausted', reason, isDrainImpossible: true } };
     const lasts = cpuSpread === 'Harmless' || cpuSpread === 'NotWorthwhile';
-    return { ...plan, ...(lasts && loadFindings(cluster, now, blocked)), result: { kind: 'Balanced' } };
+    return { ...plan, ...(lasts && loadFindings(index, now, blocked)), result: { kind: 'Balanced' } };
   }
-  const explained = { ...plan, ...loadFindings(cluster, now, blocked) };
+  const explained = { ...plan, ...loadFindings(index, now, blocked) };
   const isComplete = !plan.cutShort && now.unmet === 0 && whyDrainImpossible(plan.problems) === undefined;
   const unevenCpu = isComplete ? findUnevenCpu(now.assignment, settings, cpu) : undefined;
   if (unevenCpu !== undefined) {
@@ -241,11 +241,11 @@ function describePlan(
   if (slightGain !== undefined && plan.fullNodes.length + now.unmet === 0)
     return { ...explained, result: { kind: 'Exhausted', reason: slightGain, gainsTooLittle: true } };
   const situation = { ...plan, imbalance: now.lasting, ignoresSpreads: now.ignoresSpreads };
-  return { ...explained, result: describeExhaustion(situation, skipped) };
+  return { ...explained, result: { kind: 'Exhausted', reason: describeExhaustion(situation) } };
 }
 
 function loadFindings(
-  cluster: Cluster,
+  { cluster, settings }: ClusterIndex,
   now: ReturnType<typeof assess>,
   blocked: readonly SkippedGuest[],
 ): LoadFindings {
@@ -253,10 +253,14 @@ function loadFindings(
   const dominantGuests = now.ignoresSpreads
     ? []
     : findDominantGuests(cluster, now.assignment, hasBoundGuests);
-  const missingMemory = findMissingMemory(now.assignment);
+  // Only the search that has the CPU history looks for exchanges.
+  const mayExchange = cluster.cpuHistory !== undefined && settings.maxMigrations > 1;
+  const memoryEstimates = pursues(settings, 'Relief')
+    ? estimateMissingMemory(now.assignment, mayExchange)
+    : [];
   return {
     ...(dominantGuests.length > 0 && { dominantGuests }),
-    ...(missingMemory.length > 0 && { missingMemory }),
+    ...(memoryEstimates.length > 0 && { memoryEstimates }),
   };
 }
 
@@ -295,7 +299,7 @@ function nodeOutcomes(
     const role = sources.has(node) ? 'Source' : targets.has(node) ? 'Target' : 'Neutral';
     const part = { role: isOverloaded ? 'Overloaded' : role, weight: undefined } as const;
     if (role === 'Neutral') return part;
-    return { ...part, planned: { ...usedSharesOf(reached, node), weight: undefined } };
+    return { ...part, planned: { ...plannedSharesOf(reached, node), weight: undefined } };
   };
   return new Map(reached.problem.nodes.map((node, position) => [node.name, outcomeOf(node, position)]));
 }

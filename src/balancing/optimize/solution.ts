@@ -19,7 +19,7 @@ import { currentAssignment } from './state/assignment.ts';
 import { type Deadlines, deadlinesOf, type TimeCheck } from './state/deadlines.ts';
 import { isOverfilledInSum, leavesHeadroom, overfullOf } from './state/full-nodes.ts';
 import { isBetterIgnoringCost, isSatisfied, scoreOf, withoutBalance } from './state/objective.ts';
-import { busiestCpuShare, ignoresSpreads, pursuedImbalance } from './state/spread.ts';
+import { busiestCpuShare, ignoresSpreads, pursuedImbalance, withSmallestSizes } from './state/spread.ts';
 
 /** The migrations of a plan, and the problem that they solve. */
 export interface Solution {
@@ -125,13 +125,23 @@ function hardlyNarrowsCpu(solution: Solution, { hasBusyGuest }: SolveOptions): b
   );
 }
 
-/** Returns the imbalance before and after a complete plan, if balance is the plan's only benefit. */
+/**
+ * Returns the imbalance before and after a complete plan, if balance is the plan's only benefit. If the sizes of VMs are
+ * known only within bounds, the bound that gains less counts, because the search favours moves that an error flatters.
+ */
 function gainInBalance({ problem, found }: Solution) {
   if (found === undefined || found.isPartial) return undefined;
   const present = currentAssignment(problem);
   if (isBetterIgnoringCost(withoutBalance(scoreOf(found.whole)), withoutBalance(scoreOf(present))))
     return undefined;
-  return { before: pursuedImbalance(present), after: pursuedImbalance(found.whole) };
+  const ifLargest = pursuedImbalance(found.whole);
+  const ifSmallest = pursuedImbalance(withSmallestSizes(found.whole));
+  const assumesSmallest = (ifSmallest.value ?? 0) > (ifLargest.value ?? 0);
+  return {
+    before: pursuedImbalance(present),
+    after: assumesSmallest ? ifSmallest : ifLargest,
+    assumesSmallest,
+  };
 }
 
 /**
@@ -214,5 +224,6 @@ function withoutSlightGain(solution: Solution, { minimumGain }: BalanceSettings)
   if (gain === undefined || !isBelowMinimumGain(gain.before, gain.after, minimumGain)) return solution;
   const dropped = { ...solution, found: undefined };
   if (solution.found?.migrations.length === 0) return dropped;
-  return { ...dropped, slightGain: describeSlightGain(gain.before, gain.after, minimumGain) };
+  const caveat = gain.assumesSmallest ? ', if its VMs use less memory than estimated' : '';
+  return { ...dropped, slightGain: `${describeSlightGain(gain.before, gain.after, minimumGain)}${caveat}` };
 }

@@ -3,7 +3,7 @@ import type { Cluster, Guest } from '../model/cluster.ts';
 import { isUp } from '../model/cluster.ts';
 import type { NodeAffinity } from '../model/high-availability.ts';
 import { isResourceAffinity } from '../model/high-availability.ts';
-import { byName, groupPairs } from '../model/order.ts';
+import { byName, byVmid, groupPairs } from '../model/order.ts';
 import type { BoundRule } from '../model/placement.ts';
 import type { BalanceSettings, PlacementSettings } from '../model/plan.ts';
 import { bindRules } from './bind-rules.ts';
@@ -28,8 +28,11 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     guests ??= new Map(cluster.guests.map((guest) => [guest.vmid, guest]));
     return guests.get(vmid);
   };
+  let leaving: ReadonlyMap<string, readonly Guest[]> | undefined;
   // Sort the HA rules, because PVE lists them in no particular order.
-  const explicitRules = cluster.ha.rules.toSorted(byName);
+  const explicitRules = cluster.ha.rules
+    .filter((rule) => !(settings.waiver?.splitsHaGroups && isResourceAffinity(rule, 'Positive')))
+    .sort(byName);
   const partners = partnersByRules(explicitRules);
   const haRules = withImpliedRules(explicitRules, partners);
   const rules = byGuest(haRules);
@@ -57,6 +60,11 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     storage: (name: string) => storages.get(name),
     /** Returns the memory of the guests that are migrating to the node. */
     incomingBytes: (node: string) => incoming.get(node) ?? 0,
+    /** Returns the guests that are migrating off the node. */
+    guestsLeaving: (node: string) => {
+      leaving ??= leavingByNode(cluster, guestOf);
+      return leaving.get(node) ?? [];
+    },
     /** Returns the active HA rules that include the guest. */
     rulesOf: (vmid: number) => rules.get(vmid) ?? [],
     /** Returns the guests that HA keeps apart from this guest. */
@@ -98,6 +106,18 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     /** Whether an HA rule or a required placement rule applies to the guest. */
     hasRules: (vmid: number) => rules.has(vmid) || required.has(vmid),
   };
+}
+
+function leavingByNode(
+  { incoming }: Cluster,
+  guestOf: (vmid: number) => Guest | undefined,
+): ReadonlyMap<string, readonly Guest[]> {
+  const leaving = [...Map.groupBy(incoming, ({ vmid }) => vmid)].flatMap(([vmid, targets]) => {
+    const guest = guestOf(vmid);
+    // A guest is listed on its target for a moment before its migration ends.
+    return guest === undefined || targets.some(({ node }) => node === guest.node) ? [] : [guest];
+  });
+  return Map.groupBy(leaving.sort(byVmid), ({ node }) => node);
 }
 
 function memoize<Rule extends GuestRule, Result>(find: (rule: Rule) => Result): (rule: Rule) => Result {

@@ -1,4 +1,5 @@
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
+import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import type { SettingTerms } from '../../balancing/model/setting-terms.ts';
 import type { Logger } from '../../lib/logger.ts';
@@ -14,11 +15,14 @@ import {
   describeMigration,
   type PolicyAnnouncer,
 } from '../../policy/policy-announcer.ts';
-import { describeSpecWarnings } from '../../policy/status/placement-messages.ts';
+import {
+  describeOtherWarnings,
+  describeUnmatchedExclusions,
+} from '../../policy/status/placement-messages.ts';
 import { viewPlanned } from '../../presentation/view-migrations.ts';
 import type { TextSink } from '../command.ts';
 import { planLines, type TableView } from '../terminal/plan-lines.ts';
-import { printable } from '../terminal/table.ts';
+import { noteLines, printable } from '../terminal/table.ts';
 
 export type BalanceProgress = ReturnType<typeof createBalanceProgress>;
 
@@ -51,10 +55,13 @@ export function createBalanceProgress(
     ),
     planned(newPlan) {
       plan = newPlan;
-      for (const message of describeSpecWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
+      const unmatched = describeUnmatchedExclusions(newPlan, terms);
+      if (unmatched) print(warnings, `Warning: ${unmatched}`);
+      for (const message of describeOtherWarnings(newPlan, terms)) print(warnings, `cslb: ${message}`);
       const change = `${formatPercent(newPlan.imbalance.value)} → ${formatPercent(newPlan.predicted.value)}`;
       print(plans, `Plan, imbalance ${change}:`);
       for (const line of planLines(viewPlanned(newPlan.migrations), view)) plans.write(`${line}\n`);
+      for (const line of noteLines([memoryOutlookOf(newPlan)])) print(plans, line);
       if (newPlan.evensOut === 'InPart') print(plans, 'More follow in the next run.');
     },
     ended(entry, end) {

@@ -62,7 +62,9 @@ export function balanceReport(
   const { plan } = progress;
   return {
     good: isGood,
-    message,
+    message: present([message, progress.ended.length === 0 && status.evaluation?.unmatchedExclusions]).join(
+      ' ',
+    ),
     dryRun: policy.spec.mode === 'DryRun',
     found: status.evaluation?.result ?? null,
     plan: plan === undefined ? null : planReport(plan),

@@ -77,8 +77,12 @@ export function balancePolicy(
  * Removes the settings that require strategy Optimize, so that the policy stays valid with `--strategy Cslb`.
  */
 function withoutOptimize(policy: Partial<BalancePolicySpec> = {}): Partial<BalancePolicySpec> {
-  const { relieveAbove: _, ignoreBelow: __, load: { zfsCache } = {}, ...others } = policy;
-  return { ...others, load: zfsCache === undefined ? {} : { zfsCache } };
+  const { relieveAbove: { memory } = {}, ignoreBelow: _, load: { zfsCache } = {}, ...others } = policy;
+  return {
+    ...others,
+    ...(memory && { relieveAbove: { memory } }),
+    load: zfsCache === undefined ? {} : { zfsCache },
+  };
 }
 
 /**

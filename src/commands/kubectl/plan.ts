@@ -63,17 +63,20 @@ function policyLines(
   { io, style, wrap, commandFor }: PolicyCommandInput,
   listsPermissions: boolean,
 ): readonly string[] {
-  const { plan, activity, movability } = policy.status ?? {};
+  const { plan, activity, movability, evaluation } = policy.status ?? {};
   if (!plan) return [];
   const view = viewPlan({ policy, maintenances: [] });
-  // If few guests can move, the output opens with everything that the others need.
-  const hidesPermissions = !listsPermissions || summarizeMovability(movability)?.isFew === true;
+  // If few guests can move, the output opens with everything that the others need. An exhausted plan opens with
+  // one cause instead.
+  const isSummarized = evaluation?.result !== 'Exhausted' && summarizeMovability(movability)?.isFew === true;
+  const hidesPermissions = !listsPermissions || isSummarized;
   const blocked = (plan.blocked ?? []).filter(
     ({ reason }) => !hidesPermissions || !isAboutPermission(reason),
   );
   return [
     ...wrap(headline(policy, plan, view, io.clock.now())),
     ...(view ? migrationLines(view, tableViewOf(io, style)) : []),
+    ...(view?.outlook ? wrap(view.outlook) : []),
     ...(activity === 'AwaitingApproval'
       ? ['', `Approve it with: ${commandFor('approve', policy)} --plan ${plan.id}`]
       : []),

@@ -12,7 +12,7 @@ import { currentNodes } from '../../presentation/current-nodes.ts';
 import { findProblems } from '../../presentation/problems/find-problems.ts';
 import { readyOf } from '../../presentation/readiness.ts';
 import { isRunning } from '../../presentation/view-maintenance.ts';
-import { clusterHistory, statusesOf } from '../../presentation/view-migrations.ts';
+import { clusterHistory, statusesOf, viewPlan } from '../../presentation/view-migrations.ts';
 import type { StoredPolicy } from '../../resources/kinds.ts';
 import { dashboard, type Observation, observe } from '../terminal/dashboard.ts';
 import { canRedraw, createLiveScreen, type ScreenSize } from '../terminal/live-screen.ts';
@@ -173,12 +173,14 @@ function onePolicy(
   const { io, style, commandFor } = request;
   const now = io.clock.now();
   const { isStale, verdict, movability, activity } = verdictLines(facts, request);
+  const outlook = isStale ? undefined : viewPlan(facts)?.outlook;
   const above = [
-    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}`,
+    `${style('bold', titleOf(policy))}, ${policy.spec.mode}${isSuspended(policy) ? ', suspended' : ''}, strategy ${policy.spec.strategy}`,
     ...verdict,
     ...maintenanceLines(facts, request, { columns, rows }),
     ...movability,
     ...activity,
+    ...(outlook ? request.wrap(outlook) : []),
     ...(policy.status?.activity === 'AwaitingApproval'
       ? [`Approve it with: ${commandFor('approve', policy)}`]
       : []),

@@ -13,8 +13,8 @@ import { NEVER_ABORTED } from '../../lib/abort.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { invalidInput, isOperatorError, orInvalidInput } from '../../lib/errors.ts';
 import type { Logger } from '../../lib/logger.ts';
-import { printableJson } from '../../lib/text/untrusted-text.ts';
 import { startsOnlyByOnboot } from '../../maintenance/drain/node-facts.ts';
+import { examineAll } from '../../migrations/plan/examine-guests.ts';
 import { balanceSettings } from '../../policy/settings.ts';
 import { type Permissions, readPermissions } from '../../proxmox/access/missing-privileges.ts';
 import { createExaminer } from '../../proxmox/access/read-only-user.ts';
@@ -27,6 +27,7 @@ import { type HaOnReboot, haOnRebootOf } from '../../proxmox/nodes/shutdown-impa
 import { readServedStorages } from '../../proxmox/nodes/storage-servers.ts';
 import { datacenterOptions } from '../../proxmox/responses/cluster.ts';
 import { type GuestOnNode, guestPath } from '../../proxmox/responses/guest-responses.ts';
+import { parseProxmoxJson } from '../../proxmox/responses/parse-json.ts';
 import { type BoundReader, bind, type ProxmoxReader, unlessError } from '../../proxmox/responses/reader.ts';
 import { createSnapshotReader } from '../../proxmox/snapshots/snapshot.ts';
 import type { CommandIo } from '../command.ts';
@@ -114,7 +115,7 @@ export async function readLiveCluster(
  */
 export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedCluster> {
   const text = await readText(file, io, snapshotLimit());
-  const parse = async (): Promise<unknown> => JSON.parse(printableJson(text));
+  const parse = async (): Promise<unknown> => parseProxmoxJson(text);
   const json = await orInvalidInput(parse(), (why) => `${nameOf(file)}: is not valid JSON: ${why}.`);
   const { inventory, reader } = await readInventoryIn(json, file);
   const reads = readsOf(inventory, reader, NEVER_ABORTED);
@@ -243,13 +244,6 @@ function oncePerGuest(examine: LoadedCluster['examine']): LoadedCluster['examine
 
 /** Guests' configurations and migration preconditions, by VMID. */
 export type Examinations = ReadonlyMap<number, GuestExamination>;
-
-export async function examineAll(
-  guests: readonly Guest[],
-  examine: (guest: Guest) => Promise<GuestExamination>,
-): Promise<Examinations> {
-  return new Map(await Promise.all(guests.map(async (guest) => [guest.vmid, await examine(guest)] as const)));
-}
 
 /** Returns the cluster with the examination of every running guest. */
 export async function examineRunning(loaded: LoadedCluster): Promise<Cluster> {

@@ -1,3 +1,4 @@
+import { describeWait } from '../../api/wait.ts';
 import { type BoundGuest, findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { type ExplainedGuests, explainGuests } from '../../balancing/diagnostics/explained-guests.ts';
 import { assessMovability, type Movability } from '../../balancing/diagnostics/movability.ts';
@@ -8,20 +9,21 @@ import { describeLoadFindings } from '../../balancing/model/plan-findings.ts';
 import { lacksData } from '../../balancing/model/plan-result.ts';
 import { sumBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
+import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
+import { examineIfFew } from '../../migrations/plan/plan-migrations.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
+import { describeImpasse } from '../../policy/status/empty-plan.ts';
 import { describeUnmet, fieldOf } from '../../policy/status/placement-messages.ts';
 import { dataProblem, describePlanningTimeout } from '../../policy/status/policy-conditions.ts';
 import { summarizeMovability } from '../../presentation/movability-summary.ts';
-import { type Examinations, examineAll, type LoadedCluster } from './loaded-cluster.ts';
+import type { Examinations, LoadedCluster } from './loaded-cluster.ts';
 import { planningFor } from './loaded-planning.ts';
 import { drainsIn, type MaintenancePreview, withoutDrainedNodes } from './maintenance-preview.ts';
 import { cannotFinish, describeMaintenance } from './maintenance-text.ts';
 
 const MAX_NOTES_PER_KIND = 5;
-/** Each examination takes two or three requests. */
-const MAX_OTHER_EXAMINATIONS = 100;
 const NO_QUORUM = 'The cluster has no quorum: nothing may be migrated.';
 
 /** What a command has found out about a plan. The table, Markdown, JSON and the web UI all render this. */
@@ -34,7 +36,9 @@ export interface PlanPreview {
   readonly movability: Movability;
   readonly boundGuests: readonly BoundGuest[];
   readonly remedy: PermissionRemedy | undefined;
-  /** Everything that limits the plan. */
+  /** The cause and the remedy of an exhausted plan. */
+  readonly impasse: string | undefined;
+  /** Everything else that limits the plan. */
   readonly notes: readonly string[];
   /** The notes that neither the plan's summary nor its conditions repeat. */
   readonly notesBesideStatus: readonly string[];
@@ -59,8 +63,18 @@ export async function previewPlan(
   const examinations = new Map(earlier === 'ReadIfFew' ? [] : earlier);
   const status = withEndedMigrations({ spec, status: {}, inventory }, undefined, inventory.proxmoxTime);
   const planning = planningFor(cluster, (vmid, examination) => examinations.set(vmid, examination));
+  let others: Promise<Examinations> | undefined;
+  // These examinations are kept apart, because they have no bearing on the plan or on `--strict`.
+  const examineOthers = () => {
+    const unread = inventory.cluster.guests.filter(
+      (each) => !examinations.has(each.vmid) && cluster.hasExamination(each),
+    );
+    others ??=
+      earlier === 'ReadIfFew' ? examineIfFew(unread, cluster.examine) : Promise.resolve(examinations);
+    return others;
+  };
   const made = await planPolicy(
-    { ...planning, terms: cluster.terms },
+    { ...planning, examineOthers, terms: cluster.terms },
     { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false },
     {},
   );
@@ -73,8 +87,10 @@ export async function previewPlan(
     notesBesideStatus: notesOnInput(plan, cluster, besideStatus),
     doubts: doubtsAbout(cluster, examinations),
   };
-  const others = earlier === 'ReadIfFew' ? await examineOthers(cluster, examinations) : [];
-  const known = withExaminations(clusterWithCooldowns, new Map([...examinations, ...others]));
+  const known = withExaminations(
+    clusterWithCooldowns,
+    new Map([...examinations, ...(await examineOthers())]),
+  );
   const options = { hasVmPreconditions: cluster.unseen().length === 0 };
   const movability = assessMovability(known, settings, options);
   const boundGuests = findBoundGuests(known, settings, options);
@@ -91,14 +107,14 @@ export async function previewPlan(
       ...remarks.notes,
       ...notesOnResult(plan, boundGuests.length > 0 && boundGuests.length === movability.guests),
     ],
+    impasse: describeImpasse(plan),
   };
 }
 
 /** Whether nothing would be migrated, and the user should free guests before anything else. */
-export function isBlockedByBoundGuests({ plan, movability, remedy }: PlanPreview): boolean {
+export function isBlockedByBoundGuests({ plan, movability }: PlanPreview): boolean {
   if (plan.migrations.length > 0 || plan.result.kind === 'Balanced') return false;
-  const lacksPermissions = plan.result.kind === 'Exhausted' && remedy?.isCertain === true;
-  return lacksPermissions || summarizeMovability(movability)?.isFew === true;
+  return plan.impasse?.permissions !== undefined || summarizeMovability(movability)?.isFew === true;
 }
 
 /** Withdraws the result `Balanced`. A node without quorum cannot tell what the other nodes are running. */
@@ -123,18 +139,6 @@ export function warningsOf({ plan, doubts, maintenances }: PlanPreview): readonl
   ]);
 }
 
-/** Examines the running guests that planning has not read, if that takes only a moment. */
-async function examineOthers(
-  { inventory, hasExamination, examine }: LoadedCluster,
-  examinations: Examinations,
-) {
-  const { guests } = inventory.cluster;
-  const others = guests.filter(
-    (each) => each.status === 'running' && !examinations.has(each.vmid) && hasExamination(each),
-  );
-  return others.length > MAX_OTHER_EXAMINATIONS ? [] : await examineAll(others, examine);
-}
-
 function doubtsAbout(
   { inventory, hasExamination }: LoadedCluster,
   examinations: Examinations,
@@ -148,6 +152,7 @@ function doubtsAbout(
   });
   return present([
     !inventory.quorate && NO_QUORUM,
+    inventory.bulkShutdown && describeWait(bulkShutdownWait(inventory.bulkShutdown)),
     dataProblem(inventory.cluster)?.message,
     unread.length > 0 &&
       `${countOf(unread.length, 'guest')} could not be read: ${abbreviateList(unread, 3)}.`,
@@ -171,6 +176,7 @@ function notesOnInput(
   return present([
     ...unseen(),
     !quorate && NO_QUORUM,
+    inventory.bulkShutdown && describeWait(bulkShutdownWait(inventory.bulkShutdown)),
     ...shortened(absent, 'more nodes take no part.'),
     ...shortened(unreadable, 'more guests are left alone because they could not be read.'),
     assumed(),
@@ -188,19 +194,16 @@ function notesOnInput(
 }
 
 function describeProblem({ kind, subject, reason }: PlacementProblem): string {
-  return `In ${fieldOf(kind)}, ${subject} ${reason}.`;
+  return `${kind === 'Unmatched' ? 'Warning: ' : ''}In ${fieldOf(kind)}, ${subject} ${reason}.`;
 }
 
 /** @param areAllBound Whether no guest can move, which explains an empty plan under any strategy. */
 function notesOnResult(plan: Plan, areAllBound: boolean): readonly string[] {
-  const { result, advice } = plan;
   return present([
     plan.result.kind === 'Undecided' && `${plan.result.reason}.`,
     describeUnmet(plan),
     ...describePlanningTimeout(plan),
-    result.kind === 'Exhausted' && !areAllBound && `${result.finding ?? result.reason}.`,
-    ...describeLoadFindings(plan),
-    !areAllBound && (advice?.finding ?? advice?.message),
+    ...(plan.impasse ? [] : [...describeLoadFindings(plan), !areAllBound && plan.advice?.message]),
   ]);
 }
 

@@ -1,4 +1,5 @@
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
+import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import type { Imbalance, NodeAssessment, Plan } from '../../balancing/model/plan.ts';
 import { formatPercent } from '../../lib/percent.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
@@ -13,23 +14,26 @@ import { adviceLines, boundLines, remedyLines, waitingLines } from './staying-li
 /**
  * Formats a plan for the terminal, in 80 columns unless names are too long. It ends with a sentence that says whether
  * the cluster is balanced and what the migrations would change. If the plan is empty because guests are bound to
- * their nodes, those guests come first, and the step that frees them comes last.
+ * their nodes, those guests come first, and the setting that frees them comes last.
  */
 export function formatPlan(preview: PlanPreview, view: TableView): string {
-  const { plan, notes, movability } = preview;
+  const { plan, notes, movability, impasse } = preview;
   const isBlocked = isBlockedByBoundGuests(preview);
   const comesFirst = isBlocked || summarizeMovability(movability)?.isFew === true;
-  const namesRemedy = !isBlocked && (view.isVerbose || plan.result.kind !== 'Balanced');
+  const namesRemedy = !isBlocked && (view.isVerbose || (plan.result.kind !== 'Balanced' && !impasse));
   const bound = [...boundLines(preview, view), ...(namesRemedy ? remedyLines(preview) : [])];
+  const endsWithAdvice = impasse ? plan.impasse?.permissions !== undefined : isBlocked;
   return paragraphs([
     comesFirst ? bound : [],
     nodeLines(plan.nodes, view.style),
     plannedLines(plan.migrations, view),
+    noteLines([memoryOutlookOf(plan)]),
     comesFirst ? [] : bound,
     waitingLines(preview, view),
     noteLines(notes),
+    impasse && !endsWithAdvice ? adviceLines(preview) : [],
     wrapText(verdict(plan, view.style)),
-    isBlocked ? adviceLines(preview) : [],
+    endsWithAdvice ? adviceLines(preview) : [],
   ]);
 }
 

@@ -1,3 +1,4 @@
+import { memoryOutlookOf } from '../../balancing/model/memory-outlook.ts';
 import { unique } from '../../lib/collections.ts';
 import { countOf, present } from '../../lib/text/listing.ts';
 import { plannedLines, type TableView } from '../terminal/plan-lines.ts';
@@ -34,7 +35,7 @@ export function previewTable(
   return paragraphs([
     ...sections.map(({ title, lines }) => [view.style('bold', `${title}:`), ...lines]),
     maintenanceLines(maintenances, view),
-    noteLines(unique([...notes, ...doubts])),
+    noteLines(unique(present([...notes, preview.impasse, ...doubts]))),
     aboutMaintenances,
     noteLines([`${summarizeComparison(comparison, preview)}.`]),
   ]);
@@ -60,9 +61,12 @@ export function previewMarkdown(preview: PlanPreview, comparison: Comparison | u
       ? comparisonSections(comparison)
       : [text('Whether the plan runs', [describeExecution(executionOf(cluster.policy))])]),
     { title: 'Drains and reboots', lines: maintenanceLines(maintenances, PLAIN_VIEW) },
-    text("The policy's plan", [verdict(plan, plainStyle)]),
+    text("The policy's plan", present([verdict(plan, plainStyle), preview.impasse, memoryOutlookOf(plan)])),
     { title: 'Its migrations', lines: plannedLines(plan.migrations, PLAIN_VIEW) },
-    { title: 'What can move', lines: [...boundLines(preview, PLAIN_VIEW), ...remedyLines(preview)] },
+    {
+      title: 'What can move',
+      lines: [...boundLines(preview, PLAIN_VIEW), ...(preview.impasse ? [] : remedyLines(preview))],
+    },
     { title: 'Guests that stay', lines: waitingLines(preview, PLAIN_VIEW) },
     { title: 'Nodes', lines: nodeLines(plan.nodes, plainStyle) },
     text('Notes', [

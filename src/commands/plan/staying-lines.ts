@@ -1,16 +1,16 @@
 import { BLOCK_REASONS } from '../../api/block-reasons.ts';
 import { API_VERSION } from '../../api/resource.ts';
 import type { Movability } from '../../balancing/diagnostics/movability.ts';
-import { describeRemedy, type PermissionRemedy } from '../../balancing/diagnostics/remedy.ts';
+import { describeRemedy } from '../../balancing/diagnostics/remedy.ts';
 import { byVmid } from '../../balancing/model/order.ts';
-import { needsNewPolicy, withPermissions } from '../../balancing/model/permissions.ts';
+import { type MovePermission, needsNewPolicy, withPermissions } from '../../balancing/model/permissions.ts';
 import type { SkippedGuest } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { indexBy } from '../../lib/collections.ts';
 import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { type MovabilitySummary, summarizeMovability } from '../../presentation/movability-summary.ts';
 import type { TableView } from '../terminal/plan-lines.ts';
-import { printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
+import { noteLines, printable, wrapText, wrapWithPrefix } from '../terminal/table.ts';
 import type { PlanPreview } from './plan-preview.ts';
 
 /** The parts of a plan's text that are about the guests that stay. No guest is in two of them. */
@@ -76,27 +76,30 @@ export function remedyLines({ remedy, cluster }: PlanPreview): readonly string[]
   return remedy === undefined ? [] : wrapText(describeRemedy(remedy, termsOf(cluster)));
 }
 
-/** Like `remedyLines`, but a user who needs a first policy gets one to save. */
+/** Says why the plan is empty and what ends that. A user who needs a first policy for it gets one to save. */
 export function adviceLines(preview: PlanPreview): readonly string[] {
-  const { remedy, cluster } = preview;
+  const { plan, impasse, cluster } = preview;
+  if (impasse === undefined) return remedyLines(preview);
+  if (plan.impasse?.permissions === undefined) return noteLines([impasse]);
+  const { cause, remedy, permissions } = plan.impasse;
   const terms = termsOf(cluster);
-  if (remedy === undefined || !needsNewPolicy(remedy.permissions, terms) || terms.overridesContainers)
-    return remedyLines(preview);
+  if (!needsNewPolicy(permissions, terms) || terms.overridesContainers)
+    return noteLines(present([cause, remedy]));
   return [
-    ...wrapText(`${describeRemedy(remedy, terms)} This policy is enough:`),
+    ...noteLines(present([cause, `${remedy} This policy is enough:`])),
     '',
-    ...firstPolicy(remedy, preview).map((line) => `  ${line}`),
+    ...firstPolicy(permissions, preview).map((line) => `  ${line}`),
   ];
 }
 
-function firstPolicy({ permissions }: PermissionRemedy, { plan }: PlanPreview): readonly string[] {
+function firstPolicy(permissions: readonly MovePermission[], { plan }: PlanPreview): readonly string[] {
   return [
     `apiVersion: ${API_VERSION}`,
     'kind: BalancePolicy',
     'metadata: {name: cslb}',
     'spec:',
     '  clusterRef: {name: cslb}',
-    `  strategy: ${plan.strategy}`,
+    `  strategy: ${plan.impasse?.needsOptimize ? 'Optimize' : plan.strategy}`,
     '  mode: DryRun # Automatic migrates guests',
     '  migration:',
     ...Object.entries(withPermissions({}, permissions)).map(([key, value]) => `    ${key}: ${value}`),

@@ -5,6 +5,7 @@ import { lacksData } from '../../balancing/model/plan-result.ts';
 import { logIfUnexpected } from '../../lib/logger.ts';
 import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { examineAll } from '../../migrations/plan/examine-guests.ts';
 import { evaluationOf } from '../../policy/evaluation/findings.ts';
 import { drainedCondition } from '../../policy/status/drained-condition.ts';
 import { appendLoadSample } from '../../policy/status/load-series.ts';
@@ -22,7 +23,7 @@ import { viewCluster } from '../../presentation/view-cluster.ts';
 import { createExaminationCache } from '../../proxmox/guests/examination-cache.ts';
 import { type ReportContents, reportContents } from '../../resources/report-contents.ts';
 import { explainCheck } from '../check/explained-check.ts';
-import { type Examinations, examineAll, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
+import { type Examinations, type LoadedCluster, readTimeOf } from '../plan/loaded-cluster.ts';
 import { maintenanceNotes } from '../plan/maintenance-text.ts';
 import { type PlanPreview, previewPlan } from '../plan/plan-preview.ts';
 import { pageAssets } from './assets.ts';
@@ -129,10 +130,10 @@ function conditionsOf({
   plan,
   cluster: { inventory, policy, unseen },
 }: PlanPreview): readonly ConditionUpdate[] {
-  const { cluster, quorate } = inventory;
+  const { cluster, quorate, bulkShutdown: task } = inventory;
   // Use `Acting`, because other activities add advice about the policy's mode to the condition messages. That
   // advice does not apply without the operator.
-  const activity = { kind: 'Acting' } as const;
+  const activity = task ? ({ kind: 'BulkShutdown', task } as const) : ({ kind: 'Acting' } as const);
   const { spec } = policy;
   return [
     ...evaluatedConditions(plan, activity, dataProblem(cluster)).map((each) =>

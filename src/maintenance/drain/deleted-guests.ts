@@ -1,7 +1,7 @@
-import type { Cluster } from '../../balancing/model/cluster.ts';
 import { ifNodeResponds } from '../../lib/local-error.ts';
 import { movedGuests } from '../../migrations/record/companions.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { isOffline } from '../state/candidates.ts';
 import { homesOf, withoutHomesOf } from '../state/guest-homes.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 
@@ -9,10 +9,8 @@ import type { MaintenanceContext } from '../state/maintenance-context.ts';
  * Forgets the homes of deleted guests. Proxmox offers a free VMID for the next new guest, which a return would
  * otherwise migrate to the deleted guest's home. It makes requests only if a guest is missing or looks different.
  */
-export async function forgetDeletedGuests(
-  context: MaintenanceContext,
-  { cluster, quorate }: Inventory,
-): Promise<void> {
+export async function forgetDeletedGuests(context: MaintenanceContext, inventory: Inventory): Promise<void> {
+  const { cluster, quorate } = inventory;
   const { record, proxmox, signal } = context;
   const vmids = [...homesOf(record.status).keys()];
   if (!quorate || vmids.length === 0) return;
@@ -20,7 +18,7 @@ export async function forgetDeletedGuests(
   const missing = vmids.filter((vmid) => !listed.has(vmid));
   // A guest is also missing from the list if the credentials may not see it.
   const gone = missing.length > 0 && (await proxmox.seesAllGuests(signal)) ? missing : [];
-  const deleted = [...gone, ...(await findReplaced(context, vmids, cluster))];
+  const deleted = [...gone, ...(await findReplaced(context, vmids, inventory))];
   if (deleted.length > 0) await record.store((status) => withoutHomesOf(status, deleted));
 }
 
@@ -28,7 +26,7 @@ export async function forgetDeletedGuests(
 async function findReplaced(
   { record, proxmox, signal }: MaintenanceContext,
   vmids: readonly number[],
-  { guests }: Cluster,
+  inventory: Inventory,
 ): Promise<readonly number[]> {
   const lastMoves = new Map(
     (record.status.history ?? [])
@@ -36,10 +34,13 @@ async function findReplaced(
       .flatMap((entry) => movedGuests(entry).map((moved) => [moved.vmid, { entry, moved }] as const)),
   );
   const replaced: number[] = [];
-  for (const { vmid, type, name } of guests) {
+  // Proxmox lists a guest without its name while the guest's node sends no statistics.
+  const named = inventory.cluster.guests.filter(({ status }) => status !== 'unknown');
+  for (const { vmid, type, name } of named) {
     const last = lastMoves.get(vmid);
     if (!last || !vmids.includes(vmid) || (last.moved.type === type && last.moved.name === name)) continue;
     const { target, endTime } = last.entry;
+    if (isOffline(target, inventory)) continue;
     if (await ifNodeResponds(proxmox.wasDeleted({ vmid, type, node: target }, Date.parse(endTime), signal)))
       replaced.push(vmid);
   }

@@ -3,6 +3,7 @@ import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/
 import { untilEvent, type Wait } from '../../api/wait.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import type { MigrationContext, RecordChange } from '../../migrations/migration-context.ts';
 import type { MigrationMemory } from '../../migrations/migration-memory.ts';
 import { adoptUntrackedMigrations } from '../../migrations/outcome/adoption.ts';
@@ -206,17 +207,18 @@ export function whyNotStarted(context: MaintenanceContext, inventory: Inventory)
 }
 
 /**
- * Returns why new migrations must wait, if they must: during the backoff after failures, while the list of
- * cooldowns is full, and while migrations that no status lists are running.
+ * Returns why new migrations must wait, if they must: during the backoff after failures or a Bulk Shutdown, while
+ * the list of cooldowns is full, and while migrations that no status lists are running.
  */
 function whyNoneMayStart(
   context: MaintenanceContext,
-  { proxmoxTime, runningMigrations }: Inventory,
+  { proxmoxTime, runningMigrations, bulkShutdown }: Inventory,
 ): Wait | undefined {
   const { record, memory, clock, proxmox, others } = context.migrations;
   const { terms } = context.host;
   const backoff = whyBackingOff(context, proxmoxTime);
   if (backoff) return backoff;
+  if (bulkShutdown) return bulkShutdownWait(bulkShutdown);
   if (liveCooldowns(record.status, clock.now()).length >= MAX_COOLDOWNS) {
     const cause = `The migrations of ${MAX_COOLDOWNS} guests have failed, so nothing migrates.`;
     return { reason: 'CooldownsFull', cause, advice: advise(terms.program, 'RetryNow', retryPhrase(terms)) };

@@ -198,6 +198,7 @@ export async function surveyNode(
     foreignMigrations: foreignMigrations(entries, inventory.runningMigrations).map(
       ({ vmid, user }) => `${vmid} (${user})`,
     ),
+    bulkShutdown: inventory.bulkShutdown,
     lock: (await readForeignLock(context, inventory))?.why,
     ownGuests: (await context.host.findOwnGuests?.(inventory.cluster.guests)) ?? [],
     seesAllGuests: await proxmox.seesAllGuests(signal),

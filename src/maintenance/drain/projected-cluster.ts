@@ -50,7 +50,6 @@ export function afterMoves(cluster: Cluster, targets: ReadonlyMap<number, string
     const busyCpus = gain(name, ({ cpuUsedShare, cpuCount }) => cpuUsedShare * cpuCount);
     return {
       memoryUsedBytes: Math.max(0, stats.memoryUsedBytes + bytes),
-      memoryFreeBytes: Math.max(0, stats.memoryFreeBytes - bytes),
       cpuUsedShare: Math.min(1, Math.max(0, stats.cpuUsedShare + busyCpus / Math.max(1, stats.cpuThreads))),
     };
   });

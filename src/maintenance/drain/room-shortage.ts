@@ -18,7 +18,7 @@ import { type Cluster, examined, type Guest } from '../../balancing/model/cluste
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { formatBytes } from '../../lib/bytes.ts';
+import { formatBytes, roundUpBytes } from '../../lib/bytes.ts';
 import { ascending, sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from '../state/advice.ts';
@@ -175,7 +175,7 @@ function describeLack(
 }
 
 function describeShortfall({ scarcity, bytes, isLowerBound }: Shortfall): string {
-  const amount = `${isLowerBound ? 'at least ' : ''}${formatBytes(bytes)}`;
+  const amount = isLowerBound ? `at least ${formatBytes(bytes)}` : formatBytes(roundUpBytes(bytes));
   switch (scarcity.kind) {
     case 'MemoryBelowThreshold':
       return `${amount} of memory below relieveAbove`;

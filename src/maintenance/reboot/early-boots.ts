@@ -1,5 +1,5 @@
 import { findCondition } from '../../api/condition-updates.ts';
-import type { MaintainedNode } from '../../api/generated/node-maintenance.ts';
+import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { MAINTENANCE_LIMITS } from '../../api/generated/status-limits.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
 import type { Guest } from '../../balancing/model/cluster.ts';
@@ -8,6 +8,7 @@ import { ifNodeResponds } from '../../lib/local-error.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { UnseenBoot } from '../../proxmox/nodes/shutdowns.ts';
 import { listedBootTime } from '../../proxmox/responses/node-status.ts';
+import { isRoundOver } from '../state/last-round.ts';
 import type { MaintenanceContext } from '../state/maintenance-context.ts';
 import { describeGuestsDownByNode } from '../status/guests-left-behind.ts';
 
@@ -28,8 +29,9 @@ export async function recordEarlyBoot(
   const { cluster, proxmoxTime } = inventory;
   // HA starts its own guests.
   const guests = cluster.guests.filter((guest) => guest.node === node.name && !guest.template && !guest.ha);
-  if (guests.length === 0) return;
-  const since = proxmoxTime - (clock.now() - Date.parse(node.since));
+  const startTime = bootsCountFrom(record.status, node);
+  if (guests.length === 0 || startTime === undefined) return;
+  const since = proxmoxTime - (clock.now() - startTime);
   const running = (record.status.preview?.guests ?? [])
     .filter(({ vmid, outcome }) => outcome !== 'Offline' && guests.some((guest) => guest.vmid === vmid))
     .map(({ vmid }) => vmid);
@@ -45,16 +47,26 @@ export async function recordEarlyBoot(
 /** Like `recordEarlyBoot`, for all nodes that await their turn or have had it. It asks only nodes that have booted since. */
 export async function recordOutsideBoots(context: MaintenanceContext, inventory: Inventory): Promise<void> {
   const { record, clock } = context;
-  const { nodes = [], conditions } = record.status;
-  // The nodes of a complete maintenance stay `Done` until the next kernel, and are their users' again.
-  if (findCondition(conditions, 'Complete')?.status === 'True') return;
+  const { nodes = [] } = record.status;
   for (const node of nodes.filter(
     ({ state, doneTime }) => state === 'Waiting' || (state === 'Done' && doneTime !== undefined),
   )) {
     const { uptimeSeconds } = inventory.cluster.nodes.find(({ name }) => name === node.name) ?? {};
-    if (uptimeSeconds && uptimeSeconds * 1_000 < clock.now() - Date.parse(node.since))
+    const startTime = bootsCountFrom(record.status, node);
+    if (uptimeSeconds && startTime !== undefined && uptimeSeconds * 1_000 < clock.now() - startTime)
       await recordEarlyBoot(context, node, inventory);
   }
+}
+
+/**
+ * Returns the time from which a node's boots count, on our clock: when it began to wait or was done, but not before the
+ * present round. Undefined between two rounds, because the nodes of a complete maintenance are their users' again.
+ */
+function bootsCountFrom(status: NodeMaintenanceStatus, node: MaintainedNode): number | undefined {
+  const complete = findCondition(status.conditions, 'Complete')?.status;
+  // The condition is Unknown while the cluster cannot be reached, as when a user reboots the endpoint's node.
+  if (complete === 'True' || (complete === 'Unknown' && isRoundOver(status))) return undefined;
+  return Math.max(Date.parse(node.since), Date.parse(status.roundTime ?? node.since));
 }
 
 /** Asks the node's tasks. Throws if the node does not respond. */

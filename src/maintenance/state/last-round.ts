@@ -1,12 +1,13 @@
 import type { MaintainedNode, NodeMaintenanceStatus } from '../../api/generated/node-maintenance.ts';
 import { rebootsNodes } from '../../api/maintenance-actions.ts';
+import { formatTime } from '../../lib/timestamp.ts';
 import { MAX_AWAY_MS, withHomes, withoutAway } from './guest-homes.ts';
 import type { Maintenance } from './maintenance.ts';
 import { isSkippedAsOffline } from './node-entries.ts';
 
 /**
  * Forgets the guests of earlier turns if nodes need a reboot again after all were done, or if the maintenance has stood
- * still for days. Policies and users have placed and stopped guests as they wanted in between.
+ * still for days. Policies and users have placed and stopped guests as they wanted in between. A new round also notes its start.
  *
  * @param waiting The nodes that need their turn now.
  */
@@ -16,12 +17,16 @@ export function withoutLastRound(
   now: number,
 ): NodeMaintenanceStatus {
   if (waiting.length === 0 || !rebootsNodes(spec.action)) return status;
-  const { nodes = [], lastEvaluationTime = '' } = status;
-  const wasOver =
-    nodes.length > 0 && nodes.every((node) => node.state === 'Done' || isSkippedAsOffline(node));
+  const { lastEvaluationTime = '' } = status;
+  const wasOver = isRoundOver(status);
   const times = [lastEvaluationTime, ...waiting.map(({ since }) => since)];
   const hasStoodStill = times.every((time) => now - Date.parse(time) > MAX_AWAY_MS);
   if (!wasOver && !hasStoodStill) return status;
   const { interrupted: _, ...rest } = status;
-  return withHomes(withoutAway(wasOver ? rest : status), new Map());
+  return withHomes(withoutAway(wasOver ? { ...rest, roundTime: formatTime(now) } : status), new Map());
+}
+
+/** Whether no node has or awaits its turn. */
+export function isRoundOver({ nodes = [] }: NodeMaintenanceStatus): boolean {
+  return nodes.length > 0 && nodes.every((node) => node.state === 'Done' || isSkippedAsOffline(node));
 }

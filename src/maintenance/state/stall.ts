@@ -8,6 +8,7 @@ const ADVICE_ON_LASTING_WAITS: Readonly<Partial<Record<Reason, string>>> = {
   QuorumAtRisk: 'See the votes with `pvecm status`, and restore the missing ones.',
   NotQuorate: 'See the votes with `pvecm status`, and restore the missing ones.',
   NodeBusy: 'If a task hangs, stop it: `pvesh get /cluster/tasks` lists them.',
+  BulkShutdown: 'If the task hangs, stop it: `pvesh get /cluster/tasks` lists it.',
   Migrating: 'If a task hangs, stop it: `pvesh get /cluster/tasks` lists them.',
   ClusterHeld: 'See why that work does not end, and finish or end it.',
 };

@@ -8,7 +8,7 @@ import { asStalled } from '../state/stall.ts';
 import { EXPECTED_REASONS } from './maintenance-conditions.ts';
 
 /** The wait reasons with a longer timeout. Backups, migrations and other maintenances can take hours. */
-const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'ClusterHeld', 'Migrating'];
+const SLOW_REASONS: readonly Reason[] = ['NodeBusy', 'BulkShutdown', 'ClusterHeld', 'Migrating'];
 const SLOW_TIMEOUT_MS = 24 * 3_600_000;
 
 /**

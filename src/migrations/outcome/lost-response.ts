@@ -1,3 +1,4 @@
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { HA_USER, isRequestToHa } from '../../proxmox/responses/upid.ts';
 import type { MigrateTask } from '../../proxmox/tasks/tasks.ts';
 import type { Ended, Verdict } from './evaluate-guest.ts';
@@ -48,7 +49,8 @@ export function evaluateLostResponse(findings: LostResponseFindings): LostRespon
   // and its exit status is evaluated later.
   if (ownTask && (matchesTarget ?? !ownTask.running))
     return { kind: 'Found', upid: ownTask.upid, startTime: ownTask.startTime };
-  if (foreign) return superseded(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`);
+  if (foreign)
+    return superseded(withoutBackticks(`${foreign.user} migrated the guest meanwhile (${foreign.upid})`));
   if (ownTask && matchesTarget === false)
     return superseded(`another migration of the guest was started meanwhile (${ownTask.upid})`);
   // If our task has not logged its target yet, keep waiting until the target appears or the task ends.

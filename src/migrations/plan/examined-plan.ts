@@ -62,8 +62,8 @@ export async function makeExaminedPlan(options: ExaminedPlanOptions): Promise<Pl
     const plan = await makePlan(known);
     const unexamined = unexaminedOf(plan, known);
     if (unexamined.length === 0) {
-      const last = lastCandidatesOf(plan, known).slice(0, remaining);
-      if (last.length === 0) return plan;
+      const last = [...lastCandidatesOf(plan, known), ...unexaminedOfTrials(plan, known)].slice(0, remaining);
+      if (last.length === 0) return withoutUnexaminedTrials(plan, known);
       await examineAll(last);
       continue;
     }
@@ -105,6 +105,18 @@ function lastCandidatesOf({ strategy, result, skipped }: Plan, { guests }: Clust
     const isLast = candidates.length === 1 && onNode.some(({ examination }) => examination);
     return isLast ? candidates.filter(({ examination }) => !examination) : [];
   });
+}
+
+/** Returns the unexamined guests that would have to move for the plan's `missingMemory` to help. */
+function unexaminedOfTrials({ missingMemory = [] }: Plan, { guests }: Cluster): readonly Guest[] {
+  const vmids = new Set(missingMemory.flatMap(({ movedVmids }) => movedVmids));
+  return guests.filter(({ vmid, examination }) => vmids.has(vmid) && !examination);
+}
+
+/** Drops the plan's `missingMemory` if it counts on a guest that is not known to be movable. */
+export function withoutUnexaminedTrials(plan: Plan, cluster: Cluster): Plan {
+  const { missingMemory: _, ...rest } = plan;
+  return unexaminedOfTrials(plan, cluster).length === 0 ? plan : rest;
 }
 
 /** Marks all unexamined guests as unreadable, so that the plan does not move them. */

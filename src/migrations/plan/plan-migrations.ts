@@ -1,5 +1,6 @@
-import { type Cluster, withExaminations } from '../../balancing/model/cluster.ts';
+import { type Cluster, type Guest, withExaminations } from '../../balancing/model/cluster.ts';
 import { pursues } from '../../balancing/model/goals.ts';
+import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 import { type BalanceSettings, type Plan, withoutMigrations } from '../../balancing/model/plan.ts';
 import type { Logger } from '../../lib/logger.ts';
 import type { Planner } from '../../plan-worker/planner.ts';
@@ -8,6 +9,7 @@ import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
+import { examineAll } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
@@ -20,6 +22,8 @@ export interface Planning extends ExaminationSource {
   readonly budget: ExaminationBudget;
   readonly logger: Logger;
   makePlan(cluster: Cluster, settings: BalanceSettings): Promise<Plan>;
+  /** Examines the guests that no plan has needed, so that advice knows why they stay. It may leave some out. */
+  examineOthers(guests: readonly Guest[]): Promise<ReadonlyMap<number, GuestExamination>>;
 }
 
 /** The maximum number of guests whose configuration and migration preconditions one reconcile reads. */
@@ -37,7 +41,18 @@ export function commandPlanning(
 ): Planning {
   const makePlan: Planning['makePlan'] = (cluster, settings) =>
     planner.makePlan(cluster, settings, { tenant, signal });
-  return { proxmox, clock, logger, signal, makePlan, loads: 'Current', budget: unlimitedBudget() };
+  const examineOthers: Planning['examineOthers'] = (guests) =>
+    examineIfFew(guests, (guest) => proxmox.examineGuest(guest, signal));
+  return {
+    proxmox,
+    clock,
+    logger,
+    signal,
+    makePlan,
+    examineOthers,
+    loads: 'Current',
+    budget: unlimitedBudget(),
+  };
 }
 
 /** Returns how the operator plans for a BalancePolicy or a NodeMaintenance in the namespace `tenant`. */
@@ -47,7 +62,18 @@ export function operatorPlanning(
   tenant: string,
 ): Planning {
   const budget = { maxGuests: MAX_EXAMINATIONS, carriedOver: context.memory.examinations };
-  return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget };
+  // The operator examines all guests in the background.
+  const examineOthers = async () => new Map();
+  return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget, examineOthers };
+}
+
+/** Examines the running guests that have no examination, if that takes only a moment. */
+export async function examineIfFew(
+  guests: readonly Guest[],
+  examine: (guest: Guest) => Promise<GuestExamination>,
+): Promise<ReadonlyMap<number, GuestExamination>> {
+  const others = guests.filter(({ status, examination }) => status === 'running' && !examination);
+  return others.length > MAX_EXAMINATIONS ? new Map() : await examineAll(others, examine);
 }
 
 /** A plan with its input. */

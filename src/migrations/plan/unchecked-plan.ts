@@ -1,6 +1,7 @@
 import { withExaminations } from '../../balancing/model/cluster.ts';
 import { withoutMigrations } from '../../balancing/model/plan.ts';
 import type { makeCachedPlan } from './cached-plan.ts';
+import { withoutUnexaminedTrials } from './examined-plan.ts';
 
 /**
  * Makes a plan from the cached examinations alone, for a caller that needs only its findings. The plan has no
@@ -11,5 +12,6 @@ export const makeUncheckedPlan: typeof makeCachedPlan = async ({ proxmox }, { cl
   const examinations = new Map(cached.map(([vmid, { examination }]) => [vmid, examination]));
   // The background keeps the cache current for the next call.
   void proxmox.refreshExaminations();
-  return { plan: withoutMigrations(await makePlan(withExaminations(cluster, examinations))), examinations };
+  const known = withExaminations(cluster, examinations);
+  return { plan: withoutMigrations(withoutUnexaminedTrials(await makePlan(known), known)), examinations };
 };

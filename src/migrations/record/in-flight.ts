@@ -3,6 +3,7 @@ import { untilEvent, type Wait } from '../../api/wait.ts';
 import { type Cluster, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
 import { parseBytes } from '../../lib/bytes.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { guestMovesOf, movedGuests } from './companions.ts';
 
@@ -107,10 +108,10 @@ export function untrackedWait(
   user: string,
   owner: 'policy' | 'maintenance',
 ): Wait {
-  const tasks = untracked.map(({ vmid, upid }) => `guest ${vmid} (${upid})`);
+  const tasks = untracked.map(({ vmid, upid }) => `guest ${vmid} (${withoutBackticks(upid)})`);
   return {
     reason: 'ForeignMigrations',
-    cause: `Another client is migrating guests as ${user}: ${abbreviateList(tasks, 3)}.`,
+    cause: `Another client is migrating guests as ${withoutBackticks(user)}: ${abbreviateList(tasks, 3)}.`,
     until: untilEvent(`The ${owner} waits until these migrations have ended.`),
     advice: 'If another operator started them, give each operator a token of its own.',
   };

@@ -5,6 +5,7 @@ import { descending, indexBy, maxBy } from '../../lib/collections.ts';
 import { DAY_MS } from '../../lib/duration.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { isForeign, type ListedMigration } from '../../proxmox/inventory/ended-migrations.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
@@ -124,7 +125,7 @@ export function describeMovedBack(abandoned: MovedBack): readonly string[] {
   return [...Map.groupBy(abandoned, ({ user }) => user)].map(([user, entries]) => {
     const guests = abbreviateList(entries.map(({ vmid }) => `guest ${vmid}`));
     const until = entries.map(endOf).sort()[0];
-    const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : user;
+    const mover = user === HA_USER ? `${user}, or a tool that asks HA directly,` : withoutBackticks(user);
     return `${mover} keeps moving guests back, so the policy does not move ${guests} before ${until}: exclude them, or make that user's tool ignore their node.`;
   });
 }

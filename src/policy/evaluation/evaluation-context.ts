@@ -6,7 +6,7 @@ import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.t
 import type { PolicyStore } from '../policy.ts';
 import type { PolicyAnnouncer } from '../policy-announcer.ts';
 import type { SpreadCache } from './accepted-spread.ts';
-import type { AdviceCache } from './advise-strategy.ts';
+import type { AdviceCache } from './trials.ts';
 
 /** The dependencies for evaluating a policy. They extend the dependencies for executing a plan. */
 export interface EvaluationContext extends MigrationContext {

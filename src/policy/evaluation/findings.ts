@@ -2,6 +2,7 @@ import { withConditions } from '../../api/condition-updates.ts';
 import type { BalancePolicyStatus, PlanStatus } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
+import { PERMISSIONS } from '../../balancing/model/permissions.ts';
 import type { Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { present } from '../../lib/text/listing.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
@@ -18,8 +19,11 @@ import { drainedCondition } from '../status/drained-condition.ts';
 import { describeExchanges } from '../status/exchange-notes.ts';
 import { appendLoadSample } from '../status/load-series.ts';
 import { nodeLossCondition } from '../status/node-loss-condition.ts';
-import { describeViolations, ruleConflictIn } from '../status/placement-messages.ts';
-import { findWayOut } from '../status/plan-wait.ts';
+import {
+  describeUnmatchedExclusions,
+  describeViolations,
+  ruleConflictIn,
+} from '../status/placement-messages.ts';
 import {
   awaitsCpuHistory,
   dataProblem,
@@ -52,6 +56,9 @@ export function evaluationOf(found: Plan, before: Evaluation | undefined, now: n
   const findings = {
     ...(ruleConflict && { ruleConflict }),
     ...(found.advice?.fault && { strategyFault: found.advice.fault }),
+    ...(found.impasse && {
+      helpfulPermissions: (found.impasse.permissions ?? []).map((each) => PERMISSIONS[each].storedAs),
+    }),
     ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
   };
   const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;
@@ -90,12 +97,14 @@ export function withFindings(
           isPaused: activity.kind === 'Watching',
         }),
       ]),
-      ...describeFailingTargets(cluster),
+      ...describeFailingTargets({
+        nodes: cluster.nodes.filter(({ name }) => name !== live.plan.impasse?.closedNode),
+      }),
       ...describeMovedBack(abandonedGuests(findings.before.movedBack ?? [])),
       ...(host?.notes(live) ?? []),
     ],
     terms: settings.terms,
-    wayOut: findWayOut(live, now),
+    printedSeparately: host ? [] : (['unmatchedExclusions'] as const),
   };
   const drained = drainedCondition({ spec, cluster, seesAllGuests, plan: proposal.latestPlan, activity });
   const conditions = [
@@ -109,6 +118,7 @@ export function withFindings(
       (status.displaced?.length ?? 0) >= POLICY_LIMITS.displaced,
     ),
   ];
+  const unmatchedExclusions = describeUnmatchedExclusions(live.plan, settings.terms);
   // A run replaces `Ready` at once, which would outdate the summary.
   const summary = acts ? undefined : evaluationSummary(proposal.latestPlan, activity, messageParts);
   return {
@@ -118,6 +128,7 @@ export function withFindings(
     evaluation: {
       ...evaluation,
       ...(summary && { summary }),
+      ...(unmatchedExclusions && { unmatchedExclusions }),
       ...(drained.status === 'False' && {
         notDrained: shorten(drained.message, POLICY_LIMITS['evaluation.violations']),
       }),

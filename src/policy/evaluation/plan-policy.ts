@@ -1,4 +1,5 @@
 import type { BalancePolicySpec, BalancePolicyStatus } from '../../api/generated/balance-policy.ts';
+import { withoutMigrations } from '../../balancing/model/plan.ts';
 import type { HasTerms } from '../../balancing/model/setting-terms.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import { type LivePlan, type Planning, planMigrations } from '../../migrations/plan/plan-migrations.ts';
@@ -13,8 +14,9 @@ import { isBalancing } from '../policy.ts';
 import { balanceSettings, migrationLimits } from '../settings.ts';
 import { MAX_STORED_MIGRATIONS } from '../status/plan-status.ts';
 import { recallSpread, rememberSpread, type SpreadCache } from './accepted-spread.ts';
-import { type AdviceCache, adviseStrategy } from './advise-strategy.ts';
+import { adviseOnPlan } from './advise-on-plan.ts';
 import { stillHalfway, withoutHalfwayCooldowns } from './halfway-guests.ts';
+import type { AdviceCache } from './trials.ts';
 
 export interface PolicyRequest {
   readonly inventory: Inventory;
@@ -57,9 +59,11 @@ export async function planPolicy(
   };
   const subject = { spec: request.spec, cluster, monotonicTime: planning.clock.monotonic() };
   const live = await planFor(request.spec, planning, isRequested ? undefined : recallSpread(cache, subject));
+  // A drain keeps its plan and waits, because it would take an empty plan for guests that cannot leave.
+  if (inventory.bulkShutdown) return { ...live, plan: withoutMigrations(live.plan) };
   rememberSpread(cache, subject, live);
-  const advice = inventory.quorate && (await adviseStrategy(live, { planning, request, cache, planFor }));
-  return advice ? { ...live, plan: { ...live.plan, advice } } : live;
+  const advice = inventory.quorate && (await adviseOnPlan(live, { planning, request, cache, planFor }));
+  return advice ? { ...live, plan: { ...live.plan, ...advice } } : live;
 }
 
 /** Measures the loads as `planPolicy` does, but plans no migration, and so reads no guest for one. */

@@ -9,7 +9,7 @@ import type { Policy } from '../policy.ts';
 import { isApproved } from '../policy.ts';
 import { specDuration } from '../settings.ts';
 import { specDigest } from '../spec-digest.ts';
-import { type PlanStatusFields, planStatusFields } from '../status/plan-status.ts';
+import { type PlanStatusFields, planStatusFields, withPredictionsOf } from '../status/plan-status.ts';
 import { movesOf, planAwaitingApproval } from './approval.ts';
 
 /**
@@ -78,7 +78,10 @@ function pendingProposal(
 ): Proposal {
   return {
     latestPlan,
-    statusFields: { ...statusFields, plan: withSpecDigest(plan, policy.spec) },
+    statusFields: {
+      ...withPredictionsOf(policy.status, statusFields),
+      plan: withSpecDigest(plan, policy.spec),
+    },
     id: plan.id,
     // Start nothing while cluster data is missing. The plan stays pending for the next evaluation.
     migrations: latestPlan.result.kind === 'Undecided' ? [] : movesOf(plan),

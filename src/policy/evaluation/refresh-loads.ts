@@ -2,6 +2,7 @@ import type { BalancePolicyStatus } from '../../api/generated/balance-policy.ts'
 import { assessMovability } from '../../balancing/diagnostics/movability.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { readQuorateInventory } from '../../migrations/quorum.ts';
+import { withoutPredictions } from '../status/plan-status.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { nextLoadSeries } from './findings.ts';
@@ -48,6 +49,5 @@ export async function refreshLoads(context: EvaluationContext): Promise<readonly
 
 /** Removes the plan, and the loads that it predicts. */
 export function withoutPlan({ plan: _, nodes, ...status }: BalancePolicyStatus): BalancePolicyStatus {
-  const present = nodes?.map(({ plannedWeight: _, plannedCpu: __, plannedMemory: ___, ...node }) => node);
-  return { ...status, ...(present && { nodes: present }) };
+  return { ...status, ...(nodes && { nodes: nodes.map(withoutPredictions) }) };
 }

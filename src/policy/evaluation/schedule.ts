@@ -10,6 +10,8 @@ import type { PolicyMemory } from './evaluation-context.ts';
 const INTERVAL_JITTER = 0.1;
 /** How soon a policy plans again if an unfinished exchange has left a node too full. */
 const HALFWAY_RETRY_MS = 60_000;
+/** How often a policy looks whether a Bulk Shutdown has ended. */
+const BULK_SHUTDOWN_POLL_MS = 60_000;
 /** Proxmox updates its statistics this often. */
 const STATISTICS_RETRY_MS = 10_000;
 /** The waits whose end makes an evaluation due by itself. */
@@ -57,6 +59,7 @@ export function nextEvaluation(policy: Policy, now: number, random: () => number
  */
 export function endOfWait(activity: Activity, now: number): number {
   if (activity.kind === 'OutsideWindow') return activity.opens;
+  if (activity.kind === 'BulkShutdown') return now + BULK_SHUTDOWN_POLL_MS;
   return 'until' in activity && activity.until > now ? activity.until : Number.POSITIVE_INFINITY;
 }
 

@@ -1,15 +1,19 @@
 import { type Explanation, untilEvent, untilTime, type Wait } from '../../api/wait.ts';
 import { type SettingTerms, SPEC_TERMS } from '../../balancing/model/setting-terms.ts';
 import { shorten } from '../../lib/text/shortened-text.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
 import { formatTime } from '../../lib/timestamp.ts';
+import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { untrackedWait } from '../../migrations/record/in-flight.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
+import type { BulkShutdown } from '../../proxmox/tasks/bulk-shutdown.ts';
 import { closedWindowWait, untilNextWindow } from '../windows.ts';
 
 /** Whether a policy executes its plan, or why it does not. */
 export type Activity =
   | { readonly kind: 'Suspended'; readonly howToResume?: string | undefined }
   | { readonly kind: 'DryRun' }
+  | { readonly kind: 'BulkShutdown'; readonly task: BulkShutdown }
   /** The policy is backing off after failed migrations. `until` is Proxmox time. */
   | {
       readonly kind: 'MigrationsFailing';
@@ -86,6 +90,8 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         cause: 'This is a dry run: nothing migrates.',
         advice: `To migrate guests, ${terms.enableMigrations}.`,
       };
+    case 'BulkShutdown':
+      return bulkShutdownWait(activity.task);
     case 'MigrationsFailing':
       return {
         cause: `The last ${activity.failures} migrations failed, see ${terms.history}.`,
@@ -130,7 +136,7 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         cause: `Plan ${planId} waits for approval`,
         until: untilTime(expires, (time) => `until ${time}.`),
         ...(stray !== undefined && {
-          details: `The approval of '${shorten(stray, MAX_PLAN_ID_LENGTH)}' is for another plan.`,
+          details: `The approval of '${withoutBackticks(shorten(stray, MAX_PLAN_ID_LENGTH))}' is for another plan.`,
         }),
       };
     }
@@ -152,11 +158,16 @@ function explain(activity: Idle, terms: SettingTerms): Explanation {
         until: untilTime(activity.due, (time) => `at ${time}, if that is still needed.`),
       };
     case 'CoolingDown':
-      return {
-        cause: 'The guests that could help have just started, migrated, or failed to migrate.',
-        until: untilTime(activity.until, (time) => `The first may migrate at ${time}.`),
-      };
+      return cooldownWait(activity.until);
   }
+}
+
+/** @param endTime When the first guest that could help may migrate. */
+export function cooldownWait(endTime: number) {
+  return {
+    cause: 'The guests that could help have just started, migrated, or failed to migrate.',
+    until: untilTime(endTime, (time) => `The first may migrate at ${time}.`),
+  };
 }
 
 /**

@@ -41,6 +41,16 @@ export function describeSpecWarnings(
   });
 }
 
+/** Returns the warning about exclusions that match nothing, which views show on a line of its own. */
+export function describeUnmatchedExclusions({ problems }: Plan, terms = SPEC_TERMS): string | undefined {
+  return describeSpecWarnings({ problems: problems.filter(({ kind }) => kind === 'Unmatched') }, terms)[0];
+}
+
+/** Returns the warnings of `describeSpecWarnings`, except that of `describeUnmatchedExclusions`. */
+export function describeOtherWarnings({ problems }: Plan, terms = SPEC_TERMS): readonly string[] {
+  return describeSpecWarnings({ problems: problems.filter(({ kind }) => kind !== 'Unmatched') }, terms);
+}
+
 /** The kinds of problems that are warnings, in the order in which they are shown. */
 const WARNINGS = [
   'Unhonoured',

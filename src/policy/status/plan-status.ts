@@ -17,7 +17,7 @@ import {
 } from '../../balancing/model/plan.ts';
 import { formatBytes } from '../../lib/bytes.ts';
 import { formatPercent, oneDecimal } from '../../lib/percent.ts';
-import { shorten } from '../../lib/text/shortened-text.ts';
+import { shorten, shortenMessage } from '../../lib/text/shortened-text.ts';
 import {
   companionsField,
   MAX_PLANNED_COMPANIONS,
@@ -45,6 +45,27 @@ export function planStatusFields(plan: Plan, planId: string, time: string): Plan
     }),
     ...(!isEmpty && { plan: planStatus(plan, planId, time) }),
   };
+}
+
+/** Gives the nodes the predictions of a stored plan that awaits approval, because a new plan may have other targets. */
+export function withPredictionsOf(stored: BalancePolicyStatus, fields: PlanStatusFields): PlanStatusFields {
+  const nodes = fields.nodes?.map((node) => {
+    const { plannedWeight, plannedCpu, plannedMemory } =
+      stored.nodes?.find(({ name }) => name === node.name) ?? {};
+    return {
+      ...withoutPredictions(node),
+      ...(plannedWeight !== undefined && { plannedWeight }),
+      ...(plannedCpu && { plannedCpu }),
+      ...(plannedMemory && { plannedMemory }),
+    };
+  });
+  return { ...fields, ...(nodes && { nodes }) };
+}
+
+/** Removes the loads that a plan predicts for a node. */
+export function withoutPredictions(node: NodeEntry): NodeEntry {
+  const { plannedWeight: _, plannedCpu: __, plannedMemory: ___, ...measured } = node;
+  return measured;
 }
 
 function imbalanceStatus({ imbalance, strategy, unmet, undrained }: Plan): ImbalanceStatus {
@@ -117,8 +138,8 @@ function planEntry(migration: PlannedMigration): PlanEntry {
     target,
     memory: formatBytes(movedBytes(migration)),
     ...companionsField(companions),
-    ...(purpose && { purpose: shorten(purpose, POLICY_LIMITS['plan.migrations[].reason']) }),
-    reason: shorten(storedReason(migration), POLICY_LIMITS['plan.migrations[].reason']),
+    ...(purpose && { purpose: shortenMessage(purpose, POLICY_LIMITS['plan.migrations[].reason']) }),
+    reason: shortenMessage(storedReason(migration), POLICY_LIMITS['plan.migrations[].reason']),
   };
 }
 

@@ -1,7 +1,7 @@
 import { type ConditionUpdate, MAX_CONDITION_MESSAGE_LENGTH } from '../../api/condition-updates.ts';
 import type { MigrationEntry } from '../../api/generated/balance-policy.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { describeWait, untilEvent, type Wait, type WayOut } from '../../api/wait.ts';
+import { describeWait, untilEvent, type Wait } from '../../api/wait.ts';
 import { describeFullNodes, describeIdleness } from '../../balancing/load/load-messages.ts';
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
@@ -16,13 +16,14 @@ import { nameOf } from '../../migrations/record/companions.ts';
 import { describeNotConverging } from '../../migrations/record/downtime.ts';
 import { describeNothingStarted } from '../../migrations/run/run.ts';
 import { type Activity, closingAdvice, isReadyDuring, waitDuring } from './activity.ts';
+import { describeImpasse, undecidedWait } from './empty-plan.ts';
 import {
-  describeSpecWarnings,
+  describeOtherWarnings,
+  describeUnmatchedExclusions,
   describeUnmet,
   describeViolations,
   ruleConflictIn,
 } from './placement-messages.ts';
-import { exhaustedWait, undecidedWait } from './plan-wait.ts';
 
 /** Builds the status conditions of a BalancePolicy. */
 
@@ -60,8 +61,8 @@ interface ReadyMessageParts {
   /** Notes about nodes. */
   readonly notes?: readonly string[];
   readonly terms?: SettingTerms | undefined;
-  /** What would give an exhausted plan migrations, if something in particular would. */
-  readonly wayOut?: WayOut | undefined;
+  /** The findings that a command prints by itself, beside this message. */
+  readonly printedSeparately?: readonly Finding[];
 }
 
 export function evaluatedConditions(
@@ -71,7 +72,7 @@ export function evaluatedConditions(
   parts: ReadyMessageParts = {},
 ): readonly ConditionUpdate[] {
   const conflict = ruleConflictIn(plan);
-  const found = readyCondition(plan, activity, parts, ['ruleConflict']);
+  const found = readyCondition(plan, activity, parts, ['ruleConflict', ...(parts.printedSeparately ?? [])]);
   const ready = conflict === undefined ? found : conflicting(conflict, found);
   return [
     { ...ready, message: withAdvice([...(parts.warnings ?? []), ready.message].join(' '), activity) },
@@ -106,8 +107,11 @@ export function evaluationSummary(
   parts: ReadyMessageParts,
 ): string | undefined {
   if (
-    (ruleConflictIn(plan) ?? describeViolations(plan) ?? plan.advice?.fault ?? closingAdvice(activity)) ===
-    undefined
+    (ruleConflictIn(plan) ??
+      describeViolations(plan) ??
+      plan.advice?.fault ??
+      describeUnmatchedExclusions(plan) ??
+      closingAdvice(activity)) === undefined
   )
     return undefined;
   const { message } = readyCondition(plan, activity, parts, SHOWN_SEPARATELY);
@@ -115,7 +119,12 @@ export function evaluationSummary(
 }
 
 /** The findings that have their own field in `status.evaluation`, and that views show by themselves. */
-export const SHOWN_SEPARATELY = ['ruleConflict', 'violations', 'strategyFault'] as const;
+export const SHOWN_SEPARATELY = [
+  'ruleConflict',
+  'violations',
+  'strategyFault',
+  'unmatchedExclusions',
+] as const;
 type Finding = (typeof SHOWN_SEPARATELY)[number];
 
 /**
@@ -146,19 +155,20 @@ function conflictWait(conflict: string): Wait {
 function readyCondition(
   plan: Plan,
   activity: Activity,
-  { notes = [], terms, wayOut }: ReadyMessageParts,
+  { notes = [], terms }: ReadyMessageParts,
   omitted: readonly Finding[],
 ): ReadyCondition {
   if (lacksData(plan.result))
     return { type: 'Ready', status: 'False', reason: 'DataIncomplete', message: describeLoad(plan) };
   // These waits are the cause of an exhausted plan, so its own cause would be a second one.
   const isExplained = activity.kind === 'CoolingDown' || activity.kind === 'DailyLimitReached';
-  const exhausted = isExplained ? undefined : shownExhaustion(plan, omitted);
-  const exhaustion = exhausted && describeWait(exhaustedWait(plan, exhausted, wayOut));
+  const impasse = isExplained ? undefined : shownImpasse(plan, omitted);
+  const unmatched = !omitted.includes('unmatchedExclusions') && describeUnmatchedExclusions(plan, terms);
   const found = [
-    summarizeAfter(exhaustion, plan, omitted),
+    summarizeAfter(impasse, plan, omitted),
     ...notes,
-    ...describeSpecWarnings(plan, terms),
+    ...describeOtherWarnings(plan, terms),
+    ...(unmatched ? [`Warning: ${unmatched}`] : []),
   ].join(' ');
   if (activity.kind === 'Acting') {
     if (plan.result.kind === 'Undecided') return ready('Stabilizing', found);
@@ -166,6 +176,9 @@ function readyCondition(
       return ready(balancedReason(plan), found);
     return ready(plan.result.kind === 'Exhausted' ? 'StrategyExhausted' : 'Migrating', found);
   }
+  // Another mode would migrate nothing either, so it is not advised.
+  if (activity.kind === 'DryRun' && plan.result.kind === 'Exhausted')
+    return ready('DryRun', `${found} This is a dry run.`);
   const wait = waitDuring(activity, terms);
   const status = isReadyDuring(activity) ? 'True' : 'False';
   return { type: 'Ready', status, reason: wait.reason, message: `${describeWait(wait)} ${found}` };
@@ -293,15 +306,18 @@ function ready(reason: Reason, message: string): ReadyCondition {
   return { type: 'Ready', status: 'True', reason, message };
 }
 
-/** Summarizes a plan. If it is exhausted, the cause comes first. */
+/** Summarizes a plan. If it is exhausted, the cause and the remedy come first. */
 export function summarize(plan: Plan, omitted: readonly Finding[] = []): string {
-  const exhausted = shownExhaustion(plan, omitted);
-  return summarizeAfter(exhausted && `${exhausted.reason}.`, plan, omitted);
+  return summarizeAfter(shownImpasse(plan, omitted), plan, omitted);
 }
 
-function shownExhaustion({ result }: Plan, omitted: readonly Finding[]) {
-  if (result.kind !== 'Exhausted') return undefined;
-  return result.isDrainImpossible && omitted.includes('ruleConflict') ? undefined : result;
+function shownImpasse(plan: Plan, omitted: readonly Finding[]): string | undefined {
+  const { result, impasse } = plan;
+  if (result.kind !== 'Exhausted' || (result.isDrainImpossible && omitted.includes('ruleConflict')))
+    return undefined;
+  return impasse?.isStrategyFault && omitted.includes('strategyFault')
+    ? `${result.reason}.`
+    : describeImpasse(plan);
 }
 
 /** Follows `cause` with the plan's figures. The load is first among them if it is imbalanced, and last if not. */
@@ -310,14 +326,14 @@ function summarizeAfter(cause: string | undefined, plan: Plan, omitted: readonly
   const omitsUnmet = describeViolations(plan) !== undefined && omitted.includes('violations');
   const others = present([
     !omitsUnmet && describeUnmet(plan),
-    !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
+    !plan.impasse && !(plan.advice?.fault && omitted.includes('strategyFault')) && plan.advice?.message,
   ]);
   const isLoadFine =
     plan.imbalance.value === undefined || plan.idleBelow !== undefined || isWithinTolerance(plan);
   const found = present([cause, ...(isLoadFine ? [...others, load] : [load, ...others])]);
   return [
     ...found,
-    ...describeLoadFindings(plan),
+    ...(plan.impasse ? [] : describeLoadFindings(plan)),
     ...describeUnrelieved(plan),
     ...describePlanningTimeout(plan),
   ].join(' ');
@@ -348,9 +364,7 @@ function describeLoad(plan: Plan): string {
   const isWithin = isWithinTolerance(plan);
   const comparison = `The imbalance of ${formatPercent(imbalance.value)} ${isWithin ? 'is within' : 'exceeds'} the tolerance of ${formatPercent(imbalance.tolerance)}`;
   const idle = isWithin || idleBelow === undefined ? '' : `, but ${describeIdleness(idleBelow)}`;
-  // Do not list the overloaded nodes if the strategy is exhausted, because its reason names them.
-  const isFull = fullNodes.length > 0 && result.kind !== 'Exhausted';
-  const full = isFull ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
+  const full = fullNodes.length > 0 ? `, ${isWithin ? 'but' : 'and'} ${describeFullNodes(fullNodes)}` : '';
   const prediction = migrations.length === 0 ? '' : `${outlook}, to ${formatPercent(plan.predicted.value)}`;
   const burst = plan.cpuSpread === undefined || fullNodes.length > 0 ? '' : CPU_SPREADS[plan.cpuSpread].note;
   return `${comparison}${idle}${burst}${full}${prediction}.`;

@@ -65,6 +65,7 @@ const SEVERITIES: Readonly<Record<Reason, Severity | 'None'>> = {
   AwaitingApproval: 'None',
   Stabilizing: 'None',
   Watching: 'None',
+  BulkShutdown: 'None',
   DailyLimitReached: 'None',
   CoolingDown: 'None',
   Migrating: 'None',

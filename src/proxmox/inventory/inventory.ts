@@ -6,6 +6,7 @@ import { type ClusterStatus, MAX_NODES, type TaskEntry } from '../responses/clus
 import { isGuest } from '../responses/cluster-resources.ts';
 import { listedBootTime } from '../responses/node-status.ts';
 import { bind, ifReadable, type ProxmoxReader, type ProxmoxResponse } from '../responses/reader.ts';
+import { type BulkShutdown, findBulkShutdown } from '../tasks/bulk-shutdown.ts';
 import { isShutdownTask } from '../tasks/power-tasks.ts';
 import { createTargetCache, type TargetCache } from '../tasks/task-log.ts';
 import { type ClusterReads, readClusterWide, storagesOf, zonesOf } from './cluster-reads.ts';
@@ -32,6 +33,8 @@ export interface Inventory extends ClusterStatus {
   readonly runningMigrations: readonly RunningMigration[];
   /** The recent successful migrations of all users. */
   readonly endedMigrations: readonly ListedMigration[];
+  /** No migration may start while this is set. */
+  readonly bulkShutdown?: BulkShutdown;
   readonly apiCalls: number;
 }
 
@@ -113,6 +116,7 @@ export async function readInventory(
   const zones = zonesOf(reads.resources);
   // Pool names appear both in the pools' own entries and in guest entries.
   const pools = unique(reads.resources.flatMap(({ pool }) => (typeof pool === 'string' ? [pool] : [])));
+  const bulkShutdown = findBulkShutdown(reads.tasks, nodes);
   return {
     cluster: {
       nodes: nodes.map((node) => closedIfHeld(node, pools)),
@@ -130,6 +134,7 @@ export async function readInventory(
     proxmoxTime,
     runningMigrations: migrations,
     endedMigrations: endedMigrations(reads.tasks, { guests, ha }),
+    ...(bulkShutdown && { bulkShutdown }),
     apiCalls,
   };
 }

@@ -187,7 +187,6 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
     cpuUsedShare: Math.min(1, cpuUsedShare),
     memoryTotalBytes: memory.total,
     memoryUsedBytes: memory.used,
-    memoryFreeBytes: memory.free,
     ksmSharedBytes: status.ksm?.shared ?? 0,
     ...(swapTotal > 0 && swapUsed > FULL_SWAP_FRACTION * swapTotal && { fullSwapBytes: swapUsed }),
   };

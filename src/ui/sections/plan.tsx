@@ -10,13 +10,14 @@ interface Freshness {
 }
 
 /** Lists the plan's migrations with their reasons, those in flight first. */
-export function Plan({ migrations, count, summary, maintenance, isStale }: PlanView & Freshness) {
+export function Plan({ migrations, count, summary, outlook, maintenance, isStale }: PlanView & Freshness) {
   const sorted = migrations.toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
   return (
     <section aria-labelledby="plan">
       <h2 id="plan">
         {maintenance === undefined ? 'Plan' : `Plan of maintenance ${maintenance}`} <small>{summary}</small>
       </h2>
+      {outlook && <p class="outlook">{outlook}</p>}
       <FirstItems items={sorted} most={6} unknown={count - migrations.length}>
         {(migration) => <Migration key={migration.vmid} {...migration} isStale={isStale} />}
       </FirstItems>

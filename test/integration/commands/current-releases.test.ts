@@ -47,7 +47,7 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     simulator.control.setCephError('AUTH_BAD_CAPS');
 
     const blocked = await cslb('reboot pve1 --dry-run');
-    const [, check = ''] = /`ceph health mute (\w+) 1d`/.exec(blocked.text) ?? [];
+    const [, check = ''] = /`ceph health mute (\w+) 1d --sticky`/.exec(blocked.text) ?? [];
     simulator.control.muteCephCheck(check);
     const muted = await cslb('reboot pve1 --dry-run');
 
@@ -96,7 +96,7 @@ describe('cslb reboot on current releases of Ceph and Proxmox VE', () => {
     const checks = {
       OSD_NEARFULL: warning('1 nearfull osd(s)'),
       SLOW_OPS: warning('3 slow ops'),
-      MGR_DOWN: warning('no active mgr'),
+      OSD_DOWN: warning('1 osds down'),
       OSDMAP_FLAGS: warning('noup flag(s) set'),
     };
     const monitors = ['pve1', 'pve2', 'pve3'];

@@ -198,6 +198,21 @@ describe('the failover verdict', () => {
     expect(await evaluate()).to.match(/^No: .*reconnect the QDevice/);
   });
 
+  it('changes at the next evaluation if nodown or pause joins a harmless flag of Ceph', async () => {
+    const { simulator, evaluate } = await start({ ceph: {} });
+    const withFlags = (...flags: string[]) => {
+      simulator.control.setCephFlags(flags);
+      return evaluate();
+    };
+
+    expect(await withFlags('noout')).to.match(/^Yes/);
+    expect(await withFlags('nodown', 'noout')).to.match(/^No: .*`ceph osd unset nodown`/);
+    expect(await withFlags('pause', 'nodown')).to.match(
+      /^No: .*`ceph osd unset pause && ceph osd unset nodown`/,
+    );
+    expect(await withFlags('noout')).to.match(/^Yes/);
+  });
+
   it('needs one system report per change of corosync.conf, and is unknown without it', async () => {
     const { simulator, proxmox, advance, cslb, evaluate } = await start();
     const reports = () => simulator.requests().flatMap(({ path }) => /(pve\d)\/report/.exec(path)?.[1] ?? []);

@@ -157,7 +157,7 @@ describe('a migration that would harm its guest', () => {
   it('is ruled out for the last guest of a node too, which Cslb would never pick', async () => {
     const { cslb } = await start({}, { ...BACKUP, guests: [VM, { ...VM, vmid: 101 }] });
     const { stdout } = await cslb('balance', '--dry-run');
-    expect(stdout.replaceAll('\n', ' ')).to.include('pve1 has no guest that may move (2 × its backups');
+    expect(stdout.replaceAll('\n', ' ')).to.match(/2 guests cannot leave pve1, such as .*?: its backups/);
   });
 
   it('is planned for a Pin, with a warning', async () => {

@@ -52,6 +52,14 @@ describe('the commands with a replicated container', () => {
     expect([preview.code, check.code]).to.deep.equal([0, 0]);
   });
 
+  it("put the note after a migration's reason, as a sentence of its own", async () => {
+    const { cslb } = await broken();
+
+    const { stdout } = await cslb(['plan', ...drainPolicy(), '-o', 'json']);
+
+    expect(JSON.parse(stdout).migrations[0].reason).to.match(/^pve1 .*[^.]\. The replication of ct-102/);
+  });
+
   it('say nothing about a job that works, and nothing in a preview about a job to another target', async () => {
     const { cslb } = await start([
       { guest: 102, target: 'pve2' },

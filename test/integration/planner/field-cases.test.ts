@@ -110,7 +110,7 @@ const CASES: readonly FieldCase[] = [
     right: 'leaves four equal VMs on three nodes where they are',
     check({ report, notes }) {
       expect(report.migrations).to.deep.equal([]);
-      expect(notes).to.include('Optimize is stuck too').and.not.include('try --strategy');
+      expect(notes).to.include('To accept this, raise the tolerance').and.not.include('try --strategy');
     },
   },
   {

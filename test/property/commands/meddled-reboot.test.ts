@@ -12,6 +12,7 @@ import {
 } from '../../support/maintenance/meddling-person.ts';
 
 const STEPS = { 'before-reboot': 'before', 'after-reboot': 'after', return: true };
+const REBOOT_TIMEOUT_MS = 20 * 60_000;
 
 describe('cslb reboot that is killed at any call, and in which a person then steps in,', function () {
   this.timeout(600_000);
@@ -28,19 +29,28 @@ describe('cslb reboot that is killed at any call, and in which a person then ste
       fc.asyncProperty(anyCall, meddling, async (at, acts) => {
         const night = killableReboot();
         await night.run(STEPS, at);
-        await meddle(night, night.status(), acts);
+        // The command cannot know of a step if it was killed before it could write its state file again.
+        const unnoted = night.steps.filter(({ isFollowedByWrite }) => !isFollowedByWrite);
+        const intended = night.status().reboot?.node;
+        const isUnsent = intended !== undefined && !night.proxmox.power.requests.join().includes(intended);
+        const rebootedByHand = await meddle(night, night.status(), acts);
         const earlier = night.output().length;
         const code = await night.run(STEPS);
         const text = night.output().slice(earlier);
         expectRunningOrNamed(night.proxmox, code === 0, text);
         // A command that is killed just before its request, and stays away past the timeout, needs a retry.
-        if (code === 3 && text.replaceAll(/\s+/g, ' ').includes('it has not gone down')) return;
-        const firsts = night.steps.map(({ text: step }) => step).filter((step) => step.startsWith('before'));
-        const unpatched = NODES.filter((node) => !firsts.join().includes(node));
-        // A first step that has run counts as missing too, if the command was killed before it could note that.
-        const namesUnpatched = acts.reboots && text.includes('Ended without your steps for');
-        expect(code, text).to.equal(unpatched.length > 0 || namesUnpatched ? 3 : 0);
-        for (const node of unpatched) expect(text).to.include(`Ended without your steps for ${node}`);
+        // After a month, it starts over instead.
+        const isPastTimeout = acts.awayMs >= REBOOT_TIMEOUT_MS && acts.awayMs < MONTH_MS;
+        if (isUnsent && rebootedByHand === undefined && isPastTimeout) {
+          expect(code, text).to.equal(3);
+          expect(text.replaceAll(/\s+/g, ' ')).to.include('it has not gone down');
+          return;
+        }
+        const noted = night.steps.filter((step) => !unnoted.includes(step)).map((step) => step.text);
+        const unpatched = NODES.filter((node) => !noted.some((step) => step.startsWith(`before ${node}`)));
+        const named = NODES.filter((node) => text.includes(`Ended without your steps for ${node}`));
+        expect([code, named], text).to.deep.equal([unpatched.length > 0 ? 3 : 0, unpatched]);
+        expect([rebootedByHand], 'the node that a person has rebooted').to.include.members(unpatched);
         const seconds = night.steps.map(({ text: step }) => step).filter((step) => step.startsWith('after'));
         for (const node of NODES) expect(seconds.join(), text).to.include(node);
       }),

@@ -158,7 +158,11 @@ export const outsideWindow = commandSituation(
 
 export const onlyContainers = commandSituation(
   'cslb balance that may not restart containers',
-  { proxmox: ONLY_CONTAINERS, words: 'balance --strategy Optimize --containers never', says: /no migration/ },
+  {
+    proxmox: ONLY_CONTAINERS,
+    words: 'balance --strategy Optimize --containers never',
+    says: /3 guests cannot leave pve1/,
+  },
   { 'with the printed flag': (user) => user.runsAgain(user.reads(/set (--containers \w+)/)) },
 );
 

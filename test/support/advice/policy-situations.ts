@@ -270,6 +270,17 @@ export const foreignMigration = operatorSituation(
   },
 );
 
+export const bulkShutdown = operatorSituation(
+  "a policy during the datacenter's Bulk Shutdown",
+  {
+    policy: {},
+    prepare: (_, { runTask }) =>
+      runTask({ node: 'pve4', type: 'bulk-shutdown', id: '', user: 'root@pam', durationMs: 3 * MINUTE_MS }),
+    passes: true,
+  },
+  { 'once that task has ended': (user, world) => user.waitsFor(/until .* ended/, () => hasNoTask(world)) },
+);
+
 export const unrenewedLease = operatorSituation(
   'a policy whose operator cannot renew its Lease',
   {

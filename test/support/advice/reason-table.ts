@@ -40,6 +40,7 @@ export const ADVICE_BY_REASON: Readonly<Record<Reason, Row>> = {
   Watching: [policy.watching],
   MigrationsFailing: [policy.failingMigrations],
   MigrationsOverdue: [policy.overdueMigration],
+  BulkShutdown: [policy.bulkShutdown],
   ForeignMigrations: [policy.foreignMigration],
   LeadershipUncertain: [policy.unrenewedLease],
   ProgressingWithRetry: [connection.closedPort],

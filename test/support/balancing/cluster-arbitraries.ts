@@ -62,7 +62,6 @@ function nodeFigures({ number }: StatsArbitraries): fc.Arbitrary<NodeStats> {
     cpuUsedShare: number(decimal(1)),
     memoryTotalBytes: number(fc.constantFrom(gib(64), gib(128))),
     memoryUsedBytes: number(mostly(bytes(60), bytes(130))),
-    memoryFreeBytes: number(bytes(128)),
     ksmSharedBytes: number(fc.oneof(fc.constant(0), bytes(16))),
   });
 }

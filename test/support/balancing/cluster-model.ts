@@ -46,7 +46,6 @@ export function node(name: string, traits: NodeTraits = {}): OnlineNode {
       cpuUsedShare: Math.min(1, load / 16),
       memoryTotalBytes: gib(100),
       memoryUsedBytes: used,
-      memoryFreeBytes: gib(100) - used,
       ksmSharedBytes: 0,
       ...stats,
     },

@@ -50,7 +50,7 @@ export function responsesOf(vector: CslbVector): Responses {
 }
 
 /** Returns the equivalent BalancePolicy. As in pve-cslb, containers may move and there is no minimum gain. */
-export function policyOf({ settings, expected }: CslbVector): object {
+export function policyOf({ settings, expected }: CslbVector, more: object = {}): object {
   return {
     apiVersion: 'pve-cslb.io/v1alpha1',
     kind: 'BalancePolicy',
@@ -69,11 +69,40 @@ export function policyOf({ settings, expected }: CslbVector): object {
       migration: { containers: 'Restart' },
       stabilization: { minimumGain: '0%' },
       placement: { overcommit: { memory: 'Unlimited' } },
+      ...more,
     },
   };
 }
 
+type Moves = CslbVector['expected']['proposals'];
+
+const move = (type: GuestType, vmid: number, source: string, target: string) => ({
+  vmid,
+  type,
+  source,
+  target,
+});
+
+/** The decisions that differ because a target keeps headroom, or because a node above 92 % memory comes first. */
+const WITH_MEMORY_RULES: Readonly<Record<string, Moves>> = {
+  // pve-cslb took pve01 to 92.8 %.
+  'hetero-1090': [move('qemu', 123, 'pve08', 'pve05'), move('qemu', 122, 'pve07', 'pve01')],
+  // pve-cslb moved nothing, although pve01 is at 92.3 %.
+  'tight-1044': [move('lxc', 107, 'pve01', 'pve05')],
+  // pve-cslb relieved pve01, but not pve02 at 92.6 %.
+  'tight-1045': [move('qemu', 103, 'pve01', 'pve04'), move('qemu', 106, 'pve02', 'pve03')],
+  // pve-cslb gave the only target a guest of pve04 at 93.0 %, and not one of pve02 at 95.6 %.
+  'tight-1047': [move('qemu', 109, 'pve02', 'pve03')],
+  // pve-cslb relieved pve01, but not pve03 at 94.3 %.
+  'tight-1048': [move('qemu', 101, 'pve01', 'pve04'), move('qemu', 113, 'pve03', 'pve06')],
+};
+
 /** Returns pve-cslb's moves, without the extra one that it makes beyond its limit. */
-export function expectedMoves({ settings, expected }: CslbVector): CslbVector['expected']['proposals'] {
+export function recordedMoves({ settings, expected }: CslbVector): Moves {
   return expected.proposals.slice(0, settings.maxMigrations);
+}
+
+/** Returns the moves of Cslb by default: those of pve-cslb, apart from the deliberate differences. */
+export function expectedMoves(vector: CslbVector): Moves {
+  return WITH_MEMORY_RULES[vector.name] ?? recordedMoves(vector);
 }

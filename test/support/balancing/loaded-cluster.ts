@@ -26,7 +26,6 @@ export function loaded(
       const cpus = here.reduce((sum, { cpuUsedShare, cpuCount }) => sum + cpuUsedShare * cpuCount, 0);
       return node(name, {
         memoryUsedBytes: bytes,
-        memoryFreeBytes: gib(100) - bytes,
         cpuUsedShare: cpus / 32,
       });
     }),

@@ -68,7 +68,6 @@ function withNoise(cluster: Cluster, noise: number, random: () => number): Clust
       stats: {
         ...stats,
         memoryUsedBytes: stats.memoryUsedBytes + memory,
-        memoryFreeBytes: stats.memoryFreeBytes - memory,
         cpuUsedShare: stats.cpuUsedShare + busy / stats.cpuThreads,
         loadAverage: [one + busy, five + busy, fifteen + busy] as const,
       },

@@ -29,9 +29,16 @@ export interface FinishedPlan {
   readonly after: readonly TrueNode[];
 }
 
+/** A migration with the true loads of its two nodes when it started. */
+export interface StartedMigration {
+  readonly vmid: number;
+  readonly source: TrueNode;
+  readonly target: TrueNode;
+}
+
 export type BalancedCluster = Awaited<ReturnType<typeof startBalancedCluster>>;
 
-/** Starts the whole operator with one automatic `Optimize` policy on a simulated cluster, in virtual time. */
+/** Starts the whole operator with one automatic policy, by default `Optimize`, on a simulated cluster in virtual time. */
 export async function startBalancedCluster(scenario: ScenarioDocument, spec: object = {}) {
   const clock = createVirtualClock(START - HISTORY_MS);
   const proxmox = await startSocketlessCluster(scenario, clock);
@@ -72,6 +79,18 @@ export async function startBalancedCluster(scenario: ScenarioDocument, spec: obj
     };
   });
 
+  const startedMigrations: StartedMigration[] = [];
+  proxmox.cluster.tasks.onStart(({ type, migration }) => {
+    if (migration === undefined || type === 'hamigrate') return;
+    const now = trueNodes(proxmox.cluster);
+    const [source, target] = [migration.source, migration.target].map((node) =>
+      now.find(({ name }) => name === node),
+    );
+    if (source === undefined || target === undefined)
+      throw new Error(`${migration.vmid} has an unknown node`);
+    startedMigrations.push({ vmid: migration.vmid, source, target });
+  });
+
   function look(): void {
     proxmox.settle();
     nodes = trueNodes(proxmox.cluster);
@@ -84,7 +103,7 @@ export async function startBalancedCluster(scenario: ScenarioDocument, spec: obj
   }
 
   return {
-    ...{ clock, proxmox, api, operator, policy, status, plans },
+    ...{ clock, proxmox, api, operator, policy, status, plans, startedMigrations },
     nodes: () => nodes,
     /** How often the planner has searched in vain for a more even CPU load. */
     fruitlessSearches: () => fruitlessSearches,

@@ -13,7 +13,7 @@ const EXHAUSTED = { cpu: 0.95, memory: 0.92 };
 const STRAINED = { cpu: 0.85, memory: 0.89 };
 const HALFWAY_MEMORY = 0.96;
 /** A cure counts only if it keeps this distance from each limit, because statistics are rounded. */
-const MARGIN = 0.005;
+export const MARGIN = 0.005;
 const LEAST_GAIN = 0.005;
 
 function spreadOf(nodes: readonly TrueNode[], resource: Resource): number {
@@ -25,7 +25,18 @@ function strainOf(nodes: readonly TrueNode[], resource: Resource): number {
   return nodes.reduce((sum, node) => sum + Math.max(0, node[resource] - STRAINED[resource]), 0);
 }
 
-const points = (fraction: number) => (100 * fraction).toFixed(1);
+export const points = (fraction: number) => (100 * fraction).toFixed(1);
+
+export function movableGuests({ guests }: TrueNode, { fixedVmids }: SteadyCluster): readonly TrueGuest[] {
+  return guests.filter(({ vmid }) => !fixedVmids.includes(vmid));
+}
+
+/** Returns the room that a guest needs. If Proxmox does not report it, the VM may have touched all of its memory. */
+export function neededBytes(guest: TrueGuest, { reportsVmMemory }: SteadyCluster): number {
+  return reportsVmMemory
+    ? guest.hostBytes
+    : Math.max(guest.hostBytes, 1.01 * guest.configuredBytes + 2 ** 27);
+}
 
 /** Returns what is wrong with a plan's result: it must bring a real gain, close to the predicted one. */
 export function faultsOfPlan({
@@ -57,9 +68,24 @@ export function faultsOfPlan({
   return isClose ? [] : [`plan ${id} gained ${points(gain)} points, and predicted ${points(predictedGain)}`];
 }
 
+/**
+ * Judges consecutive plans as one. On full nodes, a long sequence is split into several plans, and one that only makes
+ * room for the next may predict a loss.
+ */
+export function faultsOfRound(plans: readonly FinishedPlan[]): readonly string[] {
+  const [first, last] = [plans[0], plans.at(-1)];
+  if (first === undefined || last === undefined) return [];
+  return faultsOfPlan({
+    ...first,
+    id: `${first.id} to ${last.id}`,
+    predictedGain: plans.reduce((sum, { predictedGain }) => sum + predictedGain, 0),
+    after: last.after,
+  });
+}
+
 /** Names each node that is out of CPU or memory although one safe move or exchange would cure it. */
 export function missedCures(nodes: readonly TrueNode[], cluster: SteadyCluster): readonly string[] {
-  const movable = ({ guests }: TrueNode) => guests.filter(({ vmid }) => !cluster.fixedVmids.includes(vmid));
+  const movable = (node: TrueNode) => movableGuests(node, cluster);
   return nodes
     .filter(({ cpu, memory }) => cpu > EXHAUSTED.cpu + MARGIN || memory > EXHAUSTED.memory + MARGIN)
     .flatMap((source) => {
@@ -88,16 +114,11 @@ interface Cure {
 }
 
 /** Whether both nodes end without strain, and one order of the migrations overfills neither on the way. */
-function isSafeCure(
-  { source, target, leaving, arriving }: Cure,
-  { reportsVmMemory }: SteadyCluster,
-): boolean {
-  // If Proxmox does not say what a VM needs, a move is only safe if the VM may have touched all of its memory.
-  const neededBytes = (guest: TrueGuest) =>
-    reportsVmMemory ? guest.hostBytes : Math.max(guest.hostBytes, 1.01 * guest.configuredBytes + 2 ** 27);
+function isSafeCure({ source, target, leaving, arriving }: Cure, cluster: SteadyCluster): boolean {
   const loadOf = (node: TrueNode, comes: TrueGuest | undefined, goes: TrueGuest | undefined) => ({
     cpu: node.cpu + ((comes?.cores ?? 0) - (goes?.cores ?? 0)) / node.cpus,
-    memory: node.memory + ((comes ? neededBytes(comes) : 0) - (goes?.freedBytes ?? 0)) / node.memoryBytes,
+    memory:
+      node.memory + ((comes ? neededBytes(comes, cluster) : 0) - (goes?.freedBytes ?? 0)) / node.memoryBytes,
   });
   const endsWell = [loadOf(source, arriving, leaving), loadOf(target, leaving, arriving)].every(
     ({ cpu, memory }) => cpu <= STRAINED.cpu - MARGIN && memory <= STRAINED.memory - MARGIN,

@@ -110,7 +110,7 @@ export function showPressure(proxmox: FakeProxmoxCluster, name: string, pressure
 
 /** Returns the stats of a node that uses so many of its 100 GiB. */
 export function using(usedGib: number): Partial<NodeStats> {
-  return { memoryUsedBytes: gib(usedGib), memoryFreeBytes: gib(100 - usedGib) };
+  return { memoryUsedBytes: gib(usedGib) };
 }
 
 /** Calls `change` when Proxmox gets its first migrate request. */

@@ -53,6 +53,7 @@ export function killableReboot(policy?: BalancePolicySpec, leadership = SOLE_LEA
     read: async () => stored,
     async write(text) {
       stored = text;
+      for (const step of steps) step.isFollowedByWrite = true;
     },
   };
   async function wait(milliseconds: number): Promise<void> {
@@ -60,7 +61,7 @@ export function killableReboot(policy?: BalancePolicySpec, leadership = SOLE_LEA
     await clock.advance(Math.max(milliseconds, MIN_WAIT_MS));
   }
   /** The user's steps, each with the number of reboot requests and calls before it. */
-  const steps: { readonly text: string; readonly calls: number }[] = [];
+  const steps: { readonly text: string; readonly calls: number; isFollowedByWrite?: boolean }[] = [];
   const io: RecordedIo = {
     ...recordedIo({ clock: commandClock(clock, wait) }),
     async runShell(command, { CSLB_NODE }) {

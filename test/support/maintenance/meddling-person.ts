@@ -31,15 +31,16 @@ export function addBoundGuest(proxmox: FakeProxmoxCluster, vmid: number, node: s
   proxmox.power.mayStop.set(vmid, 'ByHand');
 }
 
-/** Acts on the node whose turn it is, if any, and lets the time pass. */
+/** Acts on the node whose turn it is, if any, and lets the time pass. Returns the node if the person has rebooted it. */
 export async function meddle(
   { proxmox, clock }: { readonly proxmox: FakeProxmoxCluster; readonly clock: VirtualClock },
   { nodes = [] }: NodeMaintenanceStatus,
   { starts, moves, reboots, awayMs }: Meddling,
-): Promise<void> {
+): Promise<string | undefined> {
   const { power } = proxmox;
   const node = nodes.find(isInMaintenance)?.name;
-  if (node !== undefined && !power.isDown(node) && !power.isShuttingDownGuests(node)) {
+  const isUp = node !== undefined && !power.isDown(node) && !power.isShuttingDownGuests(node);
+  if (isUp) {
     if (starts) addBoundGuest(proxmox, STARTED, node);
     const moved = proxmox.guests.get(MOVED);
     if (moves && moved) {
@@ -50,6 +51,7 @@ export async function meddle(
     if (reboots) power.rebootByHand(node);
   }
   await clock.advance(awayMs);
+  return isUp && reboots ? node : undefined;
 }
 
 /** Expects that every guest runs, or else that the maintenance has not succeeded and names the guest. */

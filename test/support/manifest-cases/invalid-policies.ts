@@ -4,7 +4,7 @@ import type { ManifestCase } from './manifest-case.ts';
 const DURATION = "must be a duration such as '5m' or '1h30m', at least 10s and at most 168h";
 const PERCENTAGE = "must be a percentage from '0%' to '100%', such as '20%' or '12.5%'";
 const ONLY_OPTIMIZE =
-  'must have `relieveAbove`, `ignoreBelow` and `load.window` only with the strategy Optimize, such as {strategy: Optimize, ignoreBelow: 50%}';
+  'must have `ignoreBelow` and `load.window` only with the strategy Optimize, such as {strategy: Optimize, ignoreBelow: 50%}';
 const MARKS_CROSS =
   'must not have `ignoreBelow` above `relieveAbove` ({memory: 92%, cpu: 95%} when it is not given), such as {ignoreBelow: 50%, relieveAbove: {memory: 85%, cpu: 90%}}';
 
@@ -58,9 +58,15 @@ export const INVALID_POLICIES: readonly ManifestCase[] = [
     refusedWith: 'spec.weights.cpu must be an integer from 0 to 1000',
     kubectlSays: 'spec.weights.cpu in body should be greater than or equal to 0',
   },
+  ...['cpu', 'memoryPressure', 'cpuPressure'].map((field) => ({
+    title: `relieveAbove.${field} with the strategy Cslb`,
+    manifest: policyManifest({ relieveAbove: { memory: '90%', [field]: '90%' } }),
+    refusedWith:
+      'spec must have other fields of `relieveAbove` than `memory` only with the strategy Optimize',
+  })),
   {
-    title: 'marks with the strategy Cslb',
-    manifest: policyManifest({ relieveAbove: { memory: '90%' } }),
+    title: 'ignoreBelow with the strategy Cslb',
+    manifest: policyManifest({ ignoreBelow: '50%' }),
     refusedWith: `spec ${ONLY_OPTIMIZE}`,
   },
   {

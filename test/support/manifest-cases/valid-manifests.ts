@@ -62,6 +62,10 @@ export const VALID_MANIFESTS: readonly ManifestCase[] = [
     }),
   },
   {
+    title: 'relieveAbove.memory with the strategy Cslb',
+    manifest: policyManifest({ relieveAbove: { memory: '100%' } }),
+  },
+  {
     title: 'marks of Optimize, both alike',
     manifest: policyManifest({
       strategy: 'Optimize',

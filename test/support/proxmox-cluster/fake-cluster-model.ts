@@ -55,7 +55,6 @@ export function fakeClusterModel(state: FakeClusterState): Cluster {
         uptimeSeconds: state.uptimeSeconds(name),
         load: own.reduce((sum, guest) => sum + guest.cpuUsedShare * guest.cpuCount, 0.5),
         memoryUsedBytes: used,
-        memoryFreeBytes: gib(100) - used,
       });
     }),
     guests: model,

@@ -2,6 +2,7 @@ import type { ErrorCode } from '../../../src/lib/errors.ts';
 import type { DownCause } from '../../../src/proxmox/guests/down-cause.ts';
 import type { MigrationRequest } from '../../../src/proxmox/guests/migration.ts';
 import type { ProxmoxCluster } from '../../../src/proxmox/proxmox-cluster.ts';
+import type { BulkShutdown } from '../../../src/proxmox/tasks/bulk-shutdown.ts';
 import type { FakeGuest } from './fake-guest.ts';
 import type { FakePower } from './fake-power.ts';
 import type { FakeTask, HaScript, StartFault, TaskScript } from './fake-task.ts';
@@ -26,6 +27,7 @@ export interface FakeProxmoxCluster extends ProxmoxCluster {
   identity: string;
   identityProven: boolean;
   quorate: boolean;
+  bulkShutdown?: BulkShutdown | undefined;
   missingPrivileges: readonly string[];
   /** Whether the credentials are for some guests only. */
   hidesGuests: boolean;

@@ -92,6 +92,25 @@ export const BORDERLINE_CASES: ReadonlyMap<string, BorderlineCase> = new Map([
       policy: { placement: { failures: 1 } },
     },
   ],
+  ...['noout', 'nodown', 'pause'].map(
+    (flag): Entry => [
+      `cslb check, with Ceph's flag ${flag}`,
+      {
+        kind: 'Command',
+        cluster: { ...LEVELS['a quarter full'], ceph: {}, events: [{ at: '0s', cephFlags: [flag] }] },
+        line: 'check',
+      },
+    ],
+  ),
+  [
+    'cslb balance -q, during a Bulk Shutdown',
+    {
+      kind: 'Command',
+      cluster: { ...UNEVEN, events: [{ at: '0s', bulkShutdown: { node: 'pve3', duration: '1h' } }] },
+      line: 'balance -q',
+      policy: {},
+    },
+  ],
   maintenanceCase('Reboot', 'just over half full', clusterOf(17)),
   maintenanceCase('Reboot', 'two thirds full', LEVELS['two thirds full']),
   maintenanceCase('Drain', 'two thirds full', LEVELS['two thirds full']),

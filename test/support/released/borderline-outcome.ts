@@ -49,7 +49,8 @@ async function runCommand(
     });
     const args = [...line.split(' '), ...(policy ? ['--policy', '-'] : [])];
     const { code } = await version.runCslb(args, { stdin, env: lab.env, clock: lab.clock() });
-    return `exit code ${code}${simulator.cluster.tasks().length > 0 ? ' and migrations' : ''}`;
+    const hasMigrated = simulator.cluster.tasks().some(({ type }) => type.endsWith('migrate'));
+    return `exit code ${code}${hasMigrated ? ' and migrations' : ''}`;
   } finally {
     await simulator.stop();
     rmSync(folder, { recursive: true });

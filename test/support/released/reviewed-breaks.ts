@@ -12,6 +12,9 @@ interface ReviewedBreak {
   readonly breaks: readonly string[];
 }
 
+/** The releases from the first `cslb check` up to 05df31f. */
+const RELEASES_WITH_CHECK = ['1905cd4', '23be6e9', '4fddbe7', '3a1ffec', 'af43b06', '05df31f'];
+
 /** The accepted differences. Add one only if no code change can avoid it. */
 export const REVIEWED_BREAKS: readonly ReviewedBreak[] = [
   {
@@ -86,6 +89,20 @@ export const REVIEWED_BREAKS: readonly ReviewedBreak[] = [
     upgradeNote: 'use up the capacity for `placement.failures`',
     breaks: ['cslb place, using up the capacity for placement.failures: exit code 0, now exit code 3'],
   },
+  ...RELEASES_WITH_CHECK.map((release) => ({
+    release,
+    reason: 'It answered yes for a cluster whose guests would hang.',
+    upgradeNote: 'Unset the flags `nodown` and `pause`',
+    breaks: ['nodown', 'pause'].map(
+      (flag) => `cslb check, with Ceph's flag ${flag}: exit code 0, now exit code 3`,
+    ),
+  })),
+  ...['0ecce1a', ...RELEASES_WITH_CHECK].map((release) => ({
+    release,
+    reason: 'It moved guests out of reach of the shutdown, so they kept running.',
+    upgradeNote: "Run the datacenter's Bulk Shutdown",
+    breaks: ['cslb balance -q, during a Bulk Shutdown: exit code 0 and migrations, now exit code 0'],
+  })),
 ];
 
 /** Exactly what a test has to find for this release about one kind, or one borderline case. */

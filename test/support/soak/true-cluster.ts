@@ -71,7 +71,6 @@ function nodeOf(made: NodeDocument, view: NodeView | undefined): ClusterNode {
       cpuUsedShare: view.cpu,
       memoryTotalBytes: view.memoryTotalBytes,
       memoryUsedBytes: view.memoryUsedBytes,
-      memoryFreeBytes: view.memoryFreeBytes,
       ksmSharedBytes: view.ksmSharedBytes,
     },
   };

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { continuesAfter } from '../../../src/balancing/continuation.ts';
-import { isUrgentPlan } from '../../../src/balancing/model/plan.ts';
+import { isUrgentPlan } from '../../../src/balancing/model/urgency.ts';
 
 const ACTS = { acts: true, isInCooldown: false };
 const WAITS = { acts: false, isInCooldown: false };
@@ -40,8 +40,19 @@ describe('a plan', () => {
   const full = { name: 'pve1', resource: 'memory', usedShare: 0.95, relieveAbove: 0.92 } as const;
 
   it('is necessary if it does more than to even out the load', () => {
-    expect(isUrgentPlan({ fullNodes: [], unmet: { before: 1, after: 1 } })).to.equal(false);
-    expect(isUrgentPlan({ fullNodes: [], unmet: { before: 1, after: 0 } })).to.equal(true);
-    expect(isUrgentPlan({ fullNodes: [full], unmet: { before: 0, after: 0 } })).to.equal(true);
+    expect(
+      isUrgentPlan({ strategy: 'Optimize', migrations: [], fullNodes: [], unmet: { before: 1, after: 1 } }),
+    ).to.equal(false);
+    expect(
+      isUrgentPlan({ strategy: 'Optimize', migrations: [], fullNodes: [], unmet: { before: 1, after: 0 } }),
+    ).to.equal(true);
+    expect(
+      isUrgentPlan({
+        strategy: 'Optimize',
+        migrations: [],
+        fullNodes: [full],
+        unmet: { before: 0, after: 0 },
+      }),
+    ).to.equal(true);
   });
 });

@@ -118,6 +118,7 @@ describe('planWithinDailyLimit', () => {
             companions: [],
           })),
           nodes: [{ name: 'pve1', role: 'Overloaded' }, { name: 'pve2' }],
+          fullNodes: [],
           result: { kind: balances ? result : 'OfUrgentPlan' },
           unmet: {},
         } as unknown as Plan;

@@ -23,7 +23,7 @@ describe('cslb plan', () => {
         '--exit-code',
       ]);
       const report = JSON.parse(stdout);
-      expect(code).to.equal(expected.proposals.length > 0 ? 3 : 0);
+      expect(code).to.equal(expectedMoves(vector).length > 0 ? 3 : 0);
       expect(report.strategy).to.equal('Cslb');
       expect(report.balanced).to.equal(expected.balanced);
       expect(report.imbalance).to.include({ mean: expected.mean, deviation: expected.stdev });

@@ -26,6 +26,8 @@ pve03  Target     147  21.2%   37.8%       6
 GUEST     NAME    MIGRATION       MEMORY  REASON
 qemu/104  vm-104  pve01 → pve02  793.8Mi  pve01 is busier than the rest.
 
+Planned with Cslb. The fullest target, pve02, will use 24.6% of its memory.
+
 Up to 12 of 20 running guests can move. 12 were not examined. These cannot:
   7  ct-103 (103), ct-105 (105), ct-106 (106) and 4 more. For each: it is a
      container and would have to restart
@@ -56,11 +58,9 @@ Not balanced: imbalance 70.7%, tolerance 20%; 1 migration would bring it to
       'Balanced: imbalance 1.1%, tolerance 20%; nothing would be migrated.',
     );
     const exhausted = await lastLines('quiet-1007', '0.5%');
-    expect(exhausted.slice(-6)).to.deep.equal([
-      'CSLB never moves guests between only two nodes, because neither can weigh more',
-      'than mean + deviation.',
-      'Optimize is stuck too. The best plan would bring the imbalance from 1.6% to',
-      '0.9%, which gains less than stabilization.minimumGain (1.0%).',
+    expect(exhausted.slice(-4)).to.deep.equal([
+      'Cslb never moves guests between only two nodes, because neither can weigh more',
+      'than mean + deviation. To accept this, raise the tolerance above the imbalance.',
       '',
       'Not balanced: imbalance 1.1%, tolerance 0.5%; nothing would be migrated.',
     ]);

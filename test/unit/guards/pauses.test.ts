@@ -47,12 +47,14 @@ interface Pause {
   readonly given?: (balancer: Balancer) => void;
 }
 
+const bulkShutdown = { action: 'Bulk Shutdown', node: 'pve6' };
 /** The compiler asks for each reason for which a policy waits. A text says why a reason has no row here. */
 const PAUSES: Readonly<Record<Activity['kind'], Pause | string>> = {
   Acting: 'It is no pause.',
   AwaitingEvaluation: 'It is the wait for `interval`, which is among the fields of a policy.',
   AwaitingApproval: 'The command asks on its terminal, so only the operator is tested, below.',
   ClusterHeld: 'The command knows no other policy, so only the operator is tested, below.',
+  BulkShutdown: { given: ({ proxmox }) => Object.assign(proxmox, { bulkShutdown }) },
   Suspended: { spec: { suspend: true } },
   DryRun: 'The command stores no dry run, so only the operator is tested, below.',
   MigrationsFailing: { given: ({ proxmox, remember }) => remember({ history: failures(proxmox) }) },

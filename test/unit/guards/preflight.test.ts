@@ -37,6 +37,7 @@ function task(type: string, running: boolean, ageMs: number): Change {
   };
 }
 
+const BULK_SHUTDOWN = { action: 'Bulk Shutdown', node: 'pve6' };
 const MANAGED = { haManaged: true };
 
 /** What prevents the migration of guest 101, and how that guest differs from the start. */
@@ -91,6 +92,14 @@ describe('the preflight check', () => {
     atPreflight(balancer, (proxmox) => proxmox.fail('readGuest', 'Unauthorized'));
     expect(await balancer.run(0.5)).to.deep.equal([]);
     expect(conditionOf(balancer.world, 'Ready')).to.equal('False Unauthorized');
+  });
+
+  it('is followed by no request if a Bulk Shutdown begins during the check, and drops the plan', async () => {
+    const balancer = byOperator();
+    atPreflight(balancer, (proxmox) => Object.assign(proxmox, { bulkShutdown: BULK_SHUTDOWN }));
+    expect(await balancer.run(0.5)).to.deep.equal([]);
+    const dropped = balancer.world.events.filter(({ reason }) => reason === 'MigrationsDropped');
+    expect(JSON.stringify(dropped)).to.include('Bulk Shutdown');
   });
 
   it('is followed by no request if the window closes during the check', async () => {

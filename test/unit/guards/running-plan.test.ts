@@ -64,6 +64,7 @@ const CHANGES_IN_PROXMOX: Readonly<Record<string, (proxmox: FakeProxmoxCluster) 
   'a command keeps the next target empty': (proxmox) => holdByCommand(proxmox, 'pve3'),
   'the next target goes offline': (proxmox) => proxmox.offline.add('pve3'),
   'the next target fills up': (proxmox) => showNode(proxmox, 'pve3', using(95)),
+  'the next target loses its headroom': (proxmox) => showNode(proxmox, 'pve3', using(81)),
   'the next guest gets another task': (proxmox) => showGuest(proxmox, 201, { activeTask: 'qmclone' }),
   'the migrated guest is down': (proxmox) => changeGuest(proxmox, 101, { status: 'stopped' }),
 };

@@ -34,6 +34,7 @@ describe('balanceSettings', () => {
       targetSpread: 0.1,
       continues: false,
       relieveAbove: { memory: 0.92, cpu: 0.95 },
+      targetMemoryLimit: 0.9,
       ignoreBelow: 0,
     });
   });

@@ -84,8 +84,8 @@ describe('what can move, according to the operator', () => {
     expect(await outputOf(world, 'plan'))
       .to.include('None of 10 running guests can move.')
       .and.include('To let 10 guests move, set `migration.containers: Restart`')
-      .and.not.include(RESTART)
-      .and.not.include('ContainerNeedsRestart');
+      .and.match(/Guests that may not migrate at present\s+ContainerNeedsRestart/)
+      .and.not.include(RESTART);
   });
 
   for (const command of ['status --verbose', 'plan --verbose']) {

@@ -91,11 +91,16 @@ spec:
               required: [clusterRef]
               x-kubernetes-validations:
                 - rule: >-
-                    self.strategy == 'Optimize' || !has(self.relieveAbove) && !has(self.ignoreBelow)
-                    && !(has(self.load) && has(self.load.window))
+                    self.strategy == 'Optimize' || !has(self.ignoreBelow) && !(has(self.load) && has(self.load.window))
                   message: >-
-                    must have `relieveAbove`, `ignoreBelow` and `load.window` only with the strategy Optimize, such as
+                    must have `ignoreBelow` and `load.window` only with the strategy Optimize, such as
                     {strategy: Optimize, ignoreBelow: 50%}
+                - rule: >-
+                    self.strategy == 'Optimize' || !has(self.relieveAbove) || !has(self.relieveAbove.cpu)
+                    && !has(self.relieveAbove.memoryPressure) && !has(self.relieveAbove.cpuPressure)
+                  message: >-
+                    must have other fields of `relieveAbove` than `memory` only with the strategy Optimize, such as
+                    {strategy: Optimize, relieveAbove: {cpu: 90%}}
                 - rule: self.strategy == 'Optimize' || !has(self.load) || !has(self.load.cpuSpeeds)
                   message: >-
                     must have `load.cpuSpeeds` only with the strategy Optimize, such as
@@ -152,8 +157,9 @@ spec:
                       message: must be a duration such as '5m' or '1h30m', at least 10s and at most 168h
                 strategy:
                   description: >-
-                    Cslb plans like pve-cslb: each of the heaviest nodes sends its lightest guest to a light
-                    node. Optimize balances CPU and memory with few migrations, and enforces `placement`.
+                    Cslb is the default. It plans like pve-cslb, where each of the heaviest nodes sends its lightest
+                    guest to a light node, but it keeps memory free on each target. Choose Optimize if the nodes are
+                    full, if there are only two, or to enforce `placement`. It relieves more CPU with fewer migrations.
                   type: string
                   enum: [Cslb, Optimize]
                   default: Cslb
@@ -170,17 +176,18 @@ spec:
                     - rule: self.matches('^(100([.]0{1,2})?|[0-9]{1,2}([.][0-9]{1,2})?)%$')
                       message: must be a percentage from '0%' to '100%', such as '20%' or '12.5%'
                 relieveAbove:
-                  # No `default`: these belong to one strategy.
+                  # No `default`: most of these belong to one strategy.
                   description: >-
-                    The thresholds above which Optimize moves guests off a node, even in a balanced cluster.
-                    Resources with weight 0 are ignored. With a tolerance of 100%, the thresholds apply only
-                    if this field is set.
+                    The thresholds above which guests leave a node. Optimize applies them even in a balanced cluster,
+                    ignores resources with weight 0, and with a tolerance of 100% applies only those that are set.
+                    Cslb accepts only `memory`, and applies it while the imbalance exceeds the tolerance.
                   type: object
                   properties:
                     memory:
                       description: >-
                         The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed
-                        halfway through an exchange. A value that you set is a hard limit.
+                        halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set
+                        replaces both figures and is a hard limit. It also limits how far a maintenance fills a node.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:
@@ -381,7 +388,7 @@ spec:
                   description: >-
                     The maximum number of migrations for balance and optional relief in any 24 hours.
                     Unlimited by default. Migrations for rules, drains and nodes above `relieveAbove` (with
-                    `Cslb`: overloaded nodes) are exempt.
+                    `Cslb`: also overloaded nodes) are exempt.
                   type: integer
                   minimum: 1
                   maximum: 10000
@@ -940,6 +947,19 @@ spec:
                       description: The required rules and drains that are not met. Only Cslb lists them.
                       type: string
                       maxLength: 1024
+                    unmatchedExclusions:
+                      description: A warning about the exclusions that match nothing.
+                      type: string
+                      maxLength: 1024
+                    helpfulPermissions:
+                      description: What an exhausted plan's remedy allows (Restart, LocalDisks, Replicas). Empty for another remedy.
+                      type: array
+                      maxItems: 4
+                      x-kubernetes-list-type: atomic
+                      items:
+                        description: A permission.
+                        type: string
+                        maxLength: 32
                     strategyFault:
                       description: Set if Cslb lets the cluster down where Optimize would not.
                       type: object

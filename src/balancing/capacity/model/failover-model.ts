@@ -91,13 +91,11 @@ export function runningOn({ guests, index }: FailoverModel, nodes: readonly stri
 }
 
 /**
- * Drops the VM's `memoryCeilingBytes`. All VMs of a lost node restart, and their sum is known, whichever of them
- * had the merged pages.
+ * Clears the VM's `memoryCeilingBytes`. All VMs of a lost node restart, and their sum is known, whichever of them
+ * had the merged pages. The field stays, because `mergedMemoryBytes` tells merged pages from doubt by it.
  */
 function withoutCeiling(guest: Guest): Guest {
-  if (guest.memoryCeilingBytes === undefined) return guest;
-  const { memoryCeilingBytes: _, ...estimated } = guest;
-  return estimated;
+  return guest.memoryCeilingBytes === undefined ? guest : { ...guest, memoryCeilingBytes: 0 };
 }
 
 /** Drops the ties that only cost speed. After a failure, they keep no guest from starting or from making room. */

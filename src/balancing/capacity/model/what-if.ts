@@ -65,7 +65,6 @@ export function withNode(cluster: Cluster, { memoryBytes, cpus }: NewNode): Clus
       cpuUsedShare: 0,
       memoryTotalBytes: memoryBytes,
       memoryUsedBytes: 0,
-      memoryFreeBytes: memoryBytes,
       ksmSharedBytes: 0,
     },
   };

@@ -1,8 +1,8 @@
 import { ascending, descending, sum, sumBy, unique } from '../../../lib/collections.ts';
+import { MIN_RELIEF } from '../../load/minimum-gain.ts';
 import type { FullNode, Resource } from '../../model/plan.ts';
 import { isRestarted } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { MIN_RELIEF } from '../search/relaxed-problem.ts';
 import { fullResources, isFromFullNode } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
 import {

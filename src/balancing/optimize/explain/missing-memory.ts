@@ -1,15 +1,15 @@
 import { minBy } from '../../../lib/collections.ts';
-import type { MissingMemory } from '../../model/plan-findings.ts';
+import { MIN_RELIEF } from '../../load/minimum-gain.ts';
+import type { MemoryEstimate } from '../../model/plan-findings.ts';
 import { type Problem, resourceIndex, slotOf, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { MIN_RELIEF } from '../search/relaxed-problem.ts';
 import type { Assignment } from '../state/assignment.ts';
 import { fullResources, halfwayRoomBytes, memoryShare } from '../state/full-nodes.ts';
 import { mayMigrateGivenRoom } from '../state/may-move.ts';
 
-/** Finds out how much memory is missing for the move or the swap that would relieve a node that is out of CPU. */
+/** Estimates how much memory is missing for the move or the swap that would relieve a node that is out of CPU. */
 
-/** More nodes than this would not fit into a message. */
+/** More nodes than this would not fit into a message, and each costs a further plan. */
 const MAX_NODES = 2;
 
 /** The bytes that one node lacks. They are 0 or less if it has enough. */
@@ -28,7 +28,7 @@ interface Cure {
 }
 
 /** Returns an entry for each node above its CPU threshold whose cheapest cure fails only for lack of memory. */
-export function findMissingMemory(present: Assignment): readonly MissingMemory[] {
+export function estimateMissingMemory(present: Assignment, mayExchange: boolean): readonly MemoryEstimate[] {
   const { problem } = present;
   const isOutOfCpu = (node: number) =>
     fullResources(present, node).some(({ resource, pressure }) => resource === 'cpu' && !pressure);
@@ -36,15 +36,16 @@ export function findMissingMemory(present: Assignment): readonly MissingMemory[]
     .filter(isOutOfCpu)
     .slice(0, MAX_NODES)
     .flatMap((source) => {
-      const rated = curesFor(present, source).map((cure) => ({ cure, lacks: lacksOf(present, cure) }));
+      const rated = curesFor(present, source, mayExchange).map((cure) => ({
+        cure,
+        lacks: lacksOf(present, cure),
+      }));
       const best = minBy(rated, ({ lacks }) => lacks.reduce((sum, { bytes }) => sum + bytes, 0));
       if (best === undefined || best.lacks.length === 0) return [];
-      const { leaving, arriving } = best.cure;
       const nameOf = (node: number) => problem.nodes[node]?.name ?? '';
-      const guests = [leaving, arriving].flatMap((unit) => problem.units[unit ?? -1]?.guest ?? []);
       return {
         node: nameOf(source),
-        guests: guests.map(({ vmid, name }) => ({ vmid, name })),
+        isExchange: best.cure.arriving !== undefined,
         lacks: best.lacks.map(({ node, bytes }) => ({ node: nameOf(node), bytes })),
         countsPeaks: best.lacks.some(({ countsPeaks }) => countsPeaks),
       };
@@ -52,7 +53,7 @@ export function findMissingMemory(present: Assignment): readonly MissingMemory[]
 }
 
 /** Returns the moves and swaps that take the node below its CPU threshold, and leave the other node below its own. */
-function curesFor(present: Assignment, source: number): readonly Cure[] {
+function curesFor(present: Assignment, source: number, mayExchange: boolean): readonly Cure[] {
   const { problem, used } = present;
   const cpu = resourceIndex(problem, 'cpu');
   const cpusOf = (unit: number | undefined) =>
@@ -69,7 +70,7 @@ function curesFor(present: Assignment, source: number): readonly Cure[] {
   return [...problem.nodes.keys()]
     .filter((target) => target !== source)
     .flatMap((target) => {
-      const returning = [undefined, ...mayGo(target, source)];
+      const returning = [undefined, ...(mayExchange ? mayGo(target, source) : [])];
       return mayGo(source, target).flatMap((leaving) =>
         returning
           .filter((arriving) => {

@@ -59,7 +59,9 @@ export function explainStayingGuests(
     if (moved === undefined) return [];
     const [guest, ...companions] = unitGuests(moved).flatMap(({ vmid }) => guests.get(vmid) ?? []);
     const reason = guest && skipReasonOf(guest, companions, unit, situation);
-    return reason ? [guest, ...companions].map((each) => skippedGuest(each, reason.kind, reason.text)) : [];
+    return reason
+      ? [guest, ...companions].map((each) => skippedGuest(each, reason.kind, reason.text, reason.target))
+      : [];
   });
 }
 
@@ -81,6 +83,7 @@ interface Target {
 interface Reason {
   readonly kind: TargetBlock['kind'];
   readonly text: string;
+  readonly target?: string;
 }
 
 const NO_GAIN: Reason = { kind: 'NoGain', text: describeTargetBlock({ kind: 'NoGain' }, '') };
@@ -134,7 +137,11 @@ function skipReasonOf(
   );
   const isEmptiest = first === blocks[0] && first?.block?.kind === 'CpuIncompatible';
   if (first?.block !== undefined && (unmet || free.length === 0 || isEmptiest)) {
-    return { kind: first.block.kind, text: describeTargetBlock(first.block, first.node.name) };
+    return {
+      kind: first.block.kind,
+      text: describeTargetBlock(first.block, first.node.name),
+      target: first.node.name,
+    };
   }
   if (free.length === 0) return undefined;
   if (free.every(({ position }) => isUnderPressure(reached.problem, position))) return UNDER_PRESSURE;

@@ -3,6 +3,7 @@ import { possibleMemberBlock } from '../../constraints/placement-block.ts';
 import { ownTargetBlock } from '../../constraints/target-block.ts';
 import { targetProfile } from '../../constraints/target-profile.ts';
 import type { Guest, OnlineNode } from '../../model/cluster.ts';
+import { isWaived } from '../../model/impasse.ts';
 import type { BoundRule } from '../../model/placement.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { haGroupBlock, haNodeBlock } from '../../rules/ha-placement.ts';
@@ -78,7 +79,7 @@ function rowFinder(nodes: readonly OnlineNode[], index: ClusterIndex): (unit: Un
     const { cpuCount, memoryMaxBytes } = unit.guest;
     const fitsEverywhere = cpuCount <= cpus && memoryMaxBytes <= memoryBytes;
     if (!fitsEverywhere || !isOrdinary(unit, index)) return new Uint8Array(nodes.length);
-    const key = `${unit.guest.node} ${targetProfile(unit.guest)}`;
+    const key = `${unit.guest.node} ${isWaived(unit.guest, index.settings) ? '' : targetProfile(unit.guest)}`;
     return getOrCreate(shared, key, () => new Uint8Array(nodes.length));
   };
 }

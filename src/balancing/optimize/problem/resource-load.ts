@@ -1,6 +1,6 @@
 import { sumBy } from '../../../lib/collections.ts';
 import { matchesAnyGlob } from '../../../lib/text/glob.ts';
-import { comparedLoad, comparedNodeLoad, heldLoad } from '../../load/load.ts';
+import { comparedLoad, comparedNodeLoad, mergedMemoryBytes } from '../../load/load.ts';
 import type { ExcessPressure } from '../../load/pressure.ts';
 import type { Cluster, Guest, OnlineNode } from '../../model/cluster.ts';
 import { relieves } from '../../model/goals.ts';
@@ -22,7 +22,10 @@ export interface ResourceLoad {
   readonly used: Float64Array;
   /** The usage of each unit on a target. */
   readonly demand: Float64Array;
-  /** The usage of each unit on its own node. It is less than `demand` if that is a cautious estimate. */
+  /**
+   * The usage with which the spread counts each unit: `demand`, less the pages that KSM has merged on Proxmox VE 9.
+   * A lower bound would leave a part of a VM on its source, so that a move would seem to split the VM in two.
+   */
   readonly size: Float64Array;
 }
 
@@ -54,7 +57,7 @@ export function resourceLoads(
     capacity: Float64Array.from(nodes, ({ stats }) => stats.memoryTotalBytes),
     used: Float64Array.from(nodes, (node) => comparedNodeLoad(node).memoryBytes),
     demand: sumsOf(units, (guest) => comparedLoad(guest).memoryBytes),
-    size: sumsOf(units, (guest) => heldLoad(guest, comparedLoad(guest)).memoryBytes),
+    size: sumsOf(units, (guest) => comparedLoad(guest).memoryBytes - mergedMemoryBytes(guest)),
   };
   return [cpu, memory].filter(({ share }) => share > 0);
 }

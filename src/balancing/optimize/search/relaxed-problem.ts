@@ -1,3 +1,4 @@
+import { MIN_RELIEF } from '../../load/minimum-gain.ts';
 import { type Problem, slotOf } from '../problem/problem.ts';
 import { EPSILON } from '../problem/spread-goals.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -56,12 +57,6 @@ export function withoutCpuRelief(problem: Problem): Problem {
   );
   return { ...problem, threshold };
 }
-
-/**
- * If a node stays too full after the plan, each migration off it must free at least this fraction of the
- * node's capacity.
- */
-export const MIN_RELIEF = 0.01;
 
 /**
  * Marks small guests as immovable if their node would still be too full after the plan. Small guests stay

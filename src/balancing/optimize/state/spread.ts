@@ -1,5 +1,5 @@
 import { sumBy } from '../../../lib/collections.ts';
-import { comparedNodeLoad, mergedMemoryBytes } from '../../load/load.ts';
+import { comparedNodeLoad, memoryChanges, mergedMemoryBytes, retainedMemoryBytes } from '../../load/load.ts';
 import type { BalanceSettings, Imbalance, Utilization } from '../../model/plan.ts';
 import { resourceIndex, slotOf } from '../problem/problem.ts';
 import { cpuSpeedOf } from '../problem/resource-load.ts';
@@ -46,13 +46,28 @@ export function utilizationOf({ problem, used }: Assignment, node: number): read
   });
 }
 
-/** Returns the node's utilisation as a plan reports it. A resource whose weight is 0 has none. */
+/** Returns the node's utilisation. A resource whose weight is 0 has none. */
 export function usedSharesOf(assignment: Assignment, node: number): Utilization {
   const fractions = utilizationOf(assignment, node);
   return {
     cpuUsedShare: fractions[resourceIndex(assignment.problem, 'cpu')],
     memoryUsedShare: fractions[resourceIndex(assignment.problem, 'memory')],
   };
+}
+
+/** Returns the node's utilisation as a plan reports it. Memory can run out without a weight, so it is always included. */
+export function plannedSharesOf(assignment: Assignment, node: number): Utilization {
+  const shares = usedSharesOf(assignment, node);
+  const { nodes, units, origin } = assignment.problem;
+  const own = nodes[node];
+  if (shares.memoryUsedShare !== undefined || own === undefined) return shares;
+  const moves = units.flatMap((moved, unit) => {
+    const place = at(assignment.place, unit);
+    const target = place === at(origin, unit) ? undefined : nodes[place]?.name;
+    return target === undefined ? [] : unitGuests(moved).map((guest) => ({ guest, target }));
+  });
+  const usedBytes = comparedNodeLoad(own).memoryBytes + (memoryChanges(moves).get(own.name) ?? 0);
+  return { ...shares, memoryUsedShare: Math.max(0, usedBytes) / own.stats.memoryTotalBytes };
 }
 
 /** Returns the highest CPU utilisation of any node, or 0 if the weight of CPU is 0. */
@@ -88,6 +103,28 @@ export function predictedImbalance(assignment: Assignment): Imbalance {
     rated[slot] = at(rated, slot) + sumBy(unitGuests(moved), mergedMemoryBytes);
   }
   return spreadImbalance({ ...assignment, rated });
+}
+
+/**
+ * Returns the assignment as it is rated if each moved VM is as small as it can be. Only on Proxmox VE 8 does that differ
+ * from the usual rating, which counts the most that a VM can need.
+ */
+export function withSmallestSizes(assignment: Assignment): Assignment {
+  const { problem, place } = assignment;
+  const memory = resourceIndex(problem, 'memory');
+  const rated = assignment.rated.slice();
+  for (const [unit, moved] of problem.units.entries()) {
+    if (memory === -1 || at(place, unit) === at(problem.origin, unit)) continue;
+    const doubtfulBytes = sumBy(
+      unitGuests(moved),
+      (guest) => retainedMemoryBytes(guest) - mergedMemoryBytes(guest),
+    );
+    const source = slotOf(problem, at(problem.origin, unit), memory);
+    const target = slotOf(problem, at(place, unit), memory);
+    rated[source] = at(rated, source) + doubtfulBytes;
+    rated[target] = at(rated, target) - doubtfulBytes;
+  }
+  return { ...assignment, rated };
 }
 
 /** Returns the imbalance without the resources that the search ignores, such as CPU under bursty load. */

@@ -150,7 +150,10 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
 /** Returns the fields of `spec.migration` that free guests, if nothing is planned for lack of them. */
 function missingSettings({ status }: StoredPolicy): object | undefined {
   const { movability, plan, evaluation } = status ?? {};
-  const permissions = permissionsStoredAs(movability?.others.flatMap(({ reasons }) => reasons) ?? []);
+  // An older operator does not say which permissions would help.
+  const permissions = permissionsStoredAs(
+    evaluation?.helpfulPermissions ?? movability?.others.flatMap(({ reasons }) => reasons) ?? [],
+  );
   if (permissions.length === 0 || (plan?.migrationCount ?? 0) > 0) return undefined;
   return evaluation?.result === 'Exhausted' ? withPermissions({}, permissions) : undefined;
 }

@@ -18,7 +18,6 @@ const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', kind: 'Deplo
 const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets', kind: 'ReplicaSet' };
 export const POLL_INTERVAL_MS = 500;
 const NAMESPACES_FLAG = '--watch-namespaces=';
-const FIRST_ARCHITECTURE = 'jsonpath={.items[0].status.nodeInfo.architecture}';
 /** The OCI address of the charts. It is null in a program that was built from a clone. */
 const PUBLISHED_CHARTS: string | null = project.publishing.charts;
 
@@ -36,10 +35,8 @@ export async function checkKubernetes(target: KubernetesTarget, skipsOperator: b
   const { client, namespace, contextFlags, io } = target;
   const context = client.context ?? client.server;
   report(io, 'waiting', `checking namespace ${namespace} in Kubernetes context ${context}`);
-  if ((await client.getDocument(`/apis/${API_VERSION}`, NEVER_ABORTED)) === undefined) {
-    printInstallCommands(target);
-    throw invalidInput('The operator is not installed: install it as shown, and run the command again.');
-  }
+  if ((await client.getDocument(`/apis/${API_VERSION}`, NEVER_ABORTED)) === undefined)
+    throw invalidInput(describeMissingOperator(target));
   if (!skipsOperator) await checkOperator(target);
   const namespacePath = `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
   if ((await orForbidden(client.getDocument(namespacePath, NEVER_ABORTED))) === undefined) {
@@ -76,12 +73,10 @@ async function checkOperator(target: KubernetesTarget): Promise<void> {
   }
   // The CRDs alone do not prove that the operator is installed, because uninstalling the chart leaves them
   // behind.
-  if (deployments.items.length === 0) {
-    printInstallCommands(target);
+  if (deployments.items.length === 0)
     throw invalidInput(
-      'The operator is not installed: install it as shown, or add --skip-operator-check if it runs without its chart.',
+      `${describeMissingOperator(target)} If it runs without its chart, add --skip-operator-check.`,
     );
-  }
   const responsible = deployments.items.find((each) => namespacesOf(each)?.includes(namespace) ?? true);
   if (!responsible) {
     const served = deployments.items.flatMap((each) => namespacesOf(each) ?? []);
@@ -136,32 +131,18 @@ async function waitForPod(first: Deployment, target: KubernetesTarget): Promise<
   }
 }
 
-function printInstallCommands({ io, contextFlags }: KubernetesTarget): void {
-  const helm = (...chart: readonly string[]) =>
-    commandLine(
-      ...['helm', 'upgrade', '--install', 'pve-cslb-operator', ...chart],
-      ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
-      ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
-    );
-  if (PUBLISHED_CHARTS !== null) {
-    printSection(io, 'To install the operator, run:', [
-      helm(`${PUBLISHED_CHARTS}/pve-cslb-operator`, '--version', project.version),
-    ]);
-    return;
-  }
-  printSection(
-    io,
-    'In a checkout of pve-cslb-operator, with REGISTRY set to a registry that Kubernetes can pull from:',
-    [
-      'TAG=$(git rev-parse --short HEAD)',
-      `ARCH=$(${commandLine('kubectl', 'get', 'nodes', '--output', FIRST_ARCHITECTURE, ...contextFlags)})`,
-      'docker buildx build --platform "linux/$ARCH" --tag "$REGISTRY/pve-cslb-operator:$TAG" --push .',
-      `${helm('./helm/pve-cslb-operator')} --set-string "image.registry=$REGISTRY,image.repository=pve-cslb-operator,image.tag=$TAG"`,
-    ],
+/** A program from a clone has no published chart, and building an image takes more steps than an error can hold. */
+function describeMissingOperator({ contextFlags }: KubernetesTarget): string {
+  const cause = 'The operator is not installed:';
+  if (PUBLISHED_CHARTS === null)
+    return `${cause} install it as docs/guides/install.md#the-operator-from-a-clone shows, and run the command again.`;
+  const command = commandLine(
+    ...['helm', 'upgrade', '--install', 'pve-cslb-operator'],
+    ...[`${PUBLISHED_CHARTS}/pve-cslb-operator`, '--version', project.version],
+    ...['--namespace', OPERATOR_NAMESPACE, '--create-namespace', '--reset-then-reuse-values'],
+    ...contextFlags.map((word) => (word === '--context' ? '--kube-context' : word)),
   );
-  printSection(io, 'For k3s without a registry, or for a registry with a login, see:', [
-    'docs/guides/install.md#the-operator-from-a-clone',
-  ]);
+  return `${cause} install it with \`${command}\`, and run the command again.`;
 }
 
 /** Returns `Forbidden` instead of throwing on a 403, because the user may have access to only one namespace. */

@@ -1,6 +1,7 @@
 import type { ClusterFacts } from '../../../presentation/cluster-facts.ts';
 import { summarizeCluster } from '../../../presentation/cluster-headline.ts';
 import { isOutdated, type ProblemView } from '../../../presentation/cluster-view.ts';
+import { exclusionWarnings } from '../../../presentation/readiness.ts';
 import { lastingSince, nextEvaluation } from '../../../presentation/relative-time.ts';
 import { viewStrategyAdvice } from '../../../presentation/strategy-advice.ts';
 import { isMaintaining } from '../../../presentation/view-maintenance.ts';
@@ -9,7 +10,7 @@ import type { PolicyCommandInput } from './policy-command.ts';
 
 /** Returns what `status` and `plan` both say of a cluster. */
 export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
-  const { io, wrap } = request;
+  const { io, style, wrap } = request;
   const now = io.clock.now();
   // Settings that restart containers or copy disks have a cost, which a cluster that needs no migration is spared. The
   // message of a strategy that is stuck names them itself.
@@ -23,17 +24,25 @@ export function verdictLines(facts: ClusterFacts, request: PolicyCommandInput) {
   // An overdue evaluation is still shown.
   const next = isStale && Date.parse(nextEvaluationTime ?? '') > now ? undefined : nextEvaluationTime;
   const activity = `${why} ${next ? nextEvaluation(next, now) : ''}`.trim();
+  const movabilityLines = movability ? wrap(movability) : [];
   return {
     isStale,
     /** The problems, or else whether the cluster is balanced. */
-    verdict: problems.length === 0 ? wrap(headline) : problemLines(problems, request),
-    movability: movability ? wrap(movability) : [],
+    verdict: [
+      ...(problems.length === 0 ? wrap(headline) : problemLines(problems, request)),
+      ...exclusionWarnings(facts.policy)
+        .flatMap((text) => wrap(text))
+        .map((line) => style('yellow', line)),
+    ],
+    movability: result === 'Exhausted' ? [] : movabilityLines,
     /** What the policy does or waits for, with its warnings. */
     activity: [
       ...(activity === '' ? [] : wrap(activity)),
       ...(advice
         ? [...wrap(`${advice.message} ${advice.instruction}`), `  ${printable(advice.change)}`]
         : []),
+      // The cause of an exhausted plan comes before the other reasons why guests stay.
+      ...(result === 'Exhausted' ? movabilityLines : []),
     ],
   };
 }

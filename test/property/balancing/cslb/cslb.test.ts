@@ -1,10 +1,17 @@
 // @extended: It is slow.
 
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
-import type { Cluster, Guest, OnlineNode } from '../../../../src/balancing/model/cluster.ts';
+import {
+  type Cluster,
+  type Guest,
+  type OnlineNode,
+  requiredMemoryBytes,
+} from '../../../../src/balancing/model/cluster.ts';
 import type { BalanceSettings, Plan } from '../../../../src/balancing/model/plan.ts';
+import { sumBy } from '../../../../src/lib/collections.ts';
 import { matchesAnyGlob } from '../../../../src/lib/text/glob.ts';
 import {
   anyCluster,
@@ -13,6 +20,8 @@ import {
   realistic,
 } from '../../../support/balancing/cluster-arbitraries.ts';
 import { whyExhausted } from '../../../support/balancing/plan-result.ts';
+
+const ROUNDING = 1e-9;
 
 interface Move {
   readonly guest: Guest;
@@ -50,6 +59,16 @@ function alwaysHolds(check: (plan: Plan, cluster: Cluster, settings: BalanceSett
   );
 }
 
+/** Returns the plan that the weights alone choose: targets keep their headroom, but no node counts as full. */
+function planByWeights(cluster: Cluster, settings: BalanceSettings): Plan {
+  const { relieveAbove } = settings;
+  return planCslb(cluster, {
+    ...settings,
+    relieveAbove: { ...relieveAbove, memory: 1 },
+    targetMemoryLimit: relieveAbove.memory,
+  });
+}
+
 describe('whatever the cluster, planCslb', () => {
   it('plans something in a fair share of these clusters', () => {
     let migrations = 0;
@@ -62,8 +81,9 @@ describe('whatever the cluster, planCslb', () => {
     expect(migrations).to.be.greaterThan(50);
   });
 
-  it('never moves a guest to an overloaded node', () => {
-    alwaysHolds((plan, cluster, { weights }) => {
+  it('never moves a guest to an overloaded node because of the weights', () => {
+    alwaysHolds((_, cluster, settings) => {
+      const plan = planByWeights(cluster, settings);
       const overloaded = plan.nodes.filter(({ role }) => role === 'Overloaded').map(({ name }) => name);
       for (const { target } of movesOf(plan, cluster)) {
         expect(overloaded).to.not.include(target.name);
@@ -71,16 +91,52 @@ describe('whatever the cluster, planCslb', () => {
         const [one, five, fifteen] = stats.loadAverage;
         const logicalCpus = Math.max(stats.cpuCores, stats.cpuThreads);
         expect(one / 3 + five / 3 + fifteen / 3).to.be.below(logicalCpus);
-        if (weights.memory > 0) {
+        if (settings.weights.memory > 0) {
           expect(stats.memoryUsedBytes + stats.ksmSharedBytes).to.be.below(stats.memoryTotalBytes);
         }
       }
     });
   });
 
-  it('never makes a plan that does not lower the imbalance', () => {
-    alwaysHolds(({ migrations, imbalance, predicted }) => {
+  it('lowers the imbalance with each plan that the weights choose', () => {
+    alwaysHolds((_, cluster, settings) => {
+      const { migrations, imbalance, predicted } = planByWeights(cluster, settings);
       if (migrations.length > 0) expect(predicted.value ?? 0).to.be.below(imbalance.value ?? 0);
+    });
+  });
+
+  it('departs from the weights only to take worthwhile guests off full nodes, while out of tolerance', () => {
+    let reliefs = 0;
+    alwaysHolds((plan, cluster, settings) => {
+      const byWeights = planByWeights(cluster, settings);
+      if (isDeepStrictEqual(plan.migrations, byWeights.migrations)) {
+        expect(plan.predicted).to.deep.equal(byWeights.predicted);
+        return;
+      }
+      reliefs += 1;
+      expect(plan.migrations).not.to.have.lengthOf(0);
+      expect(settings.relieveAbove.memory).to.be.below(1);
+      expect(plan.imbalance.value).to.be.at.least(settings.tolerance);
+      for (const { guest, source } of movesOf(plan, cluster)) {
+        const { memoryUsedBytes, memoryTotalBytes } = source.stats;
+        expect(memoryUsedBytes / memoryTotalBytes).to.be.above(settings.relieveAbove.memory);
+        if (byWeights.migrations.some(({ vmid }) => vmid === guest.vmid)) continue;
+        expect(requiredMemoryBytes(guest)).to.be.above(0.01 * memoryTotalBytes);
+      }
+    });
+    expect(reliefs, 'the plans with relief').to.be.above(0);
+  });
+
+  it('fills a target at most to the memory limit, or to what the source keeps', () => {
+    alwaysHolds((plan, cluster, { relieveAbove }) => {
+      for (const { guest, source, target } of movesOf(plan, cluster)) {
+        const bytes = requiredMemoryBytes(guest);
+        const incoming = cluster.incoming.filter(({ node }) => node === target.name);
+        const filledBytes = target.stats.memoryUsedBytes + sumBy(incoming, (each) => each.bytes) + bytes;
+        const keptShare = (source.stats.memoryUsedBytes - bytes) / source.stats.memoryTotalBytes;
+        const limit = keptShare > relieveAbove.memory ? Math.min(1, keptShare) : relieveAbove.memory;
+        expect(filledBytes).to.be.at.most((limit + ROUNDING) * target.stats.memoryTotalBytes);
+      }
     });
   });
 
@@ -181,13 +237,12 @@ describe('whatever the cluster, planCslb', () => {
   it('only moves guests to where they have capacity', () => {
     alwaysHolds((plan, cluster) => {
       for (const { guest, target } of movesOf(plan, cluster)) {
-        const { memoryTotalBytes, memoryUsedBytes, memoryFreeBytes } = target.stats;
+        const { memoryTotalBytes, memoryUsedBytes } = target.stats;
         const incoming = cluster.incoming
           .filter(({ node }) => node === target.name)
           .reduce((sum, { bytes }) => sum + bytes, 0);
         const room = memoryTotalBytes - memoryUsedBytes - incoming;
         expect(room).to.be.at.least(Math.max(guest.memoryBytes, guest.memoryHostBytes));
-        expect(memoryFreeBytes).to.be.above(guest.memoryBytes);
         expect(target.uptimeSeconds).to.be.at.least(300);
       }
     });
@@ -208,6 +263,7 @@ describe('whatever the cluster, planCslb', () => {
       for (const { weight } of plan.nodes) {
         if (weight !== undefined) expect(Number.isSafeInteger(weight)).to.equal(true);
       }
+      for (const { usedShare } of plan.fullNodes) expect(Number.isFinite(usedShare)).to.equal(true);
       for (const { reason } of plan.migrations) expect(reason).to.not.match(/NaN|Infinity|undefined/);
       expect(whyExhausted(plan) ?? '').to.not.match(/NaN|Infinity|undefined/);
     });

@@ -1,55 +1,77 @@
 import { expect } from 'chai';
-import { balancedClusters, HOUR_MS } from '../../../support/closed-loop/balanced-cluster.ts';
-import { faultsOfPlan, missedCures } from '../../../support/closed-loop/outcome-oracle.ts';
-import { steadyCluster } from '../../../support/closed-loop/steady-cluster.ts';
-
-/** Longer than a cooldown, so that a cluster without a migration in this time has come to rest. */
-const REST_MS = 1.5 * HOUR_MS;
-const MAX_BALANCING_MS = 8 * HOUR_MS;
-/** For how long a guest does not return to a node that it has left. */
-const BAN_MS = 24 * HOUR_MS;
+import { balancedClusters } from '../../../support/closed-loop/balanced-cluster.ts';
+import { MILD } from '../../../support/closed-loop/harshness.ts';
+import { faultsOfPlan, faultsOfRound, missedCures } from '../../../support/closed-loop/outcome-oracle.ts';
+import { balanceNextDay, balanceUntilRest, LOT_SEEDS } from '../../../support/closed-loop/rounds.ts';
+import { type SteadyCluster, steadyCluster } from '../../../support/closed-loop/steady-cluster.ts';
 
 /** Equal VMs on Proxmox VE 8, full nodes that only an exchange relieves, and large guests on small nodes with KSM. */
 const CORE_SEEDS = [12, 81, 17];
-/** A saturated node whose relief comes last in a long plan for the balance. */
-const REGRESSION_SEEDS = [31];
-const SEEDS_PER_RUN = Number(process.env.CLOSED_LOOP_SEEDS ?? 24);
-const firstSeed = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS_PER_RUN;
-const seeds = Array.from({ length: SEEDS_PER_RUN }, (_, at) => firstSeed + at);
+/** A saturated node whose relief comes last in a long plan for the balance, and two clusters with a second round. */
+const REGRESSION_SEEDS = [31, 1015, 1018];
+/**
+ * Clusters whose first plan rests on a figure that Proxmox VE 8 does not report: the size of a partly used VM, and what
+ * KSM goes on saving. The better placement needs a guest to return, so it has to wait for a day.
+ */
+const CORRECTED_SEEDS = [14, 16];
 
-describe('the whole operator under steady load, judged by the true state of the cluster', () => {
+describe('the whole operator with Optimize under steady load, judged by the true state of the cluster', () => {
   const start = balancedClusters();
 
-  for (const seed of new Set([...CORE_SEEDS, ...REGRESSION_SEEDS, ...seeds])) {
-    const cluster = steadyCluster(seed);
-    const tier = CORE_SEEDS.includes(seed) ? '' : ' @extended';
-
-    it(`comes to rest for good, with real gains and no missed cure: seed ${seed}, ${cluster.title}${tier}`, async () => {
+  function itBalances(name: string, cluster: SteadyCluster, tier = ' @extended'): void {
+    it(`comes to rest for good, with real gains and no missed cure: ${name}, ${cluster.title}${tier}`, async () => {
       const world = await start(cluster.scenario);
-      const startTime = world.clock.now();
-      const restMs = () => world.clock.now() - (world.migrations().at(-1)?.startedAt ?? startTime);
+      const wasSaturated = world.nodes().some(({ cpu }) => cpu > 1);
 
-      const rests = await world.pass(MAX_BALANCING_MS, () => restMs() >= REST_MS);
-      const made = world.migrations().length;
+      const first = await balanceUntilRest(world);
       const faults = [
-        ...(rests ? [] : [`migrations go on after ${MAX_BALANCING_MS / HOUR_MS} hours`]),
+        ...first.faults,
+        ...first.plans.flatMap(faultsOfPlan),
         ...missedCures(world.nodes(), cluster),
       ];
-      // The ban is stored, so the operator need not run through a day in which it would do nothing.
-      const restarted = world.operator.restart('ByKill', made === 0 ? 0 : BAN_MS - REST_MS);
-      await world.clock.advance(made === 0 ? 0 : BAN_MS - REST_MS);
-      await restarted;
-      await world.pass(made === 0 ? 0 : REST_MS);
+      // The guests of a saturated node get more CPU after its relief. That step looks like a burst until it has left
+      // the day of CPU history, and only then does the full search even out the CPU load.
+      const second = wasSaturated && first.moves.length > 0 ? await balanceNextDay(world) : undefined;
+      if (second !== undefined) faults.push(...second.faults, ...faultsOfRound(second.plans));
+      const late = (second ?? first).moves.length > 0 ? (await balanceNextDay(world)).moves : [];
 
-      const later = world.migrations().slice(made);
       expect([
         ...faults,
-        ...world.plans.flatMap(faultsOfPlan),
-        ...later.map(({ vmid, target }) => `${vmid} moved to ${target} after the ban on returns`),
+        ...late.map((move) => `${move} after the ban on returns`),
         ...world.proxmox.cluster.violations,
       ]).to.deep.equal([]);
       expect(world.fullestMemory(), 'the fullest node').to.be.at.most(0.96);
-      expect(world.plans.length > 0, 'a plan was judged').to.equal(made > 0);
-    });
+      expect(world.plans.length > 0, 'a plan was judged').to.equal(world.migrations().length > 0);
+    }).timeout(600_000);
+  }
+
+  for (const seed of CORE_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD), '');
+  for (const seed of REGRESSION_SEEDS) itBalances(`mild seed ${seed}`, steadyCluster(seed, MILD));
+  for (const seed of LOT_SEEDS.filter((each) => !CORRECTED_SEEDS.includes(each)))
+    itBalances(`seed ${seed}`, steadyCluster(seed));
+
+  for (const seed of CORRECTED_SEEDS) {
+    const cluster = steadyCluster(seed);
+
+    it(`corrects an estimate once guests may return, gains with each plan, and then rests: seed ${seed}, ${cluster.title} @extended`, async () => {
+      const world = await start(cluster.scenario);
+
+      const first = await balanceUntilRest(world);
+      const missed = missedCures(world.nodes(), cluster);
+      const returns = world.migrations().map(({ vmid, source }) => `${vmid} moved to ${source}`);
+      const second = await balanceNextDay(world);
+      const third = await balanceNextDay(world);
+
+      expect([
+        ...first.faults,
+        ...missed,
+        ...second.faults,
+        ...world.plans.flatMap(faultsOfPlan),
+        ...third.moves.map((move) => `${move} on the third day`),
+        ...world.proxmox.cluster.violations,
+      ]).to.deep.equal([]);
+      expect(second.moves).to.contain.oneOf(returns);
+      expect(world.fullestMemory(), 'the fullest node').to.be.at.most(0.96);
+    }).timeout(600_000);
   }
 });

@@ -57,6 +57,16 @@ describe('a plan for a cluster that survives the loss of a node', () => {
     });
   }
 
+  it('uses up that capacity with Cslb only to relieve a node above relieveAbove.memory', () => {
+    const settings = { ...failures, strategy: 'Cslb' as const };
+    const planWith = (memory: number) => makePlan(TIGHT, { ...settings, relieveAbove: { cpu: 1, memory } });
+    const relief = planWith(0.8);
+
+    expect(relief.migrations.map(({ source, target }) => `${source} ${target}`)).to.deep.equal(['b c']);
+    expect([relief.nodeLoss?.survives, survives(relief, settings)]).to.deep.equal(['Yes', 'No']);
+    expect(planWith(0.85).migrations).to.deep.equal([]);
+  });
+
   it('keeps the capacity while the verdict is not yes for another reason', () => {
     const booting = sized(120, 'a', 0.001, { memoryMaxBytes: gib(99), uptimeSeconds: 60, lock: 'backup' });
     for (const change of [{ failoverFacts: undefined }, { guests: [...TIGHT.guests, booting] }]) {

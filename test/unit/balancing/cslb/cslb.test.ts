@@ -138,7 +138,7 @@ describe('planCslb', () => {
 
   it('skips a target without capacity for the next lightest', () => {
     const cases: readonly (readonly [string, NodeTraits])[] = [
-      ['memory.free is not more than the guest uses', { memoryFreeBytes: gib(1) }],
+      ['it has less memory left than the guest uses', { memoryTotalBytes: gib(0.9), memoryUsedGib: 0 }],
       ['it was started less than five minutes ago', { uptimeSeconds: 299 }],
     ];
     for (const [why, traits] of cases) {
@@ -166,9 +166,8 @@ describe('planCslb', () => {
   it('does not count such a guest among those that make a node a source', () => {
     const plan = planCslb(withGuests({ replicationTargets: ['pve9'] }, 102), settings());
     expect(movesOf(plan)).to.deep.equal([]);
-    expect(whyExhausted(plan)).to.contain(
-      'pve1 has only 1 guest that may move (1 × it is not replicated to pve2)',
-    );
+    expect(whyExhausted(plan)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
+    expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['it is not replicated to pve2']);
   });
 
   it('skips a target that may not take the guest', () => {
@@ -237,7 +236,7 @@ describe('planCslb', () => {
     const busy = withGuests({ cpuUsedShare: 14 }, 102, 101);
     expect(movesOf(planCslb(busy, settings()))).to.deep.equal([]);
     expect(whyExhausted(planCslb(busy, settings()))).to.equal(
-      'CSLB would move the lightest guest of pve1, but no lighter node has room for it',
+      'Cslb would move the lightest guest of pve1, but no lighter node has room for it',
     );
   });
 
@@ -349,7 +348,7 @@ describe('planCslb', () => {
     it('between two nodes', () => {
       const two = cluster({ nodes: [node('pve1', { load: 15 }), node('pve2')], guests: [] });
       expect(whyExhausted(planCslb(two, settings()))).to.equal(
-        'CSLB never moves guests between only two nodes, because neither can weigh more than mean + deviation',
+        'Cslb never moves guests between only two nodes, because neither can weigh more than mean + deviation',
       );
     });
 
@@ -360,23 +359,21 @@ describe('planCslb', () => {
         ),
       });
       expect(whyExhausted(planCslb(pairs, settings()))).to.equal(
-        'CSLB finds no overloaded node: none weighs more than mean 160 + deviation 69, ' +
+        'Cslb finds no overloaded node: none weighs more than mean 160 + deviation 69, ' +
           'and with 4 nodes, at most one ever can',
       );
     });
 
     it('if the heavy node has too few guests that may move', () => {
       const plan = planCslb(withGuests({ lock: 'backup' }, 101), settings());
-      expect(whyExhausted(plan)).to.equal(
-        'CSLB finds no node to take guests from: pve1 has only 1 guest that may move (1 × locked (backup)), ' +
-          'and it takes none from a node with fewer than two',
-      );
+      expect(whyExhausted(plan)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
+      expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['locked (backup)']);
       expect(rolesOf(plan).pve1).to.equal('Neutral');
     });
 
     it('if Optimize could do nothing either, without naming it', () => {
       const locked = planCslb(withGuests({ lock: 'backup' }, 101, 102), settings());
-      expect(whyExhausted(locked)).to.match(/pve1 has no guest that may move .* fewer than two$/);
+      expect(whyExhausted(locked)).to.equal('Cslb takes no guest from pve1, because fewer than two may move');
     });
 
     it('if a move would only carry the load elsewhere', () => {
@@ -385,7 +382,7 @@ describe('planCslb', () => {
       expect(movesOf(plan)).to.deep.equal([]);
       expect(plan.predicted).to.deep.equal(plan.imbalance);
       expect(whyExhausted(plan)).to.equal(
-        'CSLB would move guest 102 from pve1 to pve2, which would only shift the load to another node',
+        'Cslb would move guest 102 from pve1 to pve2, which would only shift the load to another node',
       );
     });
 
@@ -393,7 +390,7 @@ describe('planCslb', () => {
       const { nodes, guests } = skewed();
       const fresh = nodes.map((each) => ({ ...each, uptimeSeconds: 10 }));
       expect(whyExhausted(planCslb(cluster({ nodes: fresh, guests }), settings()))).to.equal(
-        'CSLB would move guests from pve1, but no node below the mean may receive any',
+        'Cslb would move guests from pve1, but no node below the mean may receive any',
       );
     });
   });

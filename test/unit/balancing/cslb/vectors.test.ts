@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'chai';
 import { validatePolicy } from '../../../../src/api/validation/validate-manifest.ts';
 import { planCslb } from '../../../../src/balancing/cslb/cslb.ts';
@@ -12,6 +13,7 @@ import {
   cslbVectors,
   expectedMoves,
   policyOf,
+  recordedMoves,
 } from '../../../support/balancing/cslb-vectors.ts';
 
 describe('CSLB on the states recorded with pve-cslb', () => {
@@ -19,7 +21,22 @@ describe('CSLB on the states recorded with pve-cslb', () => {
     expect(cslbVectors).to.have.length(60);
   });
 
+  it('differs from pve-cslb in five of them', () => {
+    const differing = cslbVectors.filter(
+      (each) => !isDeepStrictEqual(expectedMoves(each), recordedMoves(each)),
+    );
+    expect(differing).to.have.lengthOf(5);
+  });
+
   for (const vector of cslbVectors) {
+    it(`${vector.name}: moves alike without the rules on memory`, async () => {
+      const { cluster } = await readInventory(createSnapshotReader(vector.snapshot));
+      const plan = planCslb(cluster, settingsOf(vector, { relieveAbove: { memory: '100%' } }));
+      expect(
+        plan.migrations.map(({ vmid, type, source, target }) => ({ vmid, type, source, target })),
+      ).to.deep.equal(recordedMoves(vector));
+    });
+
     it(`${vector.name}: weighs and moves alike`, async () => {
       const { expected } = vector;
       const { cluster } = await readInventory(createSnapshotReader(vector.snapshot));
@@ -39,8 +56,8 @@ describe('CSLB on the states recorded with pve-cslb', () => {
   }
 });
 
-function settingsOf(vector: CslbVector): BalanceSettings {
-  const validation = validatePolicy(policyOf(vector));
+function settingsOf(vector: CslbVector, more?: object): BalanceSettings {
+  const validation = validatePolicy(policyOf(vector, more));
   if (validation.kind === 'Invalid') throw new Error(JSON.stringify(validation.problems));
   return balanceSettings(validation.object.spec);
 }

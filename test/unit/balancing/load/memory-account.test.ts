@@ -10,10 +10,7 @@ import { optimize } from '../../../support/balancing/placement-settings.ts';
 function cachingCluster(usedGib: number, zfsCacheGib: number | undefined): Cluster {
   const zfsCacheBytes = zfsCacheGib === undefined ? {} : { zfsCacheBytes: gib(zfsCacheGib) };
   return cluster({
-    nodes: [
-      node('pve1', { memoryUsedGib: 82 }),
-      node('pve2', { memoryUsedGib: usedGib, memoryFreeBytes: gib(100 - usedGib), ...zfsCacheBytes }),
-    ],
+    nodes: [node('pve1', { memoryUsedGib: 82 }), node('pve2', { memoryUsedGib: usedGib, ...zfsCacheBytes })],
     guests: [101, 102, 103, 104].map((vmid) => vm(vmid, 'pve1', 20)),
   });
 }

@@ -35,7 +35,6 @@ function fullCluster() {
     const memory = {
       memoryTotalBytes: gib(256),
       memoryUsedBytes,
-      memoryFreeBytes: gib(256) - memoryUsedBytes,
     };
     return node(name, { ...memory, cpuThreads: 48, cpuUsedShare: busyCpus / 48 });
   });

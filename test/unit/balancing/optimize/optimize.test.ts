@@ -167,8 +167,9 @@ describe('planOptimize', () => {
 
     expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
     expect(whyExhausted(plan)).to.equal(
-      'Optimize finds no migration that helps, although memory is 59.0% apart; of the guests: 1 × locked (backup)',
+      'Optimize finds no migration that helps, although memory is 59.0% apart',
     );
+    expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(['locked (backup)']);
   });
 
   it('gives each guest left on a hot node the first reason why', () => {

@@ -299,7 +299,7 @@ describe('Optimize, with nodes to be drained', () => {
         migrations: [],
         unmet: { before: 1, after: 1 },
       });
-      expect(whyExhausted(plan)).to.contain('1 guest breaks a rule or is on a drained node');
+      expect(whyExhausted(plan)).to.equal('Optimize finds no migration that helps');
     }
     const unread = { unreadable: [{ vmid: 101, node: 'pve1', detail: 'no answer' }] };
     expect(planOptimize(loaded(THREE, [], unread), optimize({ placement })).unmet.before).to.equal(1);

@@ -99,8 +99,13 @@ describe('a node with more pressure than relieveAbove allows', () => {
     const guests = [1, 2, 3, 4].map((each) => vm(200 + each, 'pve2', 15));
     const model = withNodes({ pve1: waiting([{ memory: 0.14 }]), pve3: waiting([{ memory: 0.2 }]) }, guests);
 
-    expect(whyExhausted(planOptimize(model, { ...SETTINGS, minimumGain: 0 }))).to.match(
-      /memory is 60\.0% apart; of the guests: 4 × every node with capacity for it is under memory or CPU pressure/,
+    const plan = planOptimize(model, { ...SETTINGS, minimumGain: 0 });
+
+    expect(whyExhausted(plan)).to.include('memory is 60.0% apart');
+    expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(
+      Array(4).fill(
+        'every node with capacity for it is under memory or CPU pressure, or was within the last hour',
+      ),
     );
   });
 

@@ -3,7 +3,6 @@ import type { Plan } from '../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../src/balancing/optimize/optimize.ts';
 import { loaded, vm } from '../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
-import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 
 const THREE = ['pve1', 'pve2', 'pve3'];
 
@@ -126,7 +125,8 @@ describe('the reserve', () => {
     const placement = { drainNodes: ['pve1'], memoryReserveFraction: 0.2 };
     const plan = planOptimize(loaded(['pve1', 'pve2'], guests), optimize({ placement }));
 
-    expect(whyExhausted(plan)).to.include(
+    expect(plan.result.kind).to.equal('Exhausted');
+    expect(plan.skipped.map(({ reason }) => reason)).to.include(
       'pve2 has room for its memory only in its reserve (placement.reserve)',
     );
   });

@@ -332,6 +332,12 @@ describe('options of cslb balance', () => {
       .and.to.not.have.any.keys('ignoreBelow', 'relieveAbove');
   });
 
+  it("keep a policy's relieveAbove.memory for the strategy Cslb", async () => {
+    const options = await readBalanceOptions(['--strategy', 'cslb'], recordedIo());
+    const policy = { ...balancePolicy(options, undefined).spec, relieveAbove: { memory: '85%', cpu: '80%' } };
+    expect(balancePolicy(options, policy).spec.relieveAbove).to.deep.equal({ memory: '85%' });
+  });
+
   for (const { says, ...sources } of MISTAKES) {
     it(`reject ${sources.args?.join(' ') ?? JSON.stringify(sources.env ?? sources.file)}`, async () => {
       const error = await read(sources).then(

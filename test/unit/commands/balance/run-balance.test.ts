@@ -93,7 +93,7 @@ describe('a run of cslb balance', () => {
     expect(result?.isGood).to.equal(true);
     expect(world.proxmox.requests).to.have.lengthOf(2);
     expect(world.warnings).to.deep.equal([
-      'cslb: In the exclusions, nodes has entries that match nothing now: pve9; vmids has entries that match nothing now: 999.\n',
+      'Warning: In the exclusions, nodes has entries that match nothing now: pve9; vmids has entries that match nothing now: 999.\n',
     ]);
   });
 

@@ -76,7 +76,7 @@ describe('kubectl cslb', () => {
       const { code, stdout } = await run('status');
 
       expect(code).to.equal(0);
-      expect(stdout).to.include('BalancePolicy lab in namespace proxmox, Automatic\n');
+      expect(stdout).to.include('BalancePolicy lab in namespace proxmox, Automatic, strategy Cslb\n');
       expect(stdout).to.include('\nlab is being balanced. 1 guest is on its way.\n');
       expect(stdout).to.include('A plan waits. The next evaluation is in 4m30s.\n');
       expect(stdout).to.include(

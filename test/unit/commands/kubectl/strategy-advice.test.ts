@@ -139,14 +139,14 @@ describe('a policy whose strategy Cslb lets the cluster down', () => {
   });
 
   it('does not blame the strategy if no guest can move', async () => {
-    for (const [world, spec] of [
-      [twoNodes(), {}],
-      [lopsided(), LOPSIDED_SPEC],
+    for (const [world, spec, cause] of [
+      [twoNodes(), {}, 'it has disks on local storage'],
+      [lopsided(), LOPSIDED_SPEC, 'Optimize is stuck too'],
     ] as const) {
       for (const vmid of world.proxmox.guests.keys()) world.proxmox.withLocalDisks.add(vmid);
       await evaluated(world, spec);
       expect(world.policy().status?.evaluation).not.to.have.property('strategyFault');
-      expect(messageOf(world, 'Ready')).to.include('Optimize is stuck too');
+      expect(messageOf(world, 'Ready')).to.include(cause);
     }
   });
 

@@ -44,7 +44,9 @@ describe('the verdict of kubectl cslb plan', () => {
   it('says why a cluster stays imbalanced and what to set, before the figures', async () => {
     expect(await outputOf({ tolerance: '1%' }, 'plan'))
       .to.match(/^lab is not balanced, and no migration would help\./)
-      .and.match(/Optimize finds no migration .* set `migration.containers: Restart` .* The imbalance of/);
+      .and.match(
+        /cannot leave .* it is a container .* set `migration.containers: Restart` .* The imbalance of/,
+      );
   });
 
   for (const [situation, spec, phrase] of [

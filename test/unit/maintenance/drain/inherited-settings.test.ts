@@ -12,7 +12,7 @@ function fillWithCache({ proxmox }: PolicyWorld): void {
     const nodes = inventory.cluster.nodes.map((node) => {
       if (node.availability !== 'Online') return node;
       const memoryUsedBytes = node.stats.memoryTotalBytes - gib(1);
-      return { ...node, stats: { ...node.stats, memoryUsedBytes, memoryFreeBytes: gib(1) } };
+      return { ...node, stats: { ...node.stats, memoryUsedBytes } };
     });
     return { ...inventory, cluster: { ...inventory.cluster, nodes } };
   };

@@ -15,7 +15,6 @@ import {
   settings,
   volume,
 } from '../../../support/balancing/cluster-model.ts';
-import { whyExhausted } from '../../../support/balancing/plan-result.ts';
 import { operatorError } from '../../../support/proxmox-api/proxmox-client.ts';
 
 /** pve1 is heavy; of its guests 101 is the lightest, then 102, 103, 104. */
@@ -145,7 +144,10 @@ describe('planning', () => {
     const { plan, moves } = await evaluated({ 101: locked, 102: locked, 103: locked, 104: locked });
     expect(moves).to.deep.equal([]);
     expect(plan.skipped.map(({ vmid }) => vmid)).to.deep.equal([101, 102, 103, 104]);
-    expect(whyExhausted(plan)).to.contain('4 × Proxmox refuses: VM is locked (backup)');
+    expect(plan.result.kind).to.equal('Exhausted');
+    expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal(
+      Array(4).fill('Proxmox refuses: VM is locked (backup)'),
+    );
   });
 
   it('rethrows the error if the cluster is unreachable', async () => {

@@ -44,7 +44,6 @@ describe('inventory', () => {
           cpuUsedShare: 0.412873910461236,
           memoryTotalBytes: 137438953472,
           memoryUsedBytes: 97827946496,
-          memoryFreeBytes: 33168556032,
           ksmSharedBytes: 734003200,
         },
       });

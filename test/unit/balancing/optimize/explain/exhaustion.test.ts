@@ -7,7 +7,7 @@ describe('why there is no plan', () => {
   const found = { imbalance, unmet: { before: 0, after: 0 }, fullNodes: [], ignoresSpreads: false };
 
   it('is that no migration helps, or that there was no time to find one', () => {
-    const sentences = [false, true].map((cutShort) => describeExhaustion({ ...found, cutShort }, []).reason);
+    const sentences = [false, true].map((cutShort) => describeExhaustion({ ...found, cutShort }));
     expect(sentences).to.deep.equal([
       'Optimize finds no migration that helps, although memory is 30.0% apart',
       'Planning timed out before Optimize found a migration that helps, although memory is 30.0% apart',

@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import type { PlacementRule } from '../../../../../src/balancing/model/placement.ts';
 import type { Plan } from '../../../../../src/balancing/model/plan.ts';
 import { planOptimize } from '../../../../../src/balancing/optimize/optimize.ts';
+import { summarize } from '../../../../../src/policy/status/policy-conditions.ts';
 import { loaded, vm } from '../../../../support/balancing/loaded-cluster.ts';
 import { optimize, rule } from '../../../../support/balancing/placement-settings.ts';
-import { whyExhausted } from '../../../../support/balancing/plan-result.ts';
 import { planRounds } from '../../../../support/balancing/planned-rounds.ts';
 
 const MARKS = { relieveAbove: { memory: 0.9, cpu: 0.95 }, tolerance: 0.2 };
@@ -47,9 +47,11 @@ describe('a node above relieveAbove', () => {
     const plan = planOptimize(loaded(NODES, guests), optimize(MARKS));
 
     expect(plan).to.deep.nested.include({ 'result.kind': 'Exhausted', migrations: [] });
-    expect(whyExhausted(plan)).to.equal(
-      'Optimize finds no migration that helps, although pve1 uses 92.0% of its memory (relieveAbove is 90.0%); of the guests: 1 × it would push every target above relieveAbove, 1 × pve2 has no room for its memory',
-    );
+    expect(summarize(plan)).to.include('pve1 uses 92.0% of its memory (relieveAbove is 90.0%)');
+    expect(plan.skipped.map(({ reason }) => reason)).to.deep.equal([
+      'it would push every target above relieveAbove',
+      'pve2 has no room for its memory',
+    ]);
   });
 
   describe('with a broken rule, if no other node has room', () => {
@@ -62,10 +64,10 @@ describe('a node above relieveAbove', () => {
     const settings = optimize({ ...MARKS, relieveAbove, minimumGain: 0.01, placement });
 
     it('is named with the lack of room, and minimumGain is not blamed', () => {
-      expect(whyExhausted(planOptimize(loaded(NODES, guests), settings)))
-        .to.include('pve1 uses 96.0% of its memory')
-        .and.include('has no room for its memory')
-        .and.not.include('minimumGain');
+      const plan = planOptimize(loaded(NODES, guests), settings);
+
+      expect(summarize(plan)).to.include('pve1 uses 96.0% of its memory').and.not.include('minimumGain');
+      expect(plan.skipped.map(({ reason }) => reason).join()).to.include('has no room for its memory');
     });
 
     it('does not make the search repeat a round that has moved nothing', () => {

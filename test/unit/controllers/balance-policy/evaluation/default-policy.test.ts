@@ -62,9 +62,9 @@ describe('a policy whose strategy Cslb is stuck', () => {
     for (let vmid = 900; vmid < 920; vmid += 1)
       world.proxmox.addGuest(vmid, 'pve1', { template: true, status: 'stopped', memoryBytes: 0 });
     await world.run(10 * MINUTE_MS);
-    expect(messageOf(world, 'Ready'))
-      .to.match(/To let \d+ guests move, set `migration.localDisks: true`.*stuck too/)
-      .and.not.include('spec.strategy');
+    expect(messageOf(world, 'Ready')).to.match(
+      /To let \d+ guests move, set `migration.localDisks: true`.* Cslb would still move nothing, so also set spec.strategy/,
+    );
     world.apply('lab', { spec: { migration: { localDisks: true } } });
     await world.run(1_000);
     expect(messageOf(world, 'Ready')).to.include('set spec.strategy: Optimize');
@@ -74,7 +74,9 @@ describe('a policy whose strategy Cslb is stuck', () => {
     const world = withNewNode();
     world.apply('lab', { spec: { exclusions: { types: ['qemu'] } } });
     await world.run(10 * MINUTE_MS);
-    expect(messageOf(world, 'Ready')).to.match(/stuck too.*of the guests: \d+ × excluded/);
+    expect(messageOf(world, 'Ready')).to.match(
+      /^5 guests cannot leave pve1, .*: excluded by .* Change the exclusions/,
+    );
   });
 
   it('names a broken required rule wherever it reports Balanced', async () => {
@@ -121,7 +123,7 @@ describe('a policy whose strategy Cslb is stuck', () => {
     });
     await world.run(1_000);
     expect(conditionOf(world, 'Ready')).to.equal('True StrategyExhausted');
-    expect(messageOf(world, 'Ready')).to.include('Optimize could not be compared: The planning thread');
+    expect(messageOf(world, 'Ready')).to.include('no remedy could be tried: The planning thread');
   });
 
   it('stays Ready after a programming error in the comparison, and logs that error', async () => {

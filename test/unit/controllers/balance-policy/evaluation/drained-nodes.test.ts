@@ -92,10 +92,10 @@ describe('a policy that drains nodes', () => {
     const why = 'drainNodes has nodes that are not in the cluster: PVE1 (did you mean pve1?).';
     expect(messageOf(world, 'Stalled')).to.equal(`In spec.placement, ${why} Correct that.`);
     const load = 'The imbalance of 75.0% is within the tolerance of 100.0%.';
-    expect(messageOf(world, 'Balanced')).to.equal(`${why} ${load}`);
+    expect(messageOf(world, 'Balanced')).to.equal(`${why} Change drainNodes. ${load}`);
     expect(messageOf(world, 'Ready')).to.equal(`In spec.placement, ${why} Correct that. ${load}`);
     const event = world.events.find(({ reason }) => reason === 'StrategyExhausted');
-    expect(event?.message).to.equal(`${why} ${load}`);
+    expect(event?.message).to.equal(`${why} Change drainNodes. ${load}`);
     expect(world.proxmox.requests).to.deep.equal([]);
   });
 

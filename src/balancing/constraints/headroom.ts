@@ -1,0 +1,47 @@
+import { sumBy } from '../../lib/collections.ts';
+import { freedMemoryBytes, MAX_BYTES } from '../load/load.ts';
+import type { TargetBlock } from '../model/block.ts';
+import { type Guest, type OnlineNode, requiredMemoryBytes } from '../model/cluster.ts';
+import { NO_PLACEMENT } from '../model/placement.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { availableMemoryBytes } from './target-block.ts';
+
+/**
+ * How full the strategy Cslb lets a target's memory become (docs/development/decisions/cslb-memory.md). Cslb's weights
+ * leave out swap, as those of pve-cslb do, so it is added here.
+ */
+
+/**
+ * Returns a block if the guest would take the target above its limit, and above what the guest's node keeps. The plan
+ * and the preflight check both ask this. Optimize has limits of its own, and gets no block.
+ */
+export function headroomBlock(
+  guest: Guest,
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const { strategy, relieveAbove, targetMemoryLimit: limit = relieveAbove.memory } = index.settings;
+  if (strategy !== 'Cslb' || limit >= 1) return undefined;
+  const { memoryTotalBytes, swappedBytes = 0 } = target.stats;
+  const guestBytes = requiredMemoryBytes(guest);
+  const takenBytes = memoryTotalBytes - availableMemoryBytes(target, index, NO_PLACEMENT) + swappedBytes;
+  const source = index.node(guest.node);
+  const keptShare =
+    source?.availability === 'Online'
+      ? remainingMemoryShare(source, index) - memoryShare(guestBytes, source)
+      : 0;
+  const fits = (takenBytes + guestBytes) / memoryTotalBytes <= Math.max(limit, keptShare);
+  return fits ? undefined : { kind: 'NoRoom', limit };
+}
+
+/** Returns the fraction of its memory that a node uses once the guests that are migrating off it have left. */
+export function remainingMemoryShare(node: OnlineNode, index: ClusterIndex): number {
+  const { memoryUsedBytes, swappedBytes = 0 } = node.stats;
+  const leavingBytes = sumBy(index.guestsLeaving(node.name), freedMemoryBytes);
+  return memoryShare(memoryUsedBytes + swappedBytes - leavingBytes, node);
+}
+
+/** Returns bytes as a fraction of the node's memory. It is 0 if the node reports no size, so that it is never full. */
+export function memoryShare(bytes: number, { stats: { memoryTotalBytes } }: OnlineNode): number {
+  return memoryTotalBytes >= 1 ? Math.min(MAX_BYTES, bytes) / memoryTotalBytes : 0;
+}

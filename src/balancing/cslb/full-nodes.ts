@@ -1,0 +1,86 @@
+import { descending } from '../../lib/collections.ts';
+import { memoryShare, remainingMemoryShare } from '../constraints/headroom.ts';
+import { MIN_RELIEF } from '../load/minimum-gain.ts';
+import type { FullNode } from '../model/plan.ts';
+import type { ClusterIndex } from '../rules/cluster-index.ts';
+import { type CslbContext, type CslbMove, lightestFirst } from './moves.ts';
+import { guestMemoryBytes, type Participant } from './weight.ts';
+
+/**
+ * Relieves the nodes that are nearly out of memory. A busy node can outweigh such a node for days, and pve-cslb then
+ * takes no guest from it (docs/development/decisions/cslb-memory.md).
+ */
+
+/** Returns the nodes whose memory is above `relieveAbove`, sorted by name. */
+export function findFullNodes(
+  participants: readonly Participant[],
+  index: ClusterIndex,
+): readonly FullNode[] {
+  const relieveAbove = index.settings.relieveAbove.memory;
+  if (relieveAbove >= 1) return [];
+  return participants.flatMap(({ node }) => {
+    const usedShare = remainingMemoryShare(node, index);
+    return usedShare > relieveAbove ? [{ name: node.name, resource: 'memory', usedShare, relieveAbove }] : [];
+  });
+}
+
+/**
+ * Returns one move off each full node that can send a guest, the fullest node first. A node keeps its move in `chosen`.
+ * Returns undefined if `chosen` relieves every node that can be relieved.
+ *
+ * @param nodes The participants with all their movable guests. A guest that no light node takes may still suit another.
+ */
+export function relieveFullNodes(
+  nodes: readonly Participant[],
+  chosen: readonly CslbMove[],
+  context: CslbContext,
+): readonly CslbMove[] | undefined {
+  const moves: CslbMove[] = [];
+  const { fullNodes, settings } = context;
+  for (const full of fullNodes.toSorted(descending(({ usedShare }) => usedShare))) {
+    if (moves.length >= settings.maxMigrations) break;
+    const isTaken = ({ node }: Participant) =>
+      moves.some(({ source, target }) => source.node === node || target.node === node);
+    const source = nodes.find(({ node }) => node.name === full.name);
+    if (source === undefined || isTaken(source)) continue;
+    const own = chosen.find((move) => move.source.node === source.node);
+    const isStillPossible = own && !isTaken(own.target) && !context.blockOf(own.guest, own.target, moves);
+    const targets = nodes.filter((each) => each !== source && !isTaken(each));
+    const move = isStillPossible ? own : reliefMove(source, targets, moves, context);
+    if (move !== undefined) moves.push(move);
+  }
+  return moves.every((move) => chosen.includes(move)) ? undefined : moves;
+}
+
+/** Returns the guests of a node that free enough of its memory to be worth a migration. */
+function guestsWorthMoving({ node, movable }: Participant): Participant['movable'] {
+  return movable.filter((guest) => guestMemoryBytes(guest) > MIN_RELIEF * node.stats.memoryTotalBytes);
+}
+
+/**
+ * Sends the lightest guest that fits somewhere to the emptiest node that takes it, however busy that node's CPUs are.
+ * The move exceeds an overcommit limit only if every move would.
+ */
+function reliefMove(
+  source: Participant,
+  candidates: readonly Participant[],
+  earlier: readonly CslbMove[],
+  { shares, blockOf, reliefBlockOf, index }: CslbContext,
+): CslbMove | undefined {
+  const targets = emptiestFirst(candidates, index);
+  const guests = lightestFirst({ ...source, movable: guestsWorthMoving(source) }, shares);
+  for (const whyNot of [blockOf, reliefBlockOf]) {
+    for (const guest of guests) {
+      const target = targets.find((each) => whyNot(guest, each, earlier) === undefined);
+      if (target !== undefined) return { guest, source, target, isRelief: true };
+    }
+  }
+  return undefined;
+}
+
+/** Sorts nodes by their memory usage, with the guests that are on their way there. Equal nodes keep their order. */
+function emptiestFirst(nodes: readonly Participant[], index: ClusterIndex): readonly Participant[] {
+  const usedShare = ({ node }: Participant) =>
+    remainingMemoryShare(node, index) + memoryShare(index.incomingBytes(node.name), node);
+  return nodes.toSorted((left, right) => usedShare(left) - usedShare(right));
+}

@@ -1,0 +1,33 @@
+import type { MovePermission } from './permissions.ts';
+
+/** Why an exhausted plan moves nothing, and what ends that (docs/development/decisions/one-remedy.md). */
+export interface Impasse {
+  /** Whole sentences, or a clause that the remedy continues. If it is absent, the cause is the reason in the plan's result. */
+  readonly cause?: string;
+  readonly remedy: string;
+  /** Set if the remedy is to choose Optimize alone, which views offer in their own way. */
+  readonly isStrategyFault?: true;
+  /** The permissions to grant, if that is the remedy. */
+  readonly permissions?: readonly MovePermission[];
+  /** Set if the remedy works only together with the strategy Optimize. */
+  readonly needsOptimize?: true;
+  /** The node whose closure the cause describes, so that no note repeats it. */
+  readonly closedNode?: string;
+}
+
+/** The blocks that a trial plan disregards, to find out whether they matter. Such a plan is never executed. */
+export interface Waiver {
+  /** The guests whose own state and configuration do not count. Rules and the targets' capacity still do. */
+  readonly vmids?: ReadonlySet<number>;
+  /** Whether nodes receive guests although they have just booted, or are closed for a time. */
+  readonly opensTargets?: boolean;
+  /** Whether guests move alone although HA would move others along with them. */
+  readonly splitsHaGroups?: boolean;
+}
+
+export function isWaived(
+  { vmid }: { readonly vmid: number },
+  { waiver }: { readonly waiver?: Waiver },
+): boolean {
+  return waiver?.vmids?.has(vmid) === true;
+}

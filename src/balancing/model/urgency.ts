@@ -1,0 +1,22 @@
+import type { Plan, PlannedMigration } from './plan.ts';
+
+/** Which plans cannot wait. They skip the stabilization window, and may use up failover capacity. */
+
+/** Whether the plan's migrations, if it has any, serve one of the `URGENT_GOALS`. */
+export function isUrgentPlan(plan: Pick<Plan, 'strategy' | 'fullNodes' | 'unmet' | 'migrations'>): boolean {
+  const { strategy, fullNodes, unmet } = plan;
+  if (strategy === 'Cslb') return migrationsOffFullNodes(plan).length > 0;
+  return fullNodes.length > 0 || unmet.after < unmet.before;
+}
+
+/** Whether the cluster needs migrations for `URGENT_GOALS`, whether or not the plan has found any. */
+export function hasUrgentNeed({ fullNodes, unmet }: Plan): boolean {
+  return fullNodes.length > 0 || unmet.before > 0;
+}
+
+export function migrationsOffFullNodes({
+  fullNodes,
+  migrations,
+}: Pick<Plan, 'fullNodes' | 'migrations'>): readonly PlannedMigration[] {
+  return migrations.filter(({ source }) => fullNodes.some(({ name }) => name === source));
+}

@@ -1,0 +1,54 @@
+import type { Impasse } from '../../balancing/model/impasse.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
+import type { StrategyAdvice, StrategyFault } from '../../balancing/model/strategy-advice.ts';
+import {
+  describeLopsided,
+  describeReturns,
+  isCslbStuck,
+  OPTIMIZE_STAYS,
+} from '../../balancing/optimize-advice.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { countReturns } from '../../migrations/record/returns.ts';
+import { cooldownWait } from '../status/activity.ts';
+import { type AdviceSources, runTrials } from './trials.ts';
+
+/** Returns the impasse of an exhausted plan, and advice about Optimize if Cslb has one of the faults of `StrategyFault`. */
+export async function adviseOnPlan(
+  live: LivePlan,
+  sources: AdviceSources,
+): Promise<Pick<Plan, 'advice' | 'impasse'>> {
+  const { plan, settings, coolingUntil } = live;
+  const { status, inventory } = sources.request;
+  const blame = (kind: StrategyFault, finding: string, introduction = ''): StrategyAdvice => ({
+    message: `${finding}: ${termsOf(settings).chooseOptimize}.`,
+    fault: { kind, message: `${introduction}${finding}.` },
+  });
+  // The returns come first, because they outlast the other faults, which come and go with each burst.
+  const returns = describeReturns(plan, countReturns(status.history ?? [], inventory.proxmoxTime));
+  const movesBack = returns === undefined ? undefined : blame('MovesBack', `${returns} ${OPTIMIZE_STAYS}`);
+  if (plan.result.kind === 'Exhausted') {
+    if (coolingUntil !== undefined) return { advice: movesBack, impasse: coolingImpasse(coolingUntil) };
+    const { comparison, impasse } = await runTrials(live, sources);
+    if (comparison?.verdict !== 'Migrates') return { advice: movesBack, impasse };
+    const advice = movesBack ?? blame('Stuck', comparison.message, NO_MIGRATION);
+    return { advice, impasse: { remedy: advice.message, isStrategyFault: true } };
+  }
+  const lopsided = isCslbStuck(plan) ? undefined : describeLopsided(plan, settings);
+  if (movesBack || (!isCslbStuck(plan) && lopsided === undefined)) return { advice: movesBack };
+  const { comparison } = await runTrials(live, sources);
+  if (comparison === undefined || (lopsided !== undefined && comparison.verdict === 'Accepts')) return {};
+  const finding = present([lopsided, comparison.message]).join(' ');
+  if (comparison.verdict !== 'Migrates') return { advice: { message: `${finding}.` } };
+  return {
+    advice: lopsided === undefined ? blame('Stuck', finding, NO_MIGRATION) : blame('Lopsided', finding),
+  };
+}
+
+const NO_MIGRATION = 'Cslb finds no migration. ';
+
+function coolingImpasse(endTime: number): Impasse {
+  const { cause, until } = cooldownWait(endTime);
+  return { cause, remedy: until.text };
+}

@@ -1,0 +1,172 @@
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { isAboutTarget } from '../../balancing/model/block.ts';
+import { onlineNodes, withExaminations } from '../../balancing/model/cluster.ts';
+import type { Impasse } from '../../balancing/model/impasse.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { describeOptimizePlan } from '../../balancing/optimize-advice.ts';
+import { unique } from '../../lib/collections.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { logIfUnexpected } from '../../lib/logger.ts';
+import { asPhrase } from '../../lib/text/sentence.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { LivePlan, Planning } from '../../migrations/plan/plan-migrations.ts';
+import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
+import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
+import type { Policy } from '../policy.ts';
+import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
+
+/** Makes and caches the trial plans on which advice rests. They need far more CPU time than a plan of Cslb. */
+
+/** How long a comparison is cached if no guest moves. */
+const MAX_AGE_MS = 3_600_000;
+/** How long the advice is cached even if guests move. This limits CPU use in a busy cluster. */
+const MIN_AGE_MS = 900_000;
+/** How soon to retry if the Optimize strategy had too little data, as happens right after operator startup. */
+const UNDECIDED_RETRY_MS = 240_000;
+/** An impasse is outdated once a node's memory usage has changed by this fraction of its memory. */
+const MEMORY_DRIFT = 0.02;
+
+/** What Optimize would do in the place of Cslb. */
+interface Comparison {
+  /** Sentences, the last without its period. */
+  readonly message: string;
+  readonly verdict: 'Migrates' | 'Accepts' | 'Failed' | 'Other';
+}
+
+interface Trials {
+  /** Set under the strategy Cslb. */
+  readonly comparison?: Comparison | undefined;
+  /** Set if the plan is exhausted, and choosing Optimize is not enough. */
+  readonly impasse?: Impasse;
+  readonly maxAgeMs: number;
+}
+
+/** Keeps the trials between evaluations. */
+export interface AdviceCache {
+  trials?: Trials & {
+    readonly obstacleDigest: string;
+    /** The memory usage of each node, as a fraction. */
+    readonly memoryShares: readonly number[];
+    readonly specDigest: string;
+    readonly placementDigest: string;
+    /** When the advice was computed, formatted for use in messages. */
+    readonly time: string;
+    readonly monotonicTime: number;
+  };
+}
+
+export interface AdviceSources {
+  readonly planning: Planning;
+  readonly request: Pick<Policy, 'spec' | 'status'> & Pick<PlanRequest, 'inventory' | 'isRequested'>;
+  readonly cache: AdviceCache;
+  /** Makes a plan for another spec, in the same way as the advised plan was made. */
+  planFor(spec: BalancePolicySpec, planning: Planning): Promise<LivePlan>;
+}
+
+/** Returns the trials for a plan. A cached comparison states its time (docs/development/decisions/policy-defaults.md). */
+export async function runTrials(live: LivePlan, sources: AdviceSources): Promise<Trials> {
+  const { planning, request, cache } = sources;
+  const { clock, logger, signal } = planning;
+  const subject = {
+    specDigest: specDigest(request.spec),
+    placementDigest: placementDigest(live.cluster),
+    obstacleDigest: obstacleDigest(live),
+    memoryShares: live.plan.nodes.map(({ memoryUsedShare = 0 }) => memoryUsedShare),
+    time: formatTime(clock.now()),
+    monotonicTime: clock.monotonic(),
+  };
+  const cached = cache.trials;
+  if (cached && !request.isRequested && isCurrent(cached, subject)) {
+    const { comparison, time } = cached;
+    return {
+      ...cached,
+      comparison: comparison && { ...comparison, message: `As of ${time}, ${comparison.message}` },
+    };
+  }
+  try {
+    cache.trials = { ...subject, ...(await makeTrials(live, sources)) };
+  } catch (error) {
+    // Cache the failure before rethrowing. Otherwise, if a trial times out, the next reconcile would try it again and
+    // time out too.
+    const why = asPhrase(messageOf(error));
+    const comparison = { message: `Optimize could not be compared: ${why}`, verdict: 'Failed' } as const;
+    cache.trials = { ...subject, comparison, impasse: untriedImpasse(why), maxAgeMs: MIN_AGE_MS };
+    if (signal.aborted) throw error;
+    logIfUnexpected(logger, error);
+  }
+  return cache.trials;
+}
+
+type CachedTrials = NonNullable<AdviceCache['trials']>;
+
+function isCurrent(cached: CachedTrials, now: Omit<CachedTrials, keyof Trials>): boolean {
+  const ageMs = now.monotonicTime - cached.monotonicTime;
+  if (cached.specDigest !== now.specDigest || ageMs >= cached.maxAgeMs) return false;
+  if (cached.placementDigest !== now.placementDigest && ageMs >= MIN_AGE_MS) return false;
+  const verdict = cached.comparison?.verdict;
+  if (verdict === 'Migrates' || verdict === 'Failed') return true;
+  // A user who has followed a remedy must not read it again.
+  const hasDrifted = now.memoryShares.some(
+    (share, at) => Math.abs(share - (cached.memoryShares[at] ?? 0)) > MEMORY_DRIFT,
+  );
+  return cached.obstacleDigest === now.obstacleDigest && !(cached.impasse && hasDrifted);
+}
+
+/** Returns a digest of what an impasse names, without what changes with each sample of the load. */
+function obstacleDigest({ plan, cluster, settings }: LivePlan): string {
+  if (plan.result.kind !== 'Exhausted') return '';
+  return digestOf([
+    findBoundGuests(cluster, settings),
+    unique(plan.skipped.map(({ vmid, block }) => (isAboutTarget(block) ? block : `${vmid} ${block}`))).sort(),
+    cluster.guests
+      .filter((guest) => guest.lock && (guest.activeTask ?? guest.mayAwaitBackup))
+      .map(({ vmid }) => vmid)
+      .sort(),
+    onlineNodes(cluster)
+      .map((node) => `${node.name} ${whyNotATarget(node, settings)}`)
+      .sort(),
+    plan.fullNodes.map(({ name }) => name),
+    plan.missingMemory,
+    [plan.cutShort, plan.result.gainsTooLittle, (plan.imbalance.value ?? 0) < 1],
+  ]);
+}
+
+async function makeTrials(live: LivePlan, { planning, request, planFor }: AdviceSources): Promise<Trials> {
+  // Optimize gets its own copy of the examinations that are carried over. Planning overwrites that map, and the next
+  // Cslb plan needs the original contents.
+  const budget = { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) };
+  const optimize =
+    live.plan.strategy === 'Cslb'
+      ? await planFor({ ...request.spec, strategy: 'Optimize' }, { ...planning, budget })
+      : undefined;
+  const comparison = optimize && {
+    message: describeOptimizePlan(optimize.plan),
+    verdict: verdictOf(optimize.plan),
+  };
+  const maxAgeMs = maxAgeMsOf((optimize ?? live).plan);
+  if (live.plan.result.kind !== 'Exhausted' || comparison?.verdict === 'Migrates')
+    return { comparison, maxAgeMs };
+  const read = [...live.cluster.guests, ...(optimize?.cluster.guests ?? [])].flatMap(
+    ({ vmid, examination }) => (examination ? [[vmid, examination] as const] : []),
+  );
+  const others = await planning.examineOthers(withExaminations(live.cluster, new Map(read)).guests);
+  const examinations = new Map([...read, ...others]);
+  const stuck = ({ plan, settings, clusterWithCooldowns }: LivePlan) => ({
+    ...{ plan, settings },
+    cluster: withExaminations(clusterWithCooldowns, examinations),
+  });
+  const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), planning);
+  return { comparison, impasse, maxAgeMs: Math.min(maxAgeMs, MIN_AGE_MS) };
+}
+
+function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {
+  if (migrations.length > 0) return 'Migrates';
+  return result.kind === 'Balanced' ? 'Accepts' : 'Other';
+}
+
+function maxAgeMsOf({ result, cpuSpread }: Plan): number {
+  if (result.kind === 'Undecided') return UNDECIDED_RETRY_MS;
+  return cpuSpread === 'Unknown' ? MIN_AGE_MS : MAX_AGE_MS;
+}

@@ -1,0 +1,243 @@
+import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraints/target-block.ts';
+import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
+import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
+import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
+import type { Waiver } from '../../balancing/model/impasse.ts';
+import { withPermissions } from '../../balancing/model/permissions.ts';
+import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
+import { termsOf } from '../../balancing/model/setting-terms.ts';
+import { maxBy } from '../../lib/collections.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import { TARGET_MEMORY_LIMIT } from '../settings.ts';
+import type { CandidateRemedy, StuckPlan } from './candidate.ts';
+import {
+  describeStaying,
+  explainObstacle,
+  findStaying,
+  groupStaying,
+  IDLE_REASONS,
+  loadShareOf,
+  type StayingGroup,
+} from './obstacles.ts';
+
+/** Returns the candidates that apply, the cheapest for the user first. */
+export function listCandidates(
+  stuck: StuckPlan,
+  optimize: Plan | undefined,
+  now: number,
+): readonly CandidateRemedy[] {
+  const bound = findBoundGuests(stuck.cluster, stuck.settings);
+  const permission = grantPermissions(stuck, bound);
+  return [
+    awaitTargets(stuck, now),
+    awaitGuests(stuck, bound),
+    ...loosenLimits(stuck, optimize),
+    useReplicas(stuck, bound),
+    permission,
+    lowerMinimumGain(stuck),
+    ...guestsToFree(stuck).map((vmids) => freeGuests(vmids, stuck, permission)),
+  ].flatMap((each) => each ?? []);
+}
+
+const MINUTE_MS = 60_000;
+
+function awaitTargets({ cluster, settings }: StuckPlan, now: number): CandidateRemedy | undefined {
+  const closed = onlineNodes(cluster).filter(
+    (node) => isOpen(node.name, settings) && whyNotATarget(node, settings),
+  );
+  if (closed.length === 0) return undefined;
+  return {
+    change: (each) => ({ ...each, waiver: { opensTargets: true } }),
+    explain({ source, target }) {
+      const node = closed.find(({ name }) => name === target);
+      if (node === undefined) return undefined;
+      const cause = `Guests could leave ${source}, but ${target} ${whyNotATarget(node, settings)}.`;
+      const leftMs = (TARGET_UPTIME_SECONDS - node.uptimeSeconds) * 1_000;
+      if (leftMs <= 0) return { cause, remedy: 'Guests migrate once that has ended.', closedNode: target };
+      // Uptimes are seconds old, and a whole minute keeps the message the same from one plan to the next.
+      const time = Math.ceil((now + leftMs) / MINUTE_MS) * MINUTE_MS;
+      return { cause, remedy: `${target} may receive guests from ${formatTime(time)}.` };
+    },
+  };
+}
+
+type BoundGuests = ReturnType<typeof findBoundGuests>;
+
+/** Frees the guests that stay only for a reason that may pass, such as a task, a lock, a pause or a cooldown. */
+function awaitGuests(
+  { plan, cluster, settings }: StuckPlan,
+  bound: BoundGuests,
+): CandidateRemedy | undefined {
+  const staying = new Set(plan.skipped.filter(({ block }) => !isAboutTarget(block)).map(({ vmid }) => vmid));
+  for (const { vmid } of bound) staying.delete(vmid);
+  const waiting = cluster.guests.filter(({ vmid, status }) => status !== 'stopped' && staying.has(vmid));
+  const vmids = new Set(waiting.map(({ vmid }) => vmid));
+  if (vmids.size === 0) return undefined;
+  return {
+    change: (each) => ({ ...each, waiver: { vmids } }),
+    explain(migration) {
+      const [obstacle] = groupStaying(
+        findStaying(migration, cluster, settings).filter(({ vmid }) => vmids.has(vmid)),
+      );
+      return obstacle && { ...explainObstacle(obstacle, { cluster, settings }), freed: obstacle };
+    },
+  };
+}
+
+/** Returns a candidate for each limit of the policy that either plan has met. */
+function loosenLimits({ plan, settings }: StuckPlan, optimize = plan): readonly CandidateRemedy[] {
+  const stays = (kind: BlockKind) =>
+    [plan, optimize].flatMap(({ skipped }) => groupStaying(skipped.filter(({ block }) => block === kind)))[0];
+  const limit = (
+    isMet: StayingGroup | boolean | undefined,
+    remedy: string,
+    change: CandidateRemedy['change'],
+  ) =>
+    isMet
+      ? [{ change, explain: () => ({ remedy, ...(isMet !== true && { cause: describeStaying(isMet) }) }) }]
+      : [];
+  const { placement, relieveAbove, maxMigrations } = settings;
+  const { failures, ...withoutFailures } = placement;
+  return [
+    ...limit(
+      maxMigrations === 1 && plan.fullNodes.some(({ resource }) => resource === 'cpu'),
+      'To allow an exchange of guests, raise maxMigrations above 1.',
+      (each) => ({ ...each, maxMigrations: 2 }),
+    ),
+    ...limit(
+      stays('Overcommitted'),
+      'To let nodes take more, raise placement.overcommit.',
+      withoutOvercommit,
+    ),
+    ...limit(
+      placement.memoryReserveFraction > 0 && stays('NoRoom'),
+      'To let nodes take more, lower placement.reserve.',
+      withoutReserve,
+    ),
+    ...limit(
+      relieveAbove.memory < TARGET_MEMORY_LIMIT && stays('NoRoom'),
+      'To let nodes take more, raise relieveAbove.memory.',
+      withUsualHeadroom,
+    ),
+    ...limit(
+      failures !== undefined && plan.result.kind === 'Exhausted' && plan.result.keepsFailoverCapacity,
+      'To balance at that risk, remove placement.failures.',
+      (each) => ({ ...each, placement: withoutFailures }),
+    ),
+  ];
+}
+
+function withoutOvercommit(settings: BalanceSettings): BalanceSettings {
+  const { memoryOvercommitRatio: _, cpuOvercommitRatio: __, ...placement } = settings.placement;
+  return { ...settings, placement };
+}
+
+function withoutReserve(settings: BalanceSettings): BalanceSettings {
+  return { ...settings, placement: { ...settings.placement, memoryReserveFraction: 0 } };
+}
+
+/** No advice goes beyond the default headroom, because a fuller node may run out of memory. */
+function withUsualHeadroom(settings: BalanceSettings): BalanceSettings {
+  const memory = Math.max(settings.relieveAbove.memory, TARGET_MEMORY_LIMIT);
+  return { ...settings, relieveAbove: { ...settings.relieveAbove, memory } };
+}
+
+function lowerMinimumGain({ plan: { result } }: StuckPlan): CandidateRemedy | undefined {
+  if (result.kind !== 'Exhausted' || !result.gainsTooLittle) return undefined;
+  return {
+    change: (each) => ({ ...each, minimumGain: 0 }),
+    explain: () => ({ remedy: 'To migrate for that gain, lower minimumGain.' }),
+  };
+}
+
+/** Grants no copies of whole disks, in case the guests that have replicas are enough. */
+function useReplicas(stuck: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const uncopied = bound.filter(({ needed }) => !needed.includes('CopyLocalDisks'));
+  const isCheaper =
+    uncopied.length < bound.length && uncopied.some(({ needed }) => needed.includes('UseReplicas'));
+  return isCheaper ? grantPermissions(stuck, uncopied) : undefined;
+}
+
+function grantPermissions({ cluster, settings }: StuckPlan, bound: BoundGuests): CandidateRemedy | undefined {
+  const remedy = remedyFor(bound, settings);
+  if (remedy === undefined) return undefined;
+  const { permissions } = remedy;
+  const reasons = new Map(bound.map(({ vmid, reason }) => [vmid, reason]));
+  const isCounted = cluster.guests.every(
+    ({ vmid, status, examination }) => status !== 'running' || examination || reasons.has(vmid),
+  );
+  return {
+    change: (each) => withPermissions(each, permissions),
+    explain(migration) {
+      const freed = findStaying(migration, cluster, settings).flatMap((guest) => {
+        const reason = reasons.get(guest.vmid);
+        return reason !== undefined && isAboutPermission(guest.block) ? { ...guest, reason } : [];
+      });
+      const [typical] =
+        maxBy(Map.groupBy(freed, ({ reason }) => reason).values(), ({ length }) => length) ?? [];
+      return (
+        typical && {
+          cause: describeStaying([typical, ...freed.filter((guest) => guest !== typical)]),
+          remedy: describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
+          permissions,
+          freed,
+        }
+      );
+    },
+  };
+}
+
+/** Returns the VMIDs of the guests that are not excluded. */
+export function includedGuests({ cluster, settings }: StuckPlan): ReadonlySet<number> {
+  const included = cluster.guests.filter((guest) => exclusionOf(guest, settings, cluster) === undefined);
+  return new Set(included.map(({ vmid }) => vmid));
+}
+
+/** Returns the sets of guests to free: first each node's heaviest group with one reason, and then all guests. */
+function guestsToFree(stuck: StuckPlan): readonly ReadonlySet<number>[] {
+  const all = includedGuests(stuck);
+  const groups = groupStaying(
+    stuck.plan.skipped.filter(({ vmid, block }) => all.has(vmid) && !IDLE_REASONS.includes(block)),
+  );
+  const heaviest = [...Map.groupBy(groups, ([{ node }]) => node).values()].map(
+    (onNode) => maxBy(onNode, (group) => loadShareOf(group, stuck.cluster)) ?? [],
+  );
+  return heaviest.length === groups.length ? [all] : [new Set(heaviest.flat().map(({ vmid }) => vmid)), all];
+}
+
+/** Lifts the policy's limits and the nodes' closures, besides what the waiver says. */
+export function withoutObstacles(settings: BalanceSettings, waiver: Waiver): BalanceSettings {
+  return {
+    ...withoutOvercommit(withoutReserve(withUsualHeadroom(settings))),
+    waiver: { ...waiver, opensTargets: true },
+  };
+}
+
+/** Frees guests of whatever keeps them, and lifts the policy's limits. The cause is what keeps the guest that then moves. */
+function freeGuests(
+  vmids: ReadonlySet<number>,
+  { plan, cluster, settings }: StuckPlan,
+  permission: CandidateRemedy | undefined,
+): CandidateRemedy {
+  return {
+    change: (each) => withoutObstacles(each, { vmids }),
+    explain(migration) {
+      const staying = findStaying(migration, cluster, settings);
+      const groups = groupStaying(staying.filter(({ vmid }) => vmids.has(vmid)));
+      // Cslb may move a guest that was free already, once a second guest of its node is free too.
+      const obstacle = groups.find(([{ vmid }]) => vmid === migration.vmid) ?? groups[0];
+      if (obstacle === undefined) return undefined;
+      const here = plan.nodes.find(({ name }) => name === migration.source)?.guests ?? 0;
+      const lacksRoom = plan.skipped.some(
+        ({ node, block }) => node === migration.source && block === 'NoRoom',
+      );
+      // One small guest that would still fit is not to blame if more guests may move and find no room.
+      if (lacksRoom && here - staying.length > obstacle.length) return undefined;
+      return isAboutPermission(obstacle[0].block)
+        ? permission?.explain(migration)
+        : { ...explainObstacle(obstacle, { cluster, settings }), freed: obstacle };
+    },
+  };
+}

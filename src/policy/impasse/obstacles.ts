@@ -1,0 +1,137 @@
+import { IN_BACKUP_JOB, lastingBlock } from '../../balancing/constraints/guest-block.ts';
+import { memoryShare } from '../../balancing/constraints/headroom.ts';
+import { partitionGuests, skippedGuest } from '../../balancing/constraints/movable-guests.ts';
+import { tiesAgainst } from '../../balancing/constraints/node-ties.ts';
+import { ownTargetBlock } from '../../balancing/constraints/target-block.ts';
+import { comparedLoad } from '../../balancing/load/load.ts';
+import {
+  type BlockKind,
+  describeGuestBlock,
+  describeTargetBlock,
+  type GuestBlock,
+  traitsOfGuestBlock,
+} from '../../balancing/model/block.ts';
+import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
+import type { Impasse } from '../../balancing/model/impasse.ts';
+import { byVmid } from '../../balancing/model/order.ts';
+import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
+import type {
+  BalanceSettings,
+  PlannedMigration,
+  Resource,
+  SkippedGuest,
+} from '../../balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { descending, sumBy, unique } from '../../lib/collections.ts';
+import { countOf } from '../../lib/text/listing.ts';
+import { BLOCK_REMEDIES, TIE_REMEDIES } from './block-remedies.ts';
+import type { StuckPlan } from './candidate.ts';
+
+/** The guests of one node that stay for the same kind of reason. A message names the first. */
+export type StayingGroup = readonly [SkippedGuest, ...SkippedGuest[]];
+
+/** These reasons do not say why the load stays uneven. */
+export const IDLE_REASONS: readonly BlockKind[] = [
+  'NoGain',
+  'Template',
+  'NotRunning',
+  'NodeExcluded',
+  'NodeUnavailable',
+];
+
+/** Groups guests by their node and their kind of reason. The largest group comes first. */
+export function groupStaying(staying: readonly SkippedGuest[]): readonly StayingGroup[] {
+  return [...Map.groupBy(staying, ({ node, block }) => `${node} ${block}`).values()]
+    .flatMap(([first, ...others]): StayingGroup[] => (first ? [[first, ...others]] : []))
+    .sort(descending(({ length }) => length));
+}
+
+/** Guests that cause less of their node's load than this fraction are a minor obstacle. */
+export const DECISIVE_LOAD_SHARE = 1 / 3;
+
+/** Returns the fraction of the load of a node's guests that some of those guests cause. CPU and memory count alike. */
+export function loadShareOf(staying: readonly SkippedGuest[], cluster: Cluster): number {
+  const node = onlineNodes(cluster).find(({ name }) => name === staying[0]?.node);
+  if (node === undefined) return 0;
+  const loadOf = (guest: Guest) => {
+    const { cpu, memory } = sharesOn(node, guest);
+    return cpu + memory;
+  };
+  const vmids = new Set(staying.map(({ vmid }) => vmid));
+  const guests = cluster.guests.filter((guest) => guest.node === node.name);
+  const total = sumBy(guests, loadOf);
+  return total === 0 ? 0 : sumBy(guests, (guest) => (vmids.has(guest.vmid) ? loadOf(guest) : 0)) / total;
+}
+
+/** Returns the fractions of a node's CPUs and memory that a guest uses there. */
+export function sharesOn(node: OnlineNode, guest: Guest): Readonly<Record<Resource, number>> {
+  const { busyCpus, memoryBytes } = comparedLoad(guest);
+  return { cpu: busyCpus / Math.max(1, node.stats.cpuThreads), memory: memoryShare(memoryBytes, node) };
+}
+
+/**
+ * Returns what keeps each guest from making the way of a migration, the migration's own guest first. A reason that no
+ * permission ends hides the permissions, and those hide a reason that passes.
+ */
+export function findStaying(
+  { vmid, source, target }: PlannedMigration,
+  cluster: Cluster,
+  settings: BalanceSettings,
+): readonly SkippedGuest[] {
+  const index = indexCluster(cluster, settings);
+  const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
+  const node = index.node(target);
+  return cluster.guests
+    .filter((guest) => guest.node === source && (guest.status !== 'stopped' || guest.vmid === vmid))
+    .sort((left, right) => Number(right.vmid === vmid) - Number(left.vmid === vmid) || byVmid(left, right))
+    .flatMap((guest) => {
+      const bond = knownBond(guest, permitted);
+      const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, permitted);
+      if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
+      const block = bond ?? knownBond(guest, index) ?? taskBlock(guest);
+      if (block) return skippedGuest(guest, block.kind, describeGuestBlock(block));
+      return partitionGuests(index, undefined, [guest]).skipped;
+    });
+}
+
+/** Proxmox refuses to examine a locked VM, so a failed examination must not hide the lock. */
+function knownBond(guest: Guest, index: ClusterIndex): GuestBlock | undefined {
+  const block = lastingBlock(guest, index);
+  return block && traitsOfGuestBlock(block).group !== 'Unexamined' ? block : undefined;
+}
+
+/** A task is named instead of its lock, because nobody must remove the lock of a task that still runs. */
+function taskBlock({ activeTask: task, mayAwaitBackup }: Guest) {
+  if (task !== undefined) return { kind: 'BusyWithTask', task } as const;
+  return mayAwaitBackup && IN_BACKUP_JOB;
+}
+
+/** Says in a sentence which guests cannot leave their node, and why. */
+export function describeStaying([first, ...others]: StayingGroup): string {
+  const { reason } = first;
+  if (others.length === 0) return `${guestLabel(first)} cannot leave ${first.node}: ${reason}.`;
+  return `${countOf(others.length + 1, 'guest')} cannot leave ${first.node}, such as ${guestLabel(first)}: ${reason}.`;
+}
+
+/** Names an obstacle, and takes its remedy from the table of reasons. */
+export function explainObstacle(
+  obstacle: StayingGroup,
+  scope: Pick<StuckPlan, 'cluster' | 'settings'>,
+): Impasse {
+  const [{ block, vmid, node }, second] = obstacle;
+  const cause = describeStaying(obstacle);
+  const guest = scope.cluster.guests.find((each) => each.vmid === vmid);
+  if (block === 'TiedToNode' && guest && guest.homeNode === undefined) {
+    const ties = onlineNodes(scope.cluster).flatMap(({ name }) => tiesAgainst(guest, name, scope));
+    const remedies = unique(ties.map(({ kind }) => TIE_REMEDIES[kind]));
+    if (remedies.length > 0) return { cause, remedy: remedies.join(' ') };
+  }
+  if (block !== 'Locked') return { cause, remedy: BLOCK_REMEDIES[block] };
+  const tool = guest?.type === 'lxc' ? 'pct' : 'qm';
+  const others = second ? ', and likewise for the other guests' : '';
+  return {
+    cause,
+    remedy: `If no task holds the lock any more, run \`${tool} unlock ${vmid}\` on ${node}${others}.`,
+  };
+}

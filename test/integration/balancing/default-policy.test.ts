@@ -1,0 +1,81 @@
+import { expect } from 'chai';
+import { viewPlan } from '../../../src/presentation/view-migrations.ts';
+import { balancedClusters, MINUTE_MS } from '../../support/closed-loop/balanced-cluster.ts';
+import { overfilledTarget } from '../../support/closed-loop/cslb-oracle.ts';
+import { balanceUntilRest } from '../../support/closed-loop/rounds.ts';
+import {
+  FULL_PAGE_CACHES,
+  smallLocalNodes,
+  TIGHT_TARGETS,
+} from '../../support/closed-loop/tight-clusters.ts';
+import { policySpec } from '../../support/policies/policy-spec.ts';
+
+describe('the whole operator with the default strategy', () => {
+  const start = balancedClusters();
+  const { strategy } = policySpec();
+
+  for (const [situation, scenario] of Object.entries(FULL_PAGE_CACHES)) {
+    it(`counts the page cache as room, and relieves ${situation}`, async () => {
+      const world = await start(scenario, { strategy });
+
+      await world.pass(2 * MINUTE_MS);
+
+      expect(world.migrations()[0]).to.include({ source: 'pve1', target: 'pve2', exitStatus: 'OK' });
+      expect(world.nodes()[0]?.memory).to.be.below(0.9);
+    });
+  }
+
+  for (const [situation, scenario] of Object.entries(TIGHT_TARGETS)) {
+    const spec = { strategy, tolerance: '15%', weights: { cpu: 1, memory: 1 }, exclusions: { vmids: [100] } };
+
+    it(`fills no target to relieve CPU, with ${situation}`, async () => {
+      const world = await start(scenario, spec);
+
+      await world.pass(2 * MINUTE_MS);
+
+      expect(world.migrations()).to.deep.equal([]);
+      expect(world.status().plan?.blocked?.map(({ reason }) => reason)).to.include('NoRoom');
+    });
+
+    it(`shows before the first migration how full a target gets without headroom, with ${situation} @extended`, async () => {
+      const lifted = { ...spec, relieveAbove: { memory: '100%' } };
+      const world = await start(scenario, { ...lifted, mode: 'DryRun' });
+      await world.pass(MINUTE_MS);
+      const outlook = viewPlan({ policy: world.policy(), maintenances: [] })?.outlook;
+
+      world.edit({ spec: lifted });
+      await world.pass(2 * MINUTE_MS);
+
+      const percent = (100 * world.fullestMemory()).toFixed(1);
+      expect(outlook).to.equal(
+        `Planned with Cslb. The fullest target, pve2, will use ${percent}% of its memory.`,
+      );
+      expect(world.startedMigrations.flatMap(overfilledTarget)).to.have.lengthOf(1);
+    });
+  }
+
+  describe('on three small, full nodes with containers and local disks @extended', () => {
+    it('moves nothing by default, and names the full node and the setting that helps', async () => {
+      const world = await start(smallLocalNodes(), { strategy });
+
+      expect((await balanceUntilRest(world)).moves).to.deep.equal([]);
+      expect(world.condition('Ready')?.message).to.include('pve1').and.include('migration.localDisks');
+    });
+
+    const PERMISSIONS = {
+      'a VM if local disks may move': [{ localDisks: true }, '102 moved to pve2'],
+      'a container if it may also restart': [
+        { localDisks: true, containers: 'Restart' },
+        '101 moved to pve2',
+      ],
+    } as const;
+    for (const [what, [migration, move]] of Object.entries(PERMISSIONS)) {
+      it(`relieves the full node with ${what}, and comes to rest`, async () => {
+        const world = await start(smallLocalNodes(), { strategy, migration });
+
+        expect(await balanceUntilRest(world)).to.deep.include({ moves: [move], faults: [] });
+        expect(Math.max(...world.nodes().map(({ memory }) => memory))).to.be.at.most(0.9);
+      });
+    }
+  });
+});

@@ -1,0 +1,48 @@
+import { expect } from 'chai';
+import { assessFailover } from '../../../../src/balancing/capacity/failover.ts';
+import { buildFailoverModel } from '../../../../src/balancing/capacity/model/failover-model.ts';
+import { createRandom } from '../../../../src/lib/random.ts';
+import { cluster, gib, guest, haService, node } from '../../../support/balancing/cluster-model.ts';
+import { fullyRead } from '../../../support/balancing/cluster-services.ts';
+import { optimize, rule } from '../../../support/balancing/placement-settings.ts';
+
+const CLUSTERS = 300;
+
+/** Draws nearly full nodes. Returns a function that checks the loss of pve1 after some GiB were freed on each node. */
+function drawCheck(seed: number) {
+  const random = createRandom(seed);
+  const between = (low: number, high: number) => low + Math.floor(random() * (high - low + 1));
+  const usedGibs = Array.from({ length: between(3, 4) }, () => between(80, 99));
+  const guests = Array.from({ length: between(2, 5) }, (_, at) => {
+    const memoryBytes = gib(between(2, 16));
+    const ha = random() < 0.3 ? haService() : undefined;
+    return guest(100 + at, 'pve1', { memoryBytes, memoryMaxBytes: memoryBytes, ha });
+  });
+  const rules = [[], [rule('AntiAffinity', [100, 101])], [rule('Affinity', [100, 101])]][between(0, 2)] ?? [];
+  return (freedGibs: ReadonlyMap<string, number>) => {
+    const nodes = usedGibs.map((used, at) =>
+      node(`pve${at + 1}`, { memoryUsedGib: used - (freedGibs.get(`pve${at + 1}`) ?? 0) }),
+    );
+    const model = buildFailoverModel(
+      fullyRead(cluster({ nodes, guests })),
+      optimize({ placement: { rules } }),
+    );
+    return assessFailover(model, [{ name: 'pve1', nodes: ['pve1'] }]);
+  };
+}
+
+describe('the failover check on random full clusters', () => {
+  it('answers yes once the memory that it has asked for as its only remedy is free', () => {
+    const followed = Array.from({ length: CLUSTERS }, (_, seed) => seed).flatMap((seed) => {
+      const check = drawCheck(seed);
+      const remedy = check(new Map()).worst?.problems[0]?.remedy ?? '';
+      if (!/^free or add \d[^;]*$/.test(remedy)) return [];
+      const amounts = [...remedy.matchAll(/(\d+)Gi on (\w+)/g)];
+      const { answer } = check(new Map(amounts.map(([, gibs, name = '']) => [name, Number(gibs)])));
+      return { seed, remedy, answer };
+    });
+
+    expect(followed.filter(({ answer }) => answer !== 'Yes')).to.deep.equal([]);
+    expect(followed.length).to.be.above(CLUSTERS / 4);
+  });
+});

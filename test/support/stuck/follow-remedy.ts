@@ -1,0 +1,94 @@
+import { expect } from 'chai';
+import { parse } from 'yaml';
+import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
+import { parseBytes } from '../../../src/lib/bytes.ts';
+import type { Site } from './stuck-site.ts';
+
+/** A user who reads a message, and does only what its first remedy says. */
+
+type Action = (site: Site, words: readonly string[], message: string) => Site;
+
+function withSpec(site: Site, path: string, value: unknown): Site {
+  const put = (outer: unknown, [key, ...rest]: string[]): unknown =>
+    key === undefined ? value : { ...Object(outer), [key]: put(Object(outer)[key], rest) };
+  return { ...site, spec: Object(put(site.spec, path.split('.'))) };
+}
+
+/** Changes the guests of the node that the message says they cannot leave. */
+function changesGuests(change: (guest: GuestDocument) => GuestDocument): Action {
+  return (site, _, message) => {
+    const [, node] = /cannot leave (\w+)/.exec(message) ?? expect.fail(`It names no node: ${message}`);
+    return { ...site, guests: site.guests.map((guest) => (guest.node === node ? change(guest) : guest)) };
+  };
+}
+
+function doubles(field: 'gib' | 'cpus'): Action {
+  return (site, [name]) => ({
+    ...site,
+    nodes: site.nodes.map((node) => (node.name === name ? { ...node, [field]: 2 * node[field] } : node)),
+  });
+}
+
+const grantsPermissions: Action = (site, _, message) =>
+  [...message.matchAll(/`(migration\.\w+): (\w+)`/g)].reduce(
+    (changed, [, path = '', value = '']) => withSpec(changed, path, parse(value)),
+    site,
+  );
+
+const raisesTolerance: Action = (site, _, message) => {
+  const imbalance = Number(/The imbalance of ([\d.]+)%/.exec(message)?.[1]);
+  return withSpec(site, 'tolerance', `${Math.min(100, Math.floor(imbalance) + 1)}%`);
+};
+
+/** Takes each printed amount from the node's idle guests, the largest first. */
+const freesMemory: Action = (site, _, message) => {
+  const amounts = [...message.matchAll(/([\d.]+)([MG])i on (\w+)/g)];
+  const leftMib = new Map(
+    amounts.map(([, size, unit, node]) => [node, Number(size) * (unit === 'G' ? 1024 : 1)]),
+  );
+  const guests = site.guests.map((guest) => {
+    if (message.includes(`${guest.name}'`)) return guest;
+    const usedMib = (parseBytes(String(guest.demand?.memory)) ?? 0) / 2 ** 20;
+    const freedMib = Math.ceil(Math.min(usedMib * 0.9, Math.max(0, leftMib.get(guest.node) ?? 0)));
+    leftMib.set(guest.node, (leftMib.get(guest.node) ?? 0) - freedMib);
+    return { ...guest, demand: { ...guest.demand, memory: `${usedMib - freedMib}Mi` } };
+  });
+  return { ...site, guests };
+};
+
+const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
+  Optimize: [/set spec\.strategy: Optimize/, (site) => withSpec(site, 'strategy', 'Optimize')],
+  permissions: [/set `migration\./, grantsPermissions],
+  tolerance: [/raise the tolerance/, raisesTolerance],
+  minimumGain: [/lower minimumGain/, (site) => withSpec(site, 'stabilization.minimumGain', '0%')],
+  overcommit: [
+    /raise placement\.overcommit/,
+    (site) => withSpec(site, 'placement.overcommit.memory', '1000%'),
+  ],
+  exclusions: [/Change the exclusions/, (site) => withSpec(site, 'exclusions', {})],
+  unlock: [/`(?:qm|pct) unlock \d+`/, changesGuests(({ lock: _, ...guest }) => guest)],
+  device: [/Remove the device/, changesGuests(({ config: _, ...guest }) => guest)],
+  'CPU type': [/Choose a CPU type/, changesGuests(({ cpuType: _, ...guest }) => guest)],
+  "HA's balancer": [/Turn off `ha-auto-rebalance`/, (site) => ({ ...site, hasHaBalancer: false })],
+  'add memory': [/add memory to (\w+)/i, doubles('gib')],
+  'add CPUs': [/add CPUs to (\w+)/i, doubles('cpus')],
+  'free memory': [/free [\d.]+[MG]i on/, freesMemory],
+};
+
+/** Returns the site after the first remedy of the message. Fails unless that stands in the first two sentences. */
+export function followRemedy(site: Site, message: string): { readonly remedy: string; readonly site: Site } {
+  const opening = message.split(/(?<=\.) /, 2).join(' ');
+  const [first] = Object.entries(REMEDIES)
+    .flatMap(([remedy, [pattern, act]]) => {
+      const match = pattern.exec(opening);
+      return match ? [{ remedy, match, act }] : [];
+    })
+    .sort((left, right) => left.match.index - right.match.index);
+  const { remedy, match, act } = first ?? expect.fail(`No remedy follows the cause: ${message}`);
+  return { remedy, site: act(site, match.slice(1), message) };
+}
+
+/** Returns the first sentence of a message without its guests and figures, which do not make another cause. */
+export function causeIn(message: string): string {
+  return (message.split(/(?<=\.) /, 1)[0] ?? '').replaceAll(/ and \d+ more guests?|(?<!pve)\d[\d.]*/g, '');
+}
