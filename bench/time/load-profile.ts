@@ -114,7 +114,6 @@ export function bursts(seed: number): LoadProfile {
       cpuCores: 32,
       memoryTotalBytes: 128 * 2 ** 30,
       memoryUsedBytes: perNode * 8 * 2 ** 30,
-      memoryFreeBytes: (128 - perNode * 8) * 2 ** 30,
       cpuUsedShare: (perNode * cpus) / 32,
     };
     return { ...node, stats };

@@ -119,7 +119,6 @@ export function createReplayedCluster({ start, factorsOf, lifetimes, reboots = [
       const stats = {
         ...node.stats,
         memoryUsedBytes: memoryBytes,
-        memoryFreeBytes: node.stats.memoryTotalBytes - memoryBytes,
         cpuUsedShare: busyCpus / node.stats.cpuThreads,
         loadAverage: [busyCpus, busyCpus, busyCpus] as const,
       };

@@ -3,7 +3,7 @@ import { invalidInput } from '../../../src/lib/errors.ts';
 import { specOf } from '../policy-balancer.ts';
 import { chosenFields, chosenTraces, type TraceOptions } from '../trace-options.ts';
 import { BALANCERS, type BalancerName } from './balancers.ts';
-import { figuresOf, type Run } from './report.ts';
+import { figuresOf, type Run, withTotals } from './report.ts';
 import { runTrace } from './run-trace.ts';
 
 interface ComparisonOptions extends TraceOptions {
@@ -23,7 +23,10 @@ export async function compareBalancers(
   const spec = specOf(fields);
   const traces = chosenTraces(paths, options);
   const runs: Run[] = [];
-  const save = () => options.moves !== undefined && writeFileSync(options.moves, `${JSON.stringify(runs)}\n`);
+  const save = () => {
+    if (options.moves === undefined) return;
+    writeFileSync(options.moves, `${JSON.stringify(withTotals(runs))}\n`);
+  };
   // A path that cannot be written should fail before the first run.
   save();
   for (const { name, trace } of traces) {

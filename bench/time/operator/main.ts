@@ -4,7 +4,7 @@
 //       --mixes 101-112,119               runs the clusters that these seeds draw from the traces' guests
 //       --balancers rule,Optimize         runs only some of none, rule, early-rule, Cslb and Optimize
 //       --spec '{tolerance: 15%}'         changes fields of the policy
-//       --moves OUT.json                  also writes every run's migrations and saturated periods
+//       --moves OUT.json                  also writes every run's figures, migrations and saturated periods, and the totals
 import { parseArgs } from 'node:util';
 import { invalidInput } from '../../../src/lib/errors.ts';
 import { print, runCommand } from '../command.ts';

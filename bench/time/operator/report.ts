@@ -15,21 +15,27 @@ const sumOf =
   (figure: (score: Score) => number): Figure =>
   (scores) =>
     scores.reduce((sum, score) => sum + figure(score), 0);
+const hotHours = sumOf((score) => score.hotHours);
 const migrations = sumOf(({ moves }) => moves.length);
 const unservedCpuHours = sumOf((score) => score.unservedCpuHours);
+const fullMemoryHours = sumOf((score) => score.fullMemoryHours);
+const nodesOutOfMemory = sumOf(({ outOfMemoryNodes }) => outOfMemoryNodes.length);
 const longestSaturation: Figure = (scores) =>
   scores.flatMap(({ saturations }) => saturations).reduce((most, { hours }) => Math.max(most, hours), 0);
 
 const FIGURES = [
-  { title: 'HOURS ABOVE 90 %', of: sumOf(({ hotHours }) => hotHours), digits: 1 },
+  { title: 'HOURS ABOVE 90 %', of: hotHours, digits: 1 },
   { title: 'MIGRATIONS', of: migrations, digits: 0 },
   { title: 'CPU HOURS NOT SERVED', of: unservedCpuHours, digits: 1 },
   { title: 'HOURS SATURATED IN A ROW', of: longestSaturation, digits: 1 },
-  { title: 'HOURS ABOVE 95 % MEMORY', of: sumOf(({ fullMemoryHours }) => fullMemoryHours), digits: 1 },
+  { title: 'HOURS ABOVE 95 % MEMORY', of: fullMemoryHours, digits: 1 },
+  { title: 'NODES OUT OF MEMORY', of: nodesOutOfMemory, digits: 0 },
 ];
 
 /** What `Optimize` is to achieve, compared with the simple rule. */
 const TARGET = { saturatedHours: 2, unservedFactor: 1.25, migrationFactor: 0.6 } as const;
+/** With `Cslb`, a node's memory may be above 95 % for this many hours, summed over all traces. */
+const CSLB_FULL_MEMORY_HOURS = 24;
 
 /** Returns the cells of a row that stands for all these scores. */
 export function figuresOf(scores: readonly Score[]): readonly string[] {
@@ -53,15 +59,56 @@ export function scoreTable(runs: readonly Run[]): Table {
   };
 }
 
-/** Says whether `Optimize` meets each part of its target. Returns no line unless it and the rule have both run. */
+/** Adds to each run the totals of its balancer over all traces. */
+export function withTotals(runs: readonly Run[]) {
+  return runs.map((run) => {
+    const scores = scoresOf(runs.filter(({ balancer }) => balancer === run.balancer));
+    const totals = {
+      hotHours: hotHours(scores),
+      migrations: migrations(scores),
+      unservedCpuHours: unservedCpuHours(scores),
+      longestSaturationHours: longestSaturation(scores),
+      fullMemoryHours: fullMemoryHours(scores),
+      nodesOutOfMemory: nodesOutOfMemory(scores),
+    };
+    return { ...run, totals };
+  });
+}
+
+/** Says whether each strategy meets each part of its target. */
 export function targetLines(runs: readonly Run[]): readonly string[] {
+  return [...cslbTargetLines(runs), ...optimizeTargetLines(runs)];
+}
+
+/** Returns no line unless `Cslb` and no balancing have both run. */
+function cslbTargetLines(runs: readonly Run[]): readonly string[] {
+  const unbalanced = runs.filter(({ balancer }) => balancer === 'none');
+  const cslb = runs.filter(({ balancer }) => balancer === 'Cslb');
+  if (unbalanced.length === 0 || cslb.length === 0) return [];
+  const ranOutOfMemory = ({ score }: Run) => score.outOfMemoryNodes.length > 0;
+  const excused = unbalanced.filter(ranOutOfMemory).map(({ trace }) => trace);
+  const harmed = cslb
+    .filter(ranOutOfMemory)
+    .map(({ trace }) => trace)
+    .filter((trace) => !excused.includes(trace));
+  const fullHours = fullMemoryHours(scoresOf(cslb));
+  const unserved = unservedCpuHours(scoresOf(cslb));
+  const unservedUnbalanced = unservedCpuHours(scoresOf(unbalanced));
+  return [
+    `${verdict(harmed.length === 0)}: A node out of memory with Cslb, but not without balancing: ${harmed.join(', ') || 'none'}.`,
+    `${verdict(fullHours <= CSLB_FULL_MEMORY_HOURS)}: Hours above 95 % memory with Cslb: ${fullHours.toFixed(1)} (target: at most ${CSLB_FULL_MEMORY_HOURS}).`,
+    `${verdict(unserved < unservedUnbalanced)}: CPU hours not served with Cslb: ${unserved.toFixed(1)} (target: fewer than the ${unservedUnbalanced.toFixed(1)} without balancing).`,
+  ];
+}
+
+/** Returns no line unless `Optimize` and the rule have both run. */
+function optimizeTargetLines(runs: readonly Run[]): readonly string[] {
   const rule = runs.filter(({ balancer }) => balancer === 'rule');
   const optimize = runs.filter(({ balancer }) => balancer === 'Optimize');
   if (rule.length === 0 || optimize.length === 0) return [];
   const uncured = optimize
     .filter(({ trace, score }) => rule.some((run) => run.trace === trace && isStuckAlone(score, run.score)))
     .map(({ trace }) => trace);
-  const verdict = (isMet: boolean) => (isMet ? 'Met' : 'Missed');
   const compared = (what: string, figure: Figure, factor: number, digits: number) => {
     const [own, rules] = [figure(scoresOf(optimize)), figure(scoresOf(rule))];
     const limit = `at most ${factor} times the rule's ${rules.toFixed(digits)}`;
@@ -73,6 +120,10 @@ export function targetLines(runs: readonly Run[]): readonly string[] {
     compared('CPU hours not served', unservedCpuHours, TARGET.unservedFactor, 1),
     compared('Migrations', migrations, TARGET.migrationFactor, 0),
   ];
+}
+
+function verdict(isMet: boolean): string {
+  return isMet ? 'Met' : 'Missed';
 }
 
 /** Whether a node is saturated for too long, even without the time in which the rule has that failure too. */

@@ -7,6 +7,8 @@ export interface Score {
   readonly hotHours: number;
   /** The hours in which the memory of any node was above 95 %. */
   readonly fullMemoryHours: number;
+  /** The nodes that at some time needed more memory than they have, in alphabetical order. */
+  readonly outOfMemoryNodes: readonly string[];
   /** The CPU time that guests wanted beyond what their nodes have. */
   readonly unservedCpuHours: number;
   readonly saturations: readonly Saturation[];
@@ -16,7 +18,7 @@ export interface Score {
   readonly faults: readonly string[];
 }
 
-/** A period in which a node's guests wanted all of its CPUs, or more. */
+/** A period that begins when a node's guests want all of its CPUs, and ends when they want less than 95 %. */
 export interface Saturation {
   readonly node: string;
   readonly hour: number;
@@ -35,31 +37,36 @@ const SAMPLE_MS = 10_000;
 const SAMPLE_HOURS = SAMPLE_MS / HOUR_MS;
 const HOT_LOAD = 0.9;
 const FULL_MEMORY = 0.95;
+/** A saturated node is cured only below this CPU load, because a dip to 99 % relieves no guest. */
+const CURED_CPU_LOAD = 0.95;
 
 /** Samples the simulator's true state from now on. Returns a function that gives the score so far. */
 export function startScoring(cluster: Cluster): () => Score {
   const start = cluster.now();
   const moves: Move[] = [];
   const saturations: { readonly node: string; readonly first: number; end: number }[] = [];
+  const outOfMemoryNodes = new Set<string>();
   const totals = { samples: 0, hot: 0, fullMemory: 0, missingCpus: 0 };
 
-  function noteSaturation(node: string): void {
+  function noteCpuLoad(node: string, cpu: number): void {
     const last = saturations.findLast((each) => each.node === node);
-    if (last?.end === totals.samples) last.end += 1;
-    else saturations.push({ node, first: totals.samples, end: totals.samples + 1 });
+    if (last?.end === totals.samples && cpu >= CURED_CPU_LOAD) last.end += 1;
+    else if (cpu >= 1) saturations.push({ node, first: totals.samples, end: totals.samples + 1 });
   }
 
   function sample(): void {
     const loads = [...cluster.nodes.values()].map((node) => {
-      const { demandedCores, cpu, memoryUsedBytes } = nodeLoad(cluster, node);
+      const { demandedCores, cpu, memoryUsedBytes, memoryLeftBytes } = nodeLoad(cluster, node);
       const memory = memoryUsedBytes / node.memoryBytes;
-      return { name: node.name, cpu, memory, missingCpus: Math.max(0, demandedCores - node.cpus) };
+      const missingCpus = Math.max(0, demandedCores - node.cpus);
+      return { name: node.name, cpu, memory, memoryLeftBytes, missingCpus };
     });
     if (loads.some(({ cpu, memory }) => Math.max(cpu, memory) > HOT_LOAD)) totals.hot += 1;
     if (loads.some(({ memory }) => memory > FULL_MEMORY)) totals.fullMemory += 1;
-    for (const { name, cpu, missingCpus } of loads) {
+    for (const { name, cpu, memoryLeftBytes, missingCpus } of loads) {
       totals.missingCpus += missingCpus;
-      if (cpu >= 1) noteSaturation(name);
+      noteCpuLoad(name, cpu);
+      if (memoryLeftBytes < 0) outOfMemoryNodes.add(name);
     }
     totals.samples += 1;
     cluster.timeline.after(SAMPLE_MS, sample);
@@ -73,6 +80,7 @@ export function startScoring(cluster: Cluster): () => Score {
   return () => ({
     hotHours: totals.hot * SAMPLE_HOURS,
     fullMemoryHours: totals.fullMemory * SAMPLE_HOURS,
+    outOfMemoryNodes: [...outOfMemoryNodes].sort(),
     unservedCpuHours: totals.missingCpus * SAMPLE_HOURS,
     saturations: saturations.map(({ node, first, end }) => ({
       node,

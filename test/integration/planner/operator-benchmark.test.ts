@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { BALANCERS, type BalancerName } from '../../../bench/time/operator/balancers.ts';
 import { compareBalancers } from '../../../bench/time/operator/compare-balancers.ts';
-import { type Run, scoreTable, targetLines } from '../../../bench/time/operator/report.ts';
+import { type Run, scoreTable, targetLines, withTotals } from '../../../bench/time/operator/report.ts';
 import { runTrace } from '../../../bench/time/operator/run-trace.ts';
 import type { Trace } from '../../../bench/time/trace.ts';
 import { chosenTraces } from '../../../bench/time/trace-options.ts';
@@ -42,7 +42,7 @@ describe('the benchmark of the whole operator', () => {
     });
 
     it('counts the hot hours, the CPU hours not served and the longest saturation of no balancing', () => {
-      expect(scoreTable(runs).rows[0]).to.deep.equal(['one', 'none', '0.5', '0', '3.0', '0.5', '0.0']);
+      expect(scoreTable(runs).rows[0]).to.deep.equal(['one', 'none', '0.5', '0', '3.0', '0.5', '0.0', '0']);
     });
 
     it('keeps the node saturated until the migration of the simple rule has ended', () => {
@@ -61,12 +61,12 @@ describe('the benchmark of the whole operator', () => {
       });
     }
 
-    it('shows its progress, and writes every run with --moves', () => {
+    it('shows its progress, and writes every run and the totals with --moves', () => {
       expect(progress.slice(0, 2)).to.deep.equal([
         '[1/5] one, none: day 1 of 1 ...',
-        '[1/5] one, none: 0.5 / 0 / 3.0 / 0.5 / 0.0',
+        '[1/5] one, none: 0.5 / 0 / 3.0 / 0.5 / 0.0 / 0',
       ]);
-      expect(JSON.parse(readFileSync(join(folder, 'moves.json'), 'utf8'))).to.deep.equal(runs);
+      expect(JSON.parse(readFileSync(join(folder, 'moves.json'), 'utf8'))).to.deep.equal(withTotals(runs));
     });
   });
 
@@ -76,6 +76,37 @@ describe('the benchmark of the whole operator', () => {
 
     expect(hot.hotHours).to.be.closeTo(1, 0.001);
     expect(ruled.moves).to.have.length(1);
+  });
+
+  describe('on a saturated node whose demand dips for a quarter of an hour', () => {
+    const saturationsWith = async (cpusInDip: number) => {
+      const demand = (step: number) => (step >= 3 && step < 6 ? cpusInDip : 21) / 3;
+      return (await unbalanced(traceOf(12, times(3, [0, demand])))).saturations;
+    };
+
+    it('counts one saturation if the demand only dips to 99 %', async () => {
+      expect(await saturationsWith(19.8)).to.deep.equal([{ node: 'pve1', hour: 0, hours: 1 }]);
+    });
+
+    it('counts the node as cured in between if the demand dips to 90 %', async () => {
+      expect(await saturationsWith(18)).to.deep.equal([
+        { node: 'pve1', hour: 0, hours: 0.25 },
+        { node: 'pve1', hour: 0.5, hours: 0.5 },
+      ]);
+    });
+  });
+
+  it('counts no saturation on a node whose demand never exceeds 99 %', async () => {
+    expect((await unbalanced(traceOf(2, times(3, [0, steady(6.6)])))).saturations).to.deep.equal([]);
+  });
+
+  it('names the node whose guests need more memory than it has, and not a node that is only full', async () => {
+    const score = await unbalanced(
+      traceOf(12, [...times(2, [0, steady(0), 47.5]), ...times(2, [1, steady(0), 50])]),
+    );
+
+    expect(score.outOfMemoryNodes).to.deep.equal(['pve2']);
+    expect(score.fullMemoryHours).to.be.closeTo(1, 0.001);
   });
 
   it('counts a guest only while it exists', async () => {
@@ -119,21 +150,60 @@ describe('the report of the benchmark of the whole operator', () => {
   const runOf = (
     trace: string,
     balancer: BalancerName,
-    { migrations = 0, unservedCpuHours = 0, hour = 0, hours = 0 },
+    { migrations = 0, unservedCpuHours = 0, hour = 0, hours = 0, fullMemoryHours = 0, isOutOfMemory = false },
   ): Run => ({
     trace,
     balancer,
     score: {
-      ...{ hotHours: hours, fullMemoryHours: 0, unservedCpuHours, faults: [] },
+      ...{ hotHours: hours, fullMemoryHours, unservedCpuHours, faults: [] },
+      outOfMemoryNodes: isOutOfMemory ? ['pve1'] : [],
       moves: Array.from({ length: migrations }, () => MOVE),
       saturations: [{ node: 'pve1', hour, hours }],
     },
   });
 
   it('adds up several traces, but shows the longest saturation', () => {
-    const runs = [2, 3].map((hours) => runOf(`mix ${hours}`, 'rule', { hours, migrations: 4 }));
+    const runs = [2, 3].map((hours) =>
+      runOf(`mix ${hours}`, 'rule', { hours, migrations: 4, fullMemoryHours: 1, isOutOfMemory: true }),
+    );
 
-    expect(scoreTable(runs).rows.at(-1)).to.deep.equal(['all', 'rule', '5.0', '8', '0.0', '3.0', '0.0']);
+    expect(scoreTable(runs).rows.at(-1)).to.deep.equal(['all', 'rule', '5.0', '8', '0.0', '3.0', '2.0', '2']);
+    expect(withTotals([...runs, runOf('mix 2', 'none', { hours: 9 })])[0]?.totals).to.deep.equal({
+      hotHours: 5,
+      migrations: 8,
+      unservedCpuHours: 0,
+      longestSaturationHours: 3,
+      fullMemoryHours: 2,
+      nodesOutOfMemory: 2,
+    });
+  });
+
+  it('says that Cslb meets its target if it runs out of memory only where no balancing does too', () => {
+    const lines = targetLines([
+      runOf('mix 1', 'none', { unservedCpuHours: 5, isOutOfMemory: true }),
+      runOf('mix 1', 'Cslb', { unservedCpuHours: 4, fullMemoryHours: 24, isOutOfMemory: true }),
+    ]);
+
+    expect(lines).to.deep.equal([
+      'Met: A node out of memory with Cslb, but not without balancing: none.',
+      'Met: Hours above 95 % memory with Cslb: 24.0 (target: at most 24).',
+      'Met: CPU hours not served with Cslb: 4.0 (target: fewer than the 5.0 without balancing).',
+    ]);
+  });
+
+  it('says that Cslb misses its target if it fills nodes, and serves no more CPU than no balancing', () => {
+    const lines = targetLines([
+      runOf('mix 1', 'none', { unservedCpuHours: 5, isOutOfMemory: true }),
+      runOf('mix 1', 'Cslb', { unservedCpuHours: 5, fullMemoryHours: 13 }),
+      runOf('mix 2', 'none', {}),
+      runOf('mix 2', 'Cslb', { fullMemoryHours: 12, isOutOfMemory: true }),
+    ]);
+
+    expect(lines).to.deep.equal([
+      'Missed: A node out of memory with Cslb, but not without balancing: mix 2.',
+      'Missed: Hours above 95 % memory with Cslb: 25.0 (target: at most 24).',
+      'Missed: CPU hours not served with Cslb: 5.0 (target: fewer than the 5.0 without balancing).',
+    ]);
   });
 
   it('says which parts of the target Optimize meets', () => {
