@@ -15,6 +15,8 @@ spec:
       valuesObject:
         image: {registry: registry.example, repository: pve-cslb-operator, tag: dev}
         replicaCount: 2
+        # Nobody is told of a harmed guest until you uncomment this line. It needs the Prometheus Operator.
+        # metrics: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}
   destination: {server: https://kubernetes.default.svc, namespace: pve-cslb-system}
   syncPolicy:
     automated: {prune: true, selfHeal: true}

@@ -1,4 +1,5 @@
-# Applies the operator first, then the clusters and policies.
+# Applies the operator first, then the clusters and policies. Put this file into the directory
+# that Flux was bootstrapped with, such as clusters/home.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: {name: pve-cslb-operator, namespace: flux-system}

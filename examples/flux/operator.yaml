@@ -32,3 +32,5 @@ spec:
   driftDetection: {mode: enabled}
   values:
     image: {registry: registry.example, repository: pve-cslb-operator, tag: dev}
+    # Nobody is told of a harmed guest until you uncomment this line. It needs the Prometheus Operator.
+    # metrics: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}

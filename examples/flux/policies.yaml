@@ -15,18 +15,23 @@ apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata: {name: lab, namespace: pve-cslb-system}
 spec:
-  interval: 1h
+  interval: 10m                      # how long a patched or deleted policy may stay so
+  driftDetection: {mode: enabled}
   dependsOn:
     - {name: pve-cslb-operator, namespace: pve-cslb-system}
   chartRef: {kind: OCIRepository, name: pve-cslb-policies}
   # Keep `disableWait`. Otherwise a stalled policy fails the release, and if your repository's defaults
   # force `RemediateOnFailure`, Flux undoes the commit, even `suspend: true`.
-  # Add no `retryInterval`, which is invalid under those defaults. `strategy` needs Flux 2.7 or newer.
+  # Add no `retryInterval`, which is invalid under those defaults.
+  # Keep `serverSideApply` off (Flux 2.8 or newer). Otherwise a field that init or kubectl has set
+  # stays in the cluster when a commit removes it.
   install:
     disableWait: true
+    serverSideApply: false
     strategy: {name: RetryOnFailure}
   upgrade:
     disableWait: true
+    serverSideApply: disabled
     strategy: {name: RetryOnFailure}
   values:
     clusters:

@@ -1,0 +1,204 @@
+// @extended: It is slow.
+
+import { delimiter, dirname } from 'node:path';
+import { expect } from 'chai';
+import { type ChartLab, openChartLab, portValues } from '../support/chart/chart-lab.ts';
+import { chartFolder, chartTool } from '../support/chart/helm.ts';
+import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
+import { blocksBelow } from '../support/documentation/documented-blocks.ts';
+import {
+  applyByHand,
+  FIELD_OF_INIT,
+  PLAIN_SPEC,
+  policyManifest,
+  SYSTEM,
+  storedSpec,
+  withDefaults,
+} from '../support/gitops/first-policy.ts';
+import {
+  correctDrift,
+  exampleRelease,
+  installRelease,
+  type ReleaseSpec,
+  upgradeRelease,
+} from '../support/gitops/helm-controller.ts';
+import { createGitOpsManager, FLUX } from '../support/third-party/gitops-manager.ts';
+
+const OPERATOR = 'pve-cslb-operator';
+const SCOPE = `--namespace=${SYSTEM}`;
+const EXAMPLE = exampleRelease();
+/** A HelmRelease with Flux's defaults, which applies server-side and corrects no drift. */
+const DEFAULT_RELEASE: ReleaseSpec = {};
+const LAST_COMMIT = { ...PLAIN_SPEC, tolerance: '12%' };
+
+const valuesOf = (spec: object) => ({ policies: { lab: { spec } } });
+
+describe('a policy that has moved from kubectl into Git', () => {
+  let lab: ChartLab;
+  let shell: PluginShell;
+  let firstCommit: object;
+
+  before(async () => {
+    lab = await openChartLab();
+    shell = await openPluginShell(lab.controlPlane.adminKubeconfig);
+    await lab.helm(
+      ['install', OPERATOR, chartFolder(OPERATOR), SCOPE, '--create-namespace'],
+      await portValues(),
+    );
+    await lab.startOperator(SYSTEM, OPERATOR);
+  });
+
+  beforeEach(async () => {
+    await lab.helm(['uninstall', 'lab', SCOPE, '--ignore-not-found']);
+    await lab.kubectl(['delete', 'bpol', '--all', SCOPE]);
+    firstCommit = await applyByHand(lab);
+  });
+
+  after(async () => {
+    shell.close();
+    await lab.close();
+  });
+
+  const patch = (spec: object) =>
+    lab.kubectl(['patch', 'bpol/lab', SCOPE, '--type=merge', `--patch=${JSON.stringify({ spec })}`]);
+
+  async function expectEqualTo(commit: object): Promise<void> {
+    expect(await storedSpec(lab)).to.deep.equal(await withDefaults(lab, commit));
+  }
+
+  async function commitBoth(release: ReleaseSpec): Promise<void> {
+    await installRelease(lab, release, valuesOf(firstCommit));
+    await upgradeRelease(lab, release, valuesOf(LAST_COMMIT));
+  }
+
+  async function type(commands: string) {
+    const path = `${dirname(await chartTool('helm'))}${delimiter}$PATH`;
+    return shell.run(`set -e; PATH="${path}"; cd '${lab.directory}'\n${commands}`);
+  }
+
+  describe('under the HelmRelease of examples/flux', () => {
+    it('loses every field that a later commit removes', async () => {
+      await commitBoth(EXAMPLE);
+      await expectEqualTo(LAST_COMMIT);
+    });
+
+    it('gets its mode back after a patch, and is created again after its deletion', async () => {
+      await commitBoth(EXAMPLE);
+      await patch({ mode: 'Automatic' });
+      await correctDrift(lab, EXAMPLE);
+      expect(await storedSpec(lab)).to.include({ mode: 'DryRun' });
+
+      await lab.kubectl(['delete', 'bpol/lab', SCOPE]);
+      await correctDrift(lab, EXAMPLE);
+      await expectEqualTo(LAST_COMMIT);
+    });
+
+    it('keeps a patched field that Git lacks, as the guide warns', async () => {
+      await commitBoth(EXAMPLE);
+      await patch({ maxMigrations: 1 });
+      await correctDrift(lab, EXAMPLE);
+      await expectEqualTo({ ...LAST_COMMIT, maxMigrations: 1 });
+    });
+
+    it("keeps a placement rule that somebody has added beside Git's rule, as the guide warns", async () => {
+      const pin = (name: string, vmid: number) => ({
+        name,
+        type: 'Pin',
+        guests: { vmids: [vmid] },
+        nodes: ['pve1'],
+      });
+      const placement = { rules: [pin('from-git', 100), pin('by-hand', 102)] };
+      await installRelease(
+        lab,
+        EXAMPLE,
+        valuesOf({ ...firstCommit, placement: { rules: [pin('from-git', 100)] } }),
+      );
+      await patch({ placement });
+      await correctDrift(lab, EXAMPLE);
+      await expectEqualTo({ ...firstCommit, placement });
+    });
+
+    it('is suspended again by Flux if resume has lifted the suspension that kubectl had set', async () => {
+      await installRelease(lab, EXAMPLE, valuesOf(firstCommit));
+      await type('kubectl cslb resume --all');
+      expect(await storedSpec(lab)).to.include({ suspend: false });
+      await correctDrift(lab, EXAMPLE);
+      await expectEqualTo(firstCommit);
+    });
+
+    it('stays stopped through corrections and commits, and is not resumed while Git suspends it', async () => {
+      await commitBoth(EXAMPLE);
+      expect(await type('kubectl cslb stop --all')).to.include({ code: 0 });
+      await correctDrift(lab, EXAMPLE);
+      await upgradeRelease(lab, EXAMPLE, valuesOf({ ...LAST_COMMIT, suspend: false }));
+      await correctDrift(lab, EXAMPLE);
+      const { metadata } = await lab
+        .objects(SYSTEM)
+        .policyWhen(
+          'lab',
+          'is suspended after the commit',
+          ({ metadata, status }) =>
+            status?.observedGeneration === metadata.generation && status?.suspension !== undefined,
+        );
+      expect(metadata.annotations).to.have.property('pve-cslb.io/stopped');
+
+      await upgradeRelease(lab, EXAMPLE, valuesOf({ ...LAST_COMMIT, suspend: true }));
+      expect(await type('kubectl cslb resume --all')).to.include({ code: 1 });
+      expect(await storedSpec(lab)).to.include({ suspend: true });
+    });
+  });
+
+  describe("that a HelmRelease with Flux's defaults has taken over already", () => {
+    it("loses the fields that a commit removes once the HelmRelease has the example's settings", async () => {
+      await installRelease(lab, DEFAULT_RELEASE, valuesOf(firstCommit));
+      await upgradeRelease(lab, EXAMPLE, valuesOf(LAST_COMMIT));
+      await expectEqualTo(LAST_COMMIT);
+    });
+
+    it("shows and loses its leftover fields with the guide's commands, and keeps an emergency stop", async () => {
+      const [compare = '', replace = ''] = blocksBelow('docs/guides/gitops.md', 'Removing leftover fields');
+      await commitBoth(DEFAULT_RELEASE);
+      await upgradeRelease(lab, EXAMPLE, valuesOf(LAST_COMMIT));
+      await lab.kubectl(['annotate', 'bpol/lab', SCOPE, 'pve-cslb.io/stopped=2026-01-05T00:00:00Z']);
+
+      expect((await type(compare)).stdout).to.match(/^< +"containers": "Restart"/m);
+      expect(await storedSpec(lab)).to.include({ suspend: true });
+
+      expect(await type(replace)).to.include({ code: 0 });
+      await expectEqualTo(LAST_COMMIT);
+      expect(await type(compare)).to.include({ code: 0, stdout: '' });
+      expect(await lab.kubectl(['get', 'bpol/lab', SCOPE, '--output=yaml'])).to.include(
+        'pve-cslb.io/stopped',
+      );
+    });
+  });
+
+  describe('under Helm alone', () => {
+    it('keeps a patched mode through an upgrade that changes another field, and is created again by an upgrade', async () => {
+      const helm = (spec: object, ...flags: readonly string[]) =>
+        lab.helm(
+          ['upgrade', '--install', 'lab', chartFolder('pve-cslb-policies'), SCOPE, ...flags],
+          valuesOf(spec),
+        );
+      await helm(firstCommit, '--take-ownership', '--server-side=false');
+      await patch({ mode: 'Automatic' });
+      await helm(LAST_COMMIT);
+      await expectEqualTo({ ...LAST_COMMIT, mode: 'Automatic' });
+
+      await lab.kubectl(['delete', 'bpol/lab', SCOPE]);
+      await helm(LAST_COMMIT);
+      await expectEqualTo(LAST_COMMIT);
+    });
+  });
+
+  describe('as a plain manifest under a Kustomization', () => {
+    it("loses kubectl's fields when a commit removes them, but keeps the value of init, as the guide warns", async () => {
+      const flux = createGitOpsManager(lab, FLUX);
+      // Flux labels what it applies, so its first sync always writes.
+      const labels = { 'kustomize.toolkit.fluxcd.io/name': 'proxmox' };
+      for (const manifest of [firstCommit, LAST_COMMIT].map((spec) => policyManifest(spec)))
+        await flux.apply({ ...manifest, metadata: { ...manifest.metadata, labels } });
+      await expectEqualTo({ ...LAST_COMMIT, ...FIELD_OF_INIT });
+    });
+  });
+});
