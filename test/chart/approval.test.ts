@@ -352,7 +352,7 @@ describe('approval as a separate permission, on a real API server,', () => {
     const refused = await approve('editor');
     expect(refused.code).not.to.equal(0);
     expect(refused.stderr).to.equal(
-      'kubectl cslb: Approving a plan needs the verb `approve` on balancepolicies.pve-cslb.io in namespace team: ask somebody who has it, such as an admin of the namespace.\n',
+      "kubectl cslb: Approving a plan needs the verb 'approve' on balancepolicies.pve-cslb.io in namespace team: ask somebody who has it, such as an admin of the namespace.\n",
     );
     expect((await approve('admin')).code).to.equal(0);
   });

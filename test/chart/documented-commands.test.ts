@@ -24,7 +24,7 @@ const PAGE = 'docs/guides/install.md';
 const guide = (heading: string) => blocksBelow(PAGE, heading);
 
 describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
-  const [, clone = ''] = guide('Choose a release or a clone');
+  const [clone = ''] = guide('Choose a release or a clone');
   // Later blocks use the variables of earlier ones.
   const fromClone = (...headings: readonly string[]) =>
     ['The operator from a clone', ...headings].flatMap(guide).join('');
@@ -46,8 +46,12 @@ describe(`the commands of ${PAGE} for a clone, on an empty cluster,`, () => {
     symlinkSync(fileURLToPath(new URL('helm', ROOT)), join(directory, 'helm'));
     // Docker is a stub, because the image tests cover the build.
     stub('docker', 'echo "docker $*"');
-    // Each node of k3s is a directory.
-    stub('ssh', 'mkdir -p "$1" && sh -c "$(echo "$2" | sed "s|/var/lib/rancher/k3s/agent|$1|")"');
+    // Each node of k3s is a directory, whose path only `sudo` knows.
+    stub(
+      'ssh',
+      'mkdir -p "$1" && NODE=$1 sh -c "$(echo "$2" | sed "s|/var/lib/rancher/k3s/agent|ROOT_ONLY|")"',
+    );
+    stub('sudo', '"$1" "$2" "$(echo "$3" | sed "s|ROOT_ONLY|$NODE|")"');
     await controlPlane.api.create(kubernetesNode('arm64'));
     checkOut('1234567');
   });

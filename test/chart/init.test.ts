@@ -21,21 +21,15 @@ import {
 import { openPluginShell, type PluginShell } from '../support/commands/kubectl-plugin.ts';
 import { runInTerminal } from '../support/commands/pseudo-terminal.ts';
 import { kubernetesNode } from '../support/control-plane/kubernetes-node.ts';
-import { blocksBelow, blocksOf } from '../support/documentation/documented-blocks.ts';
+import { blocksOf } from '../support/documentation/documented-blocks.ts';
 import { DOCUMENTED_MANIFESTS } from '../support/documentation/documented-manifests.ts';
+import { INIT, INSTALL, PAGE, PREPARE, SHOWN_CHANGES } from '../support/documentation/first-steps.ts';
 import { type ApiProxy, startApiProxy } from '../support/lab/api-proxy.ts';
 import { nodeDirectory, OLDER_NODES } from '../support/processes/other-node.ts';
 import { waitFor } from '../support/processes/wait-for.ts';
+import { FULL } from '../support/stuck/stuck-site.ts';
 
 const CHARTS = fileURLToPath(new URL('../../helm', import.meta.url));
-const PAGE = 'docs/getting-started.md';
-const unfolded = (block: string) => block.replaceAll(/\\\n */g, '');
-const [NAME_BUILD, PREPARE, BUILD] = ['The operator from a clone', 'Through a registry'].flatMap((heading) =>
-  blocksBelow('docs/guides/install.md', heading).map(unfolded),
-);
-const INSTALL = `${NAME_BUILD}${BUILD}`;
-const [INIT = ''] = blocksBelow(PAGE, '2. Connect the cluster');
-const [SHOWN_CHANGES] = blocksOf(PAGE, 'text');
 const SYSTEM = 'pve-cslb-system';
 const REPLIES = { '[y/N] ': 'y', 'root@pam: ': ADMIN_PASSWORD, 'TOTP code: ': TOTP_CODE };
 const PLANNED_MIGRATION = /guest-10\d +pve1 → pve\d/;
@@ -98,11 +92,12 @@ describe('kubectl cslb init', () => {
       values,
     );
 
-  it('prints the documented install commands if there is no operator, before it contacts Proxmox', async () => {
+  it('says first that there is no operator, and then where to read on, before it contacts Proxmox', async () => {
     const cluster = await start();
     const { code, stderr } = await init(cluster, SYSTEM);
     expect(code).to.equal(2);
-    expect(stderr.replaceAll(/^ +/gm, '')).to.include(INSTALL);
+    expect(stderr).to.match(/\nkubectl cslb: The operator is not installed: .*install\.md#.*\n$/);
+    expect(stderr).not.to.match(/docker|helm/);
     expect(cluster.simulator.requests()).to.deep.equal([]);
   });
 
@@ -113,7 +108,7 @@ describe('kubectl cslb init', () => {
     await setValues({ watchNamespaces: [SYSTEM] });
     expect((await init(cluster, namespace)).stderr).to.include(`set --namespace to ${SYSTEM}.`);
     await lab.helm(['uninstall', 'pve-cslb-operator', '-n', SYSTEM]);
-    expect((await init(cluster, namespace)).stderr).to.include('helm upgrade --install');
+    expect((await init(cluster, namespace)).stderr).to.match(/not installed: .* --skip-operator-check/);
     expect(cluster.logins()).to.equal(0);
     const { code, stderr } = await init(cluster, namespace, '--skip-operator-check', '--timeout', '1ms');
     expect(code).to.equal(1);
@@ -167,6 +162,12 @@ describe('kubectl cslb init', () => {
         .objects(namespace)
         .policyWhen('lab', 'has a plan', ({ status }) => status?.plan !== undefined);
       expect(await paste('kubectl cslb plan')).to.match(/qemu\/101 +home +pve1 → pve3/);
+    });
+
+    it('does not advise restarting containers that would find no room', async () => {
+      const { stdout, stderr } = await init(await start({ scenario: FULL }), await createNamespace());
+      expect(stdout.replaceAll('\n', ' '), stderr).to.include('No setting helps');
+      expect(stderr).not.to.include('Restart');
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {

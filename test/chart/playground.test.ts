@@ -25,7 +25,7 @@ const SCOPE = '--namespace pve-cslb-system';
 /** The lines of the README that run elsewhere. */
 const RUN_ELSEWHERE = [
   // test/chart/documented-commands.test.ts
-  blocksBelow('docs/guides/install.md', 'Choose a release or a clone')[1]?.split('\n')[0],
+  blocksBelow('docs/guides/install.md', 'Choose a release or a clone')[0]?.split('\n')[0],
   // test/e2e/demo.test.ts, and the suite itself.
   ...['npm run demo', 'npm test'],
   // `openPlayground`

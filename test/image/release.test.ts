@@ -28,6 +28,8 @@ const WAYS_TO_INSTALL = [
 ];
 
 const guide = (heading: string) => blocksBelow('docs/guides/install.md', heading);
+/** A section shows the way from a clone first, and ends with the way from a release. */
+const fromRelease = (heading: string) => guide(heading).at(-1);
 
 describe(`a release of the repository ${REPOSITORY}, which package.json does not name,`, () => {
   let lab: ChartLab;
@@ -96,7 +98,9 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     await shell(guide('Single executable, for Linux')[0]);
     const advice = await shell(`kubectl cslb init ${hosts.registry} --namespace ${SYSTEM} 2>&1 || true`);
     const command = await shell(`echo ${guide('The operator from a release')[0]}`);
-    expect(advice).to.include(command).and.not.include('docker buildx');
+    expect(advice)
+      .to.include(`not installed: install it with \`${command.trim()}\``)
+      .and.not.include('docker buildx');
   });
 
   it('has a chart that runs the image that was pushed', async () => {
@@ -175,7 +179,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
   for (const heading of WAYS_TO_INSTALL) {
     it(`installs cslb and the plugin with its completion as the guide says under "${heading}"`, async () => {
       const shell = newShell();
-      await shell(guide(heading)[0]?.replace('x64', process.arch));
+      await shell(fromRelease(heading)?.replace('x64', process.arch));
       expect(await shell('cslb --version; kubectl cslb --version')).to.equal(`cslb ${VERSION}\n`.repeat(2));
       expect(await shell('kubectl __complete cslb reb')).to.match(/^reboot\b/);
     });
@@ -191,14 +195,14 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
   }
 
   it('has an npm package that installs without a warning', async () => {
-    const printed = await newShell()(`exec 2>&1\n${guide('npm package, for macOS and Linux')[0]}`);
+    const printed = await newShell()(`exec 2>&1\n${fromRelease('npm package, for macOS and Linux')}`);
     expect(printed).to.include('added 1 package').and.not.include('npm warn');
   });
 
   for (const heading of [...WAYS_TO_INSTALL, 'krew, for the plugin alone']) {
     it(`installs nothing from earlier downloads under "${heading}" if the new version does not exist`, async () => {
       const shell = newShell(await ensureTools(KREW, process.env));
-      const block = guide(heading)[0]?.replace('x64', process.arch);
+      const block = fromRelease(heading)?.replace('x64', process.arch);
       const installed = await shell(`cp '${downloads()}'/* .; DOWNLOADS=$DOWNLOADS.missing; set +e
         ${block}find usr/local/bin usr/bin .krew/bin -mindepth 1`);
       expect(installed).to.equal('');
@@ -210,7 +214,7 @@ describe(`a release of the repository ${REPOSITORY}, which package.json does not
     const whole = readFileSync(file);
     writeFileSync(file, Buffer.concat([whole, Buffer.alloc(1)]));
     const printed = await newShell()(
-      `set +e\n${guide('npm package, for macOS and Linux')[0]}command -v cslb; true`,
+      `set +e\n${fromRelease('npm package, for macOS and Linux')}command -v cslb; true`,
     );
     writeFileSync(file, whole);
     expect(printed).to.equal(`pve-cslb-operator-${VERSION}.tgz: FAILED\n`);

@@ -78,6 +78,16 @@ describe('the examples of the documentation', () => {
     });
   });
 
+  it('keep the policies of a HelmRelease equal to Git, also after a takeover', () => {
+    expect(ofKind('HelmRelease').find(({ metadata }) => fieldsOf(metadata).name === 'lab')).to.nested.include(
+      {
+        'spec.install.serverSideApply': false,
+        'spec.upgrade.serverSideApply': 'disabled',
+        'spec.driftDetection.mode': 'enabled',
+      },
+    );
+  });
+
   it("use the tutorial's namespace for GitOps, which Flux never deletes", () => {
     const gitOps = DOCUMENTED_MANIFESTS.filter(({ page }) => /^examples\/(flux|argocd|secrets)/.test(page));
     const text = JSON.stringify(gitOps.map((manifest) => manifest.objects));

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { parseAllDocuments } from 'yaml';
 import { BLOCK_REASONS } from '../../../src/api/block-reasons.ts';
 import { OUTCOMES } from '../../../src/migrations/record/migration-record.ts';
+import { BLOCK_REMEDIES, TIE_REMEDIES } from '../../../src/policy/impasse/block-remedies.ts';
 import { PROBLEM_KINDS } from '../../../src/presentation/cluster-view.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
@@ -70,6 +71,13 @@ describe('the documentation', () => {
   });
 });
 
+describe('docs/guides/node-ties.md', () => {
+  it('has the remedy that a message gives for each kind of tie', () => {
+    const rows = [...read('docs/guides/node-ties.md').matchAll(/^\| `(\w+)` \|.*\| (.+) \|$/gm)];
+    expect(Object.fromEntries(rows.map(([, kind, remedy]) => [kind, `${remedy}.`]))).to.include(TIE_REMEDIES);
+  });
+});
+
 describe('docs/reference/status.md', () => {
   const page = read('docs/reference/status.md');
 
@@ -78,6 +86,8 @@ describe('docs/reference/status.md', () => {
     const rows = [...(table.split('\n\n')[0] ?? '').matchAll(/^\| `(\w+)` \| (.+) \| (\S.*) \|$/gm)];
     const meanings = rows.map(([, reason, meaning]) => [reason, meaning]);
     expect(meanings).to.deep.equal(Object.entries(BLOCK_REASONS));
+    for (const [, reason, , remedy = ''] of rows)
+      expect(remedy.replaceAll(/\[|\]\(.*?\)/g, ''), reason).to.include(Object(BLOCK_REMEDIES)[reason ?? '']);
   });
 
   it('lists every kind of problem, in the order in which they are shown', () => {
