@@ -2,6 +2,7 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import { describeFullNodes, RESOURCE_NAMES } from '../load/load-messages.ts';
 import { describeSlightGain } from '../load/minimum-gain.ts';
+import { byName } from '../model/order.ts';
 import type { PlannedMigration, SkippedGuest } from '../model/plan.ts';
 import { type CslbContext, type CslbMove, isAboveLimit, limitOf } from './moves.ts';
 import { freeOf, type Participant, type WeightImbalance } from './weight.ts';
@@ -57,7 +58,7 @@ export function describeNoMoves(
   skipped: readonly SkippedGuest[],
 ): string {
   if (participants.length === 2) {
-    const absent = index.nodes.find(({ availability }) => availability !== 'Online');
+    const absent = index.nodes.toSorted(byName).find(({ availability }) => availability !== 'Online');
     const third = absent ? `, and ${absent.name} is not available` : '';
     return `Cslb never moves guests between only two nodes, because neither can weigh more than mean + deviation${third}`;
   }
