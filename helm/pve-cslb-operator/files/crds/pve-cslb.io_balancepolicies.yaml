@@ -187,7 +187,8 @@ spec:
                       description: >-
                         The memory usage threshold, from 0% to 100% (off). Defaults to 92%, which a node may exceed
                         halfway through an exchange. By default, Cslb fills a target only to 90%. A value that you set
-                        replaces both figures and is a hard limit. It also limits how far a maintenance fills a node.
+                        replaces both figures. It is a hard limit for Optimize, whereas Cslb may still fill a target to
+                        what the source keeps. It also limits how far a maintenance fills a node.
                       type: string
                       maxLength: 8
                       x-kubernetes-validations:

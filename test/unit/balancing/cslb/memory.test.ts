@@ -49,6 +49,11 @@ describe('the headroom of Cslb', () => {
       false,
       { relieveAbove: { memory: '85%' } },
     ],
+    'that exceeds relieveAbove.memory: 85%, but ends less full than the source stays': [
+      withTarget({ memoryUsedGib: 82 }, 96),
+      true,
+      { relieveAbove: { memory: '85%' } },
+    ],
     'that stays within relieveAbove.memory: 92%': [
       withTarget({ memoryUsedGib: 86.5 }),
       true,
