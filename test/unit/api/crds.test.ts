@@ -29,6 +29,13 @@ describe('the CRDs', () => {
     expect(offenders(isDescribed)).to.deep.equal([]);
   });
 
+  it('tell kubectl explain which strategy is the default, and when to choose the other', () => {
+    const { schema } = FIELDS.find(({ path }) => path.endsWith('.spec.strategy')) ?? expect.fail('no field');
+    expect(schema.description)
+      .to.include(`${schema.default} is the default.`)
+      .and.include('Choose Optimize if');
+  });
+
   it('bound every string, list and number', () => {
     const isBound = ({ schema }: Field) => {
       if (schema.type === 'string') return schema.maxLength !== undefined;
