@@ -53,9 +53,9 @@ export const balance: Command = {
     usage: ['cslb balance [OPTIONS]', 'pve-cslb [OPTIONS]'],
     body: [
       'Balances a Proxmox VE cluster once: reads it, plans migrations, and executes them. It needs no ' +
-        'Kubernetes. Without --policy it decides as pve-cslb does. A run that was killed leaves nothing ' +
-        'behind: the next one follows its migrations to their end before it plans. Only one run at a time ' +
-        'works on a cluster.',
+        'Kubernetes. Without --policy it decides like pve-cslb, but keeps memory free on each target, and ' +
+        'relieves a full node first. A run that was killed leaves nothing behind: the next one follows its ' +
+        'migrations to their end before it plans. Only one run at a time works on a cluster.',
       { title: 'The run', options: RUN_OPTIONS },
       { title: 'What is balanced, and how', options: BALANCE_OPTIONS },
       { title: 'The cluster; default: root@pam on localhost', options: CONNECTION_OPTIONS },
