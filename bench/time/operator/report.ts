@@ -85,12 +85,11 @@ function cslbTargetLines(runs: readonly Run[]): readonly string[] {
   const unbalanced = runs.filter(({ balancer }) => balancer === 'none');
   const cslb = runs.filter(({ balancer }) => balancer === 'Cslb');
   if (unbalanced.length === 0 || cslb.length === 0) return [];
-  const ranOutOfMemory = ({ score }: Run) => score.outOfMemoryNodes.length > 0;
-  const excused = unbalanced.filter(ranOutOfMemory).map(({ trace }) => trace);
+  const runsOutAnyway = (trace: string, node: string) =>
+    unbalanced.some((run) => run.trace === trace && run.score.outOfMemoryNodes.includes(node));
   const harmed = cslb
-    .filter(ranOutOfMemory)
-    .map(({ trace }) => trace)
-    .filter((trace) => !excused.includes(trace));
+    .filter(({ trace, score }) => score.outOfMemoryNodes.some((node) => !runsOutAnyway(trace, node)))
+    .map(({ trace }) => trace);
   const fullHours = fullMemoryHours(scoresOf(cslb));
   const unserved = unservedCpuHours(scoresOf(cslb));
   const unservedUnbalanced = unservedCpuHours(scoresOf(unbalanced));

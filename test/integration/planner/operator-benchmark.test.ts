@@ -191,6 +191,16 @@ describe('the report of the benchmark of the whole operator', () => {
     ]);
   });
 
+  it('says that Cslb misses its target if another node of a mix runs out of memory than without balancing', () => {
+    const cslb = runOf('mix 1', 'Cslb', {});
+    const lines = targetLines([
+      runOf('mix 1', 'none', { isOutOfMemory: true }),
+      { ...cslb, score: { ...cslb.score, outOfMemoryNodes: ['pve1', 'pve2'] } },
+    ]);
+
+    expect(lines[0]).to.equal('Missed: A node out of memory with Cslb, but not without balancing: mix 1.');
+  });
+
   it('says that Cslb misses its target if it fills nodes, and serves no more CPU than no balancing', () => {
     const lines = targetLines([
       runOf('mix 1', 'none', { unservedCpuHours: 5, isOutOfMemory: true }),
