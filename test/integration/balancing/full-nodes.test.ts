@@ -150,6 +150,23 @@ describe('a node that is out of CPU while all nodes are full', () => {
       expect(moves(world)).to.deep.equal(['100 to pve2: OK', '102 to pve1: OK']);
     });
 
+    it('leaves the target full while the policy is a dry run, and relieves it once the mode is Automatic again @extended', async () => {
+      const world = await start(fullCluster());
+      await world.pass(MINUTE_MS, () => moves(world).length === 1);
+
+      world.edit({ spec: { mode: 'DryRun' } });
+      await world.pass(30 * MINUTE_MS);
+
+      expect(moves(world)).to.deep.equal(['100 to pve2: OK']);
+      expect(highest(world, 'memory')).to.be.above(0.92);
+      expect(world.status().plan?.migrations[0]).to.include({ source: 'pve2' });
+
+      world.edit({ spec: { mode: 'Automatic' } });
+      await world.pass(4 * MINUTE_MS);
+
+      expect(highest(world, 'memory')).to.be.below(0.89);
+    });
+
     it('is finished by the next operator if this one is killed @extended', async () => {
       const world = await start(fullCluster(), { interval: '30m' });
       await world.pass(MINUTE_MS, () => moves(world).length === 1);
