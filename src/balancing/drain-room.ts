@@ -1,6 +1,8 @@
-import { ascending, descending, sumBy, unique } from '../lib/collections.ts';
+import { roundUpBytes } from '../lib/bytes.ts';
+import { ascending, descending, partition, sumBy, unique } from '../lib/collections.ts';
 import { privateNetworksOf } from './constraints/node-ties.ts';
 import { withUrgentMemory } from './load/average-load.ts';
+import { withoutFreed } from './load/memory-account.ts';
 import type { Cluster, Guest } from './model/cluster.ts';
 import type { BalanceSettings } from './model/plan.ts';
 import { buildProblem, type Problem, resourceIndex, slotOf } from './optimize/problem/problem.ts';
@@ -36,6 +38,8 @@ interface RoomLimit {
   readonly scarcity: Scarcity;
   /** What each node has left. It is 0 for a node to which no unit may go. */
   readonly left: Float64Array;
+  /** How far each node is beyond the limit already. */
+  readonly overdrawn: Float64Array;
   /** What a target must have left before each unit arrives. */
   readonly needed: Float64Array;
   /** What each unit then uses. */
@@ -44,9 +48,8 @@ interface RoomLimit {
 
 export interface Shortfall {
   readonly scarcity: Scarcity;
-  readonly bytes: number;
-  /** Whether more may be needed, because the room is divided among several nodes. */
-  readonly isLowerBound: boolean;
+  /** The bytes to free, by node name. They are rounded up as they are printed. */
+  readonly amounts: ReadonlyMap<string, number>;
 }
 
 /** The target of each unit that moves. */
@@ -87,25 +90,33 @@ export function measureRoom(accounted: Cluster, settings: BalanceSettings, guest
 
 function limitsOf(
   problem: Problem,
-  { placement }: BalanceSettings,
+  { placement, relieveAbove }: BalanceSettings,
   open: ReadonlySet<number>,
 ): readonly RoomLimit[] {
-  const { nodes, units, memoryBudget, copiedDisks, threshold, used, demand } = problem;
-  const byNode = (leftOn: (node: number) => number) =>
-    Float64Array.from(nodes, (_, node) => (open.has(node) ? Math.max(0, leftOn(node)) : 0));
+  const { nodes, units, memoryBudget, copiedDisks, threshold, capacity, used, demand } = problem;
+  const byNode = (leftOn: (node: number) => number) => ({
+    left: Float64Array.from(nodes, (_, node) => (open.has(node) ? Math.max(0, leftOn(node)) : 0)),
+    overdrawn: Float64Array.from(nodes, (_, node) => Math.max(0, -leftOn(node))),
+  });
   const limit = (scarcity: Scarcity, leftOn: (node: number) => number, sizeOf: (unit: number) => number) => {
     const sizes = Float64Array.from(units, (_, unit) => sizeOf(unit));
-    return { scarcity, left: byNode(leftOn), needed: sizes, taken: sizes };
+    return { scarcity, ...byNode(leftOn), needed: sizes, taken: sizes };
   };
   const memory = resourceIndex(problem, 'memory');
+  // The planner raises a full target's threshold to its usage, which would hide how far above it is.
+  const thresholdAt = (slot: number) =>
+    Math.min(
+      at(threshold, slot),
+      relieveAbove.memory < 1 ? relieveAbove.memory * at(capacity, slot) : Number.POSITIVE_INFINITY,
+    );
   const belowThreshold = limit(
     { kind: 'MemoryBelowThreshold' },
-    (node) => at(threshold, slotOf(problem, node, memory)) - at(used, slotOf(problem, node, memory)),
+    (node) => thresholdAt(slotOf(problem, node, memory)) - at(used, slotOf(problem, node, memory)),
     (unit) => at(demand, slotOf(problem, unit, memory)),
   );
   const free: RoomLimit = {
     scarcity: { kind: 'FreeMemory' },
-    left: byNode((node) => at(memoryBudget.free, node)),
+    ...byNode((node) => at(memoryBudget.free, node)),
     needed: memoryBudget.demand,
     taken: memoryBudget.taken,
   };
@@ -185,13 +196,41 @@ export function pack(room: Room, units: readonly number[], effort: Effort): Pack
 }
 
 /**
- * Says what the targets lack for all units. If the units are too large in sum, or some fit nowhere even alone, that
- * is a lower bound. Otherwise the room is in too small pieces, and it is what the units outside the packing lack on
- * their best targets.
+ * Says what the targets lack for all units. The amounts are an estimate until `fitsAfterFreeing` confirms them: they
+ * are what the units outside the packing lack on their best targets.
  */
 export function shortfallsOf(room: Room, packing: Packing): readonly Shortfall[] {
+  const lacks = lacksBeside(room, packing);
+  const bounds = lowerBounds(room);
+  // Without a lower bound, the room is only in too small pieces.
+  const sizes = bounds.some((bytes) => bytes > 0) ? bounds : lacks.map((lack) => sumBy(lack, (each) => each));
+  const scarce = room.limits
+    .map(({ scarcity }, position) => ({ scarcity, position, bytes: sizes[position] ?? 0 }))
+    .filter(({ bytes }) => bytes > 0)
+    .sort(descending(({ bytes }) => bytes));
+  const [storages, memory] = partition(scarce, ({ scarcity }) => scarcity.kind === 'Storage');
+  const memoryLacks = lacks.filter((_, position) => room.limits[position]?.scarcity.kind !== 'Storage');
+  const amountsFor = (all: readonly Float64Array[]) =>
+    new Map(
+      room.problem.nodes.flatMap(({ name }, node) => {
+        const bytes = Math.max(...all.map((lack) => at(lack, node)));
+        return bytes > 0 ? [[name, roundUpBytes(bytes)] as const] : [];
+      }),
+    );
+  return [
+    // Freed memory counts for both limits on memory.
+    ...memory.slice(0, 1).map(({ scarcity }) => ({ scarcity, amounts: amountsFor(memoryLacks) })),
+    ...storages.map(({ scarcity, position }) => ({
+      scarcity,
+      amounts: amountsFor(lacks.slice(position, position + 1)),
+    })),
+  ];
+}
+
+/** Returns for each limit the bytes that are missing in sum, or for the units that fit nowhere even alone. */
+function lowerBounds(room: Room): readonly number[] {
   const inSum = excessBytes(room, room.units);
-  const bounds = room.limits.map(({ left, needed }, position) => {
+  return room.limits.map(({ left, needed }, position) => {
     const alone = room.units.map((unit) => {
       const lefts = (room.targets[unit] ?? []).map((node) => at(left, node));
       return lefts.length === 0 ? 0 : at(needed, unit) - Math.max(...lefts);
@@ -201,34 +240,64 @@ export function shortfallsOf(room: Room, packing: Packing): readonly Shortfall[]
       sumBy(alone, (bytes) => Math.max(0, bytes)),
     );
   });
-  const isLowerBound = bounds.some((bytes) => bytes > 0);
-  const lacking = isLowerBound ? bounds : excessBeside(room, packing);
-  const all = room.limits
-    .map(({ scarcity }, position) => ({ scarcity, bytes: lacking[position] ?? 0, isLowerBound }))
-    .filter(({ bytes }) => bytes > 0)
-    .sort(descending(({ bytes }) => bytes));
-  const memory = all.filter(({ scarcity }) => scarcity.kind !== 'Storage').slice(0, 1);
-  return [...memory, ...all.filter(({ scarcity }) => scarcity.kind === 'Storage')];
 }
 
-function excessBeside({ units, targets, neighbours, ...room }: Room, packing: Packing): readonly number[] {
-  const limits = room.limits.map((limit) => ({ ...limit, left: limit.left.slice(), excess: 0 }));
+/** Returns for each limit the bytes that each node lacks, if the units outside the packing go to their best targets. */
+function lacksBeside(
+  { units, targets, neighbours, ...room }: Room,
+  packing: Packing,
+): readonly Float64Array[] {
+  const limits = room.limits.map((limit) => ({
+    ...limit,
+    left: limit.left.map((bytes, node) => bytes - at(limit.overdrawn, node)),
+    lack: new Float64Array(limit.left.length),
+  }));
+  const lackOf = ({ needed, left }: RoomLimit, unit: number, node: number) =>
+    at(needed, unit) > 0 ? Math.max(0, at(needed, unit) - at(left, node)) : 0;
   const placed = new Map(packing);
   const use = (unit: number, node: number) => {
     for (const limit of limits) {
-      limit.excess += Math.max(0, at(limit.needed, unit) - at(limit.left, node));
-      limit.left[node] = Math.max(0, at(limit.left, node) - at(limit.taken, unit));
+      const bytes = lackOf(limit, unit, node);
+      limit.lack[node] = at(limit.lack, node) + bytes;
+      limit.left[node] = at(limit.left, node) + bytes - at(limit.taken, unit);
     }
     placed.set(unit, node);
   };
   for (const [unit, node] of packing) use(unit, node);
   for (const unit of units.filter((each) => !packing.has(each))) {
-    const lackOn = (node: number) =>
-      sumBy(limits, ({ left, needed }) => Math.max(0, at(needed, unit) - at(left, node)));
     const [best] = (targets[unit] ?? [])
       .filter((node) => (neighbours[unit] ?? []).every((other) => (placed.get(other) ?? node) === node))
-      .sort(ascending(lackOn));
+      .sort(ascending((node) => sumBy(limits, (limit) => lackOf(limit, unit, node))));
     if (best !== undefined) use(unit, best);
   }
-  return limits.map(({ excess }) => excess);
+  return limits.map(({ lack }) => lack);
+}
+
+/** Whether all guests have a target once the amounts are free. The other parameters are those of `measureRoom`. */
+export function fitsAfterFreeing(
+  shortfalls: readonly Shortfall[],
+  accounted: Cluster,
+  settings: BalanceSettings,
+  guests: readonly Guest[],
+): boolean {
+  const room = measureRoom(shortfalls.reduce(withFreed, accounted), settings, guests);
+  return pack(room, room.units, { checks: 0 }) !== undefined;
+}
+
+function withFreed(cluster: Cluster, { scarcity, amounts }: Shortfall): Cluster {
+  if (scarcity.kind !== 'Storage') {
+    const nodes = cluster.nodes.map((node) =>
+      node.availability === 'Online' ? withoutFreed(node, amounts.get(node.name)) : node,
+    );
+    return { ...cluster, nodes };
+  }
+  const storages = cluster.storages.map((storage) => {
+    if (storage.name !== scarcity.name || storage.fills === undefined) return storage;
+    const fills = storage.fills.map((fill) => ({
+      ...fill,
+      usedBytes: Math.max(0, fill.usedBytes - (amounts.get(fill.node) ?? 0)),
+    }));
+    return { ...storage, fills };
+  });
+  return { ...cluster, storages };
 }

@@ -6,9 +6,11 @@ import { findUnstatedCache } from '../../balancing/diagnostics/unstated-cache.ts
 import {
   excessBytes,
   findRuleConflicts,
+  fitsAfterFreeing,
   guestsIn,
   measureRoom,
   type Room,
+  type Scarcity,
   type Shortfall,
   shortfallsOf,
 } from '../../balancing/drain-room.ts';
@@ -18,7 +20,7 @@ import { type Cluster, examined, type Guest } from '../../balancing/model/cluste
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
-import { formatBytes, roundUpBytes } from '../../lib/bytes.ts';
+import { formatBytes } from '../../lib/bytes.ts';
 import { ascending, sumBy, unique } from '../../lib/collections.ts';
 import { abbreviateList, present } from '../../lib/text/listing.ts';
 import { advise } from '../state/advice.ts';
@@ -32,7 +34,15 @@ import { type Consent, consentToMakeRoom, horizonOf, mayShutDown } from './shutd
 export interface RoomQuestion extends DrainQuestion {
   /** The guests that the stored preview shuts down with the node. They go down before any other that would do. */
   readonly announced?: readonly number[];
+  /**
+   * Whether the cluster is a prediction for the time after other nodes' turns. No amount is named then, because those
+   * turns would use some of the room that a user frees now.
+   */
+  readonly followsOtherTurns?: boolean;
 }
+
+/** The most amounts that a message lists. A part of the list would not suffice, so a longer list is left out. */
+const MAX_AMOUNTS = 3;
 
 export interface RoomShortage {
   /** The fewest guests without which the others fit, sorted by VMID. Empty if all fit. */
@@ -95,12 +105,21 @@ export function assessRoom(
     guestsIn(room, [unit]).map(({ vmid }) => [vmid, room.problem.nodes[node]?.name ?? ''] as const),
   );
   const shortfalls = shortfallsOf(room, choice.packing);
+  const amountCount = sumBy(shortfalls, ({ amounts }) => amounts.size);
+  const namesAmounts =
+    !question.followsOtherTurns &&
+    amountCount > 0 &&
+    amountCount <= MAX_AMOUNTS &&
+    fitsAfterFreeing(shortfalls, index.cluster, settings, guests);
+  const scarce = shortfalls.map((each) =>
+    namesAmounts ? describeShortfall(each) : describeScarcity(each.scarcity),
+  );
   return {
     staying,
     targets: new Map(targets),
     isAllowed: staying.every(isGiven),
     alternatives: alternativesIn(room, isGiven),
-    lack: describeLack(shortfalls, staying, question),
+    lack: describeLack(scarce, staying, question),
     lacksDiskSpace: shortfalls.some(({ scarcity }) => scarcity.kind === 'Storage'),
     mayCountCache:
       shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage') &&
@@ -161,28 +180,32 @@ function firstAwaited(
 }
 
 function describeLack(
-  shortfalls: readonly Shortfall[],
+  scarce: readonly string[],
   staying: readonly Guest[],
   { settings }: DrainQuestion,
 ): string {
-  const amounts = shortfalls.length === 0 ? 'room' : shortfalls.map(describeShortfall).join(' and ');
+  const what = scarce.length === 0 ? 'room' : scarce.join(' and ');
   const networks = unique(staying.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
   return present([
-    `the other nodes lack ${amounts} to take all guests`,
+    `the other nodes lack ${what} to take all guests`,
     networks.length > 0 &&
       `the guests of the private network ${abbreviateList(networks)} need one node together (${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part)`,
   ]).join(', and ');
 }
 
-function describeShortfall({ scarcity, bytes, isLowerBound }: Shortfall): string {
-  const amount = isLowerBound ? `at least ${formatBytes(bytes)}` : formatBytes(roundUpBytes(bytes));
+function describeShortfall({ scarcity, amounts }: Shortfall): string {
+  const list = [...amounts].map(([node, bytes]) => `${formatBytes(bytes)} on ${node}`).join(' and ');
+  return present([describeScarcity(scarcity), list !== '' && `(${list})`]).join(' ');
+}
+
+function describeScarcity(scarcity: Scarcity): string {
   switch (scarcity.kind) {
     case 'MemoryBelowThreshold':
-      return `${amount} of memory below relieveAbove`;
+      return 'memory below relieveAbove';
     case 'FreeMemory':
-      return `${amount} of free memory`;
+      return 'free memory';
     case 'Storage':
-      return `${amount} on storage ${scarcity.name}`;
+      return `space on storage ${scarcity.name}`;
   }
 }
 

@@ -82,6 +82,7 @@ interface Projection {
   readonly cluster: Cluster;
   readonly displaced: readonly Displacement[];
   readonly homes: Homes;
+  readonly followsOtherTurns: boolean;
 }
 
 /**
@@ -101,6 +102,7 @@ export async function previewMaintenance(
     cluster: afterBackupJobs(question.inventory.cluster),
     displaced: question.displaced,
     homes: question.homes ?? new Map(),
+    followsOtherTurns: false,
   };
   let waiting = [...question.surveys.keys()].map((name) => ({ name }));
   // These nodes are not tried again before every turn, which would take a plan for each pair of nodes.
@@ -149,6 +151,7 @@ async function previewNode(
     node,
     spec,
     survey: survey.value,
+    followsOtherTurns: before.followsOtherTurns,
     settings: withTermsOf(question.terms, drainSettings(policy, node, spec.action, before.cluster.nodes)),
   };
   const examine = (guest: Guest) => planning.proxmox.examineGuest(guest, planning.signal);
@@ -209,7 +212,7 @@ async function previewNode(
       ...leftToHa.flatMap((guest) => tiesAtRiskByHa(guest, drain)),
     ],
   };
-  const after = { cluster: afterMoves(drained, returns), displaced, homes };
+  const after = { cluster: afterMoves(drained, returns), displaced, homes, followsOtherTurns: true };
   return { turn, after, staysBlocked: isBlockedForGood(asked, stuck, drain.cluster) };
 }
 

@@ -59,6 +59,19 @@ describe("a maintenance's preview", () => {
     ]);
   });
 
+  it("names an amount of memory for the first node's turn, but not for a turn that follows it", async () => {
+    const world = createPolicyWorld(3, 0);
+    for (const [at, node] of ['pve1', 'pve2', 'pve3'].entries())
+      world.proxmox.addGuest(100 + at, node, { memoryBytes: 50 * 2 ** 30 });
+    world.maintain({ onlyIf: 'Always', suspend: true, guestsThatMayShutDown: [100, 101, 102] });
+    await world.run(MINUTE);
+    const [first, ...later] = previewOf(world)?.guests.map(({ reason }) => reason) ?? [];
+    expect(first).to.match(/lack memory below relieveAbove \([\d.]+Gi on pve\d\)/);
+    expect(later).to.deep.equal(
+      Array(2).fill('the other nodes lack memory below relieveAbove to take all guests'),
+    );
+  });
+
   it('is also made for a draft maintenance, which starts nothing even without spec.suspend', async () => {
     const world = createPolicyWorld(3, 2);
     world.maintain({ onlyIf: 'Always' }, 'kernel', { [DRAFT]: '' });

@@ -22,7 +22,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
     const { shutDown, shutDownReasons, plans } = await decidedDrain(mixed, { spec: SHUTDOWN });
     expect({ shutDown, plans }).to.deep.equal({ shutDown: [206], plans: 2 });
     expect(shutDownReasons.get(206)).to.equal(
-      'the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests',
+      'the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests',
     );
   });
 
@@ -57,7 +57,7 @@ describe('when not all guests fit on the other nodes, a reboot', () => {
 
   it('is blocked, and names the container to shut down, if guestsThatCannotMove does not allow shutdowns', async () => {
     expect((await outcomeOf(mixed, { spec: MOVES })).stuck).to.deep.equal([
-      '206 ShutDownGuests: the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests; shutting down 206 ct-206 would end that',
+      '206 ShutDownGuests: the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests; shutting down 206 ct-206 would end that',
     ]);
   });
 
@@ -208,20 +208,22 @@ describe('when not all guests fit on the other nodes, a drain', () => {
       down: [],
       moved: [106, 107, 208],
       stuck: [
-        '206 FreeCapacity: the other nodes lack at least 1.2Gi of memory below relieveAbove to take all guests; shutting down 206 ct-206 would end that',
+        '206 FreeCapacity: the other nodes lack memory below relieveAbove (3Gi on pve3) to take all guests; shutting down 206 ct-206 would end that',
       ],
     });
   });
 
   it('reports how much memory the best target lacks for a guest that is too large for every node', async () => {
     expect((await outcomeOf(withRoom([5, 6], [liveVm(100, 8)]), { spec: DRAIN })).stuck[0]).to.include(
-      'lack at least 2Gi of memory',
+      'lack memory below relieveAbove (2Gi on pve3)',
     );
   });
 
   it('reports how much memory the last guest lacks if the total suffices but is split across the targets', async () => {
     const cluster = withRoom([8, 8], [liveVm(100, 5), liveVm(101, 5), liveVm(102, 5)]);
-    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include('lack 2Gi of memory');
+    expect((await outcomeOf(cluster, { spec: DRAIN })).stuck[0]).to.include(
+      'lack memory below relieveAbove (2Gi on pve2)',
+    );
   });
 
   it('reports how much free memory is missing, regardless of relieveAbove, if placement.overfill is Allow', async () => {
@@ -229,13 +231,13 @@ describe('when not all guests fit on the other nodes, a drain', () => {
       spec: DRAIN,
       placement: { overfill: 'Allow' },
     });
-    expect(stuck[0]).to.include('lack at least 3Gi of free memory');
+    expect(stuck[0]).to.include('lack free memory (3Gi on pve2)');
   });
 
   it('names the storage that lacks space, and suggests no shutdown, because stopped guests move too', async () => {
     const cluster = withRoom([50], [localVm(100, 2, 40), localVm(101, 1, 30)]);
     expect((await outcomeOf(cluster, { spec: DRAIN })).stuck).to.deep.equal([
-      '100 FreeCapacity: the other nodes lack at least 20Gi on storage local to take all guests',
+      '100 FreeCapacity: the other nodes lack space on storage local (20Gi on pve2) to take all guests',
     ]);
   });
 });

@@ -113,6 +113,26 @@ describe('assessRoom with 9 GiB of room', () => {
   it('names no amount if only a rule is in the way', () =>
     expect(assess(withRoom([9], [liveVm(101, 1), liveVm(102, 1)]), APART).lack).to.include('lack room to'));
 
+  it('counts what a target is above relieveAbove already into the amount', () =>
+    expect(assess(withRoom([-2], [liveVm(101, 4)])).lack).to.include('(6Gi on pve2)'));
+
+  for (const [situation, cluster, traits] of [
+    ['a rule would still keep a guest back', withRoom([9], [liveVm(101, 8), liveVm(102, 8)]), APART],
+    ['a guest is too large even for an empty target', withRoom([9], [liveVm(101, 95)]), {}],
+    [
+      'four targets would have to free memory',
+      withRoom(
+        [1, 1, 1, 1],
+        [101, 102, 103, 104].map((vmid) => liveVm(vmid, 2)),
+      ),
+      {},
+    ],
+  ] as const)
+    it(`names the scarce memory without an amount if ${situation}`, () =>
+      expect(assess(cluster, traits).lack).to.equal(
+        'the other nodes lack memory below relieveAbove to take all guests',
+      ));
+
   for (const [title, guest, expected] of [
     ['suspects a ZFS cache if memory is short', liveVm(101, 30), true],
     ['suspects no ZFS cache if only disk space is short', localVm(101, 1, 90), false],
