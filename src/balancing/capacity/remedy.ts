@@ -6,7 +6,8 @@ import { withoutFreed } from '../load/memory-account.ts';
 import { requiredMemoryBytes } from '../model/cluster.ts';
 import type { TimeCheck } from '../optimize/state/deadlines.ts';
 import { dependsOnOtherGuests } from '../rules/rule-types.ts';
-import type { FailoverModel } from './model/failover-model.ts';
+import { type FailoverModel, runningOn } from './model/failover-model.ts';
+import { isActiveService } from './model/ha-scheduler.ts';
 import type { LossPlacement, UnplacedGuest } from './model/verdict.ts';
 import { placeAfterLoss } from './recovery/place-after-loss.ts';
 import { openNodes, staticObstacle } from './recovery/quick-placement.ts';
@@ -68,11 +69,9 @@ export function findRemedy(model: FailoverModel, placement: LossPlacement, shoul
     }
   }
   const missing = new Map([...short].map((node) => [node, Math.ceil(-freeOn(node) / GIB) * GIB]));
-  const adviseOnMemory = () =>
-    suffices(model, placement, { missing, needingRoom }, shouldStop)
-      ? describeShortage([...missing])
-      : 'free or add memory on the other nodes, or relax the required rules of these guests';
-  const all = [...(missing.size > 0 ? [adviseOnMemory()] : []), ...fixes];
+  const memory =
+    missing.size > 0 ? [adviseOnMemory(model, placement, { missing, needingRoom }, shouldStop)] : [];
+  const all = [...memory, ...fixes];
   return all.length === 0 ? 'relax the required rules of these guests' : abbreviateList(all, 2, '; ');
 }
 
@@ -84,31 +83,54 @@ interface Shortage {
 }
 
 /**
- * Whether the guests have a place once the memory is free. The amounts come from a place for each guest, which ignores
- * only the rules between restarted guests. With such a rule, the check therefore runs again.
+ * Names the amounts only if the guests have a place with them. They come from a place for each guest, which ignores two
+ * things: the rules between restarted guests, and that HA may choose other nodes once their memory has changed. In
+ * those cases, the check runs again.
  */
-function suffices(
+function adviseOnMemory(
   model: FailoverModel,
   { loss, unplaced }: LossPlacement,
   { missing, needingRoom }: Shortage,
   shouldStop: TimeCheck,
-): boolean {
-  if (![...needingRoom].some((vmid) => model.index.requiredRulesOf(vmid).some(dependsOnOtherGuests)))
-    return true;
-  const trial = placeAfterLoss(withFreedMemory(model, missing), loss, shouldStop);
+): string {
+  const hasRules = [...needingRoom].some((vmid) =>
+    model.index.requiredRulesOf(vmid).some(dependsOnOtherGuests),
+  );
+  const haWeighsMemory =
+    (model.cluster.ha.scheduler ?? 'basic') !== 'basic' && runningOn(model, loss.nodes).some(isActiveService);
   const hasOtherFix = ({ guest: { vmid } }: UnplacedGuest) =>
     !needingRoom.has(vmid) && unplaced.some(({ guest }) => guest.vmid === vmid);
-  return trial.unplaced.every(hasOtherFix);
+  const sufficesIf = (gain: MemoryGain) =>
+    placeAfterLoss(withMoreMemory(model, missing, gain), loss, shouldStop).unplaced.every(hasOtherFix);
+  const suffices = haWeighsMemory
+    ? sufficesIf('Freed') && sufficesIf('Added')
+    : !hasRules || sufficesIf('Freed');
+  if (suffices) return describeShortage([...missing]);
+  return `free or add memory on the other nodes${hasRules ? ', or relax the required rules of these guests' : ''}`;
 }
 
-function withFreedMemory(model: FailoverModel, freed: ReadonlyMap<string, number>): FailoverModel {
+/** The two ways to follow the advice. They differ only for HA's scheduler, which compares fractions of a node's size. */
+type MemoryGain = 'Freed' | 'Added';
+
+function withMoreMemory(
+  model: FailoverModel,
+  gained: ReadonlyMap<string, number>,
+  gain: MemoryGain,
+): FailoverModel {
   const nodes = model.cluster.nodes.map((node) =>
-    node.availability === 'Online' ? withoutFreed(node, freed.get(node.name)) : node,
+    node.availability === 'Online' ? withoutFreed(node, gained.get(node.name)) : node,
   );
   const freeMemory = new Map(
-    [...model.freeMemory].map(([node, bytes]) => [node, bytes + (freed.get(node) ?? 0)]),
+    [...model.freeMemory].map(([node, bytes]) => [node, bytes + (gained.get(node) ?? 0)]),
   );
-  return { ...model, cluster: { ...model.cluster, nodes }, freeMemory };
+  const haNodes: FailoverModel['haNodes'] = (scheduler, counting) =>
+    model.haNodes(scheduler, counting).map((node) => {
+      const bytes = gained.get(node.name) ?? 0;
+      return gain === 'Freed'
+        ? { ...node, usedBytes: Math.max(0, node.usedBytes - bytes) }
+        : { ...node, memoryBytes: node.memoryBytes + bytes };
+    });
+  return { ...model, cluster: { ...model.cluster, nodes }, freeMemory, haNodes };
 }
 
 /** Advises how much memory to free or add, given the bytes that each node lacks. */
