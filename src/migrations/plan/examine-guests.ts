@@ -1,10 +1,22 @@
 import type { Guest } from '../../balancing/model/cluster.ts';
 import type { GuestExamination } from '../../balancing/model/guest-examination.ts';
 
+/** The maximum number of guests whose configuration and migration preconditions one reconcile reads. */
+export const MAX_EXAMINATIONS = 100;
+
 /** Returns the examination of each guest, by VMID. */
 export async function examineAll(
   guests: readonly Guest[],
   examine: (guest: Guest) => Promise<GuestExamination>,
 ): Promise<ReadonlyMap<number, GuestExamination>> {
   return new Map(await Promise.all(guests.map(async (guest) => [guest.vmid, await examine(guest)] as const)));
+}
+
+/** Examines the running guests that have no examination, if that takes only a moment. */
+export async function examineIfFew(
+  guests: readonly Guest[],
+  examine: (guest: Guest) => Promise<GuestExamination>,
+): Promise<ReadonlyMap<number, GuestExamination>> {
+  const others = guests.filter(({ status, examination }) => status === 'running' && !examination);
+  return others.length > MAX_EXAMINATIONS ? new Map() : await examineAll(others, examine);
 }

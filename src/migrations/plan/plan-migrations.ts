@@ -9,7 +9,7 @@ import type { MigrationContext } from '../migration-context.ts';
 import { movedGuests } from '../record/companions.ts';
 import { cooldownEndTimes } from '../record/cooldowns.ts';
 import { type ExaminationSource, makeCachedPlan } from './cached-plan.ts';
-import { examineAll } from './examine-guests.ts';
+import { examineIfFew, MAX_EXAMINATIONS } from './examine-guests.ts';
 import { type ExaminationBudget, unlimitedBudget } from './examined-plan.ts';
 import { markCooldowns, type PlanRequest, planningInput } from './planning-input.ts';
 import { markStartCooldowns, startCooldownEndTimes } from './start-cooldowns.ts';
@@ -25,9 +25,6 @@ export interface Planning extends ExaminationSource {
   /** Examines the guests that no plan has needed, so that advice knows why they stay. It may leave some out. */
   examineOthers(guests: readonly Guest[]): Promise<ReadonlyMap<number, GuestExamination>>;
 }
-
-/** The maximum number of guests whose configuration and migration preconditions one reconcile reads. */
-const MAX_EXAMINATIONS = 100;
 
 /**
  * Returns how a command plans. It runs once, so it must read all that it needs.
@@ -65,15 +62,6 @@ export function operatorPlanning(
   // The operator examines all guests in the background.
   const examineOthers = async () => new Map();
   return { ...commandPlanning(context, planner, tenant), loads: context.proxmox, budget, examineOthers };
-}
-
-/** Examines the running guests that have no examination, if that takes only a moment. */
-export async function examineIfFew(
-  guests: readonly Guest[],
-  examine: (guest: Guest) => Promise<GuestExamination>,
-): Promise<ReadonlyMap<number, GuestExamination>> {
-  const others = guests.filter(({ status, examination }) => status === 'running' && !examination);
-  return others.length > MAX_EXAMINATIONS ? new Map() : await examineAll(others, examine);
 }
 
 /** A plan with its input. */
