@@ -1,29 +1,8 @@
 import { expect } from 'chai';
-import type { GuestDocument } from '../../simulator/scenario/guest-document.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { HA } from '../support/maintenance/ordinary-clusters.ts';
 import { BALANCERS } from '../support/stuck/balance-site.ts';
-import { OBSTACLES, type Site, usedVm } from '../support/stuck/stuck-site.ts';
-
-type Traits = Partial<GuestDocument>;
-/** A guest's memory in GiB, with its own traits and its busy CPUs. */
-type Size = number | readonly [number, Traits, number?];
-
-/** Returns nodes of 32 GiB with these guests. The VMIDs of pve1 begin at 100, and those of pve2 at 200. */
-function siteOf(sizes: readonly (readonly Size[])[], traits: Traits = {}, rest: Partial<Site> = {}): Site {
-  const guests = sizes.flatMap((onNode, node) =>
-    onNode.map((size, at) => {
-      const [gib, own = traits, cpu] = typeof size === 'number' ? [size] : size;
-      return usedVm(100 * (node + 1) + at, `pve${node + 1}`, gib, own, cpu);
-    }),
-  );
-  return {
-    nodes: sizes.map((_, at) => ({ name: `pve${at + 1}`, cpus: 8, gib: 32 })),
-    guests,
-    spec: {},
-    ...rest,
-  };
-}
+import { OBSTACLES, type Site, siteOf, withField, withHaRule, withPin } from '../support/stuck/stuck-site.ts';
 
 const UNEVEN = [[2, 8, 8, 4, 4], [8], [4]];
 const ON_PVE1 = [100, 101, 102, 103, 104];
@@ -34,12 +13,24 @@ const TWO_FULL = [
 ];
 const BUSY = [14, {}, 3.5] as const;
 
+const LOCAL_CONTAINER = { ...OBSTACLES.containers, ...OBSTACLES['local disks'] };
+/** Only pve3 has room for the guests of the other nodes. */
+const ONE_WITH_ROOM = [...TWO_FULL, [2]];
+const WITHOUT_ROOM = [100, 101, 102, 103, 200, 201];
+/** The first guest of pve1 would relieve that node, and is the only one that fits elsewhere. */
+const ONE_FITS = (traits = {}) =>
+  siteOf([
+    [[4, traits], 14, 14],
+    [12, 12],
+    [12, 12],
+  ]);
+
+const withNode = (site: Site, name: string, change: object): Site => ({
+  ...site,
+  nodes: site.nodes.map((node) => (node.name === name ? { ...node, ...change } : node)),
+});
 const withSpec = (spec: Site['spec']) => (site: Site) => ({ ...site, spec });
 const withMore = (more: NonNullable<Site['more']>) => (site: Site) => ({ ...site, more });
-const largerPve2 = (site: Site) => ({
-  ...site,
-  nodes: site.nodes.map((node) => (node.name === 'pve2' ? { ...node, gib: 64 } : node)),
-});
 
 interface Case {
   readonly site: Site;
@@ -49,7 +40,7 @@ interface Case {
 
 const CASES: Readonly<Record<string, Case>> = {
   'the exclusion of the only node with room': {
-    site: siteOf([...TWO_FULL, [2]], {}, { spec: { exclusions: { nodes: ['pve3'] } } }),
+    site: siteOf(ONE_WITH_ROOM, {}, { spec: { exclusions: { nodes: ['pve3'] } } }),
     says: /^Guests of pve\d would find room on pve3, but it is excluded\. Remove pve3 from the exclusions/,
     follow: withSpec({}),
   },
@@ -78,7 +69,7 @@ const CASES: Readonly<Record<string, Case>> = {
         },
       },
     }),
-    says: /its HA rule 'app' keeps 5 guests together.*\. Take guests out of that HA rule/,
+    says: /^5 guests cannot leave pve1.*its HA rule 'app' keeps 5 guests together\. Take guests out of that HA rule/,
     follow: withMore({}),
   },
   'paused guests': {
@@ -115,7 +106,77 @@ const CASES: Readonly<Record<string, Case>> = {
   'a target that is too small, without advising to stop its guests': {
     site: siteOf([[31.5], [2], [2]]),
     says: /add memory to pve2, which is too small for that guest even when empty\./,
-    follow: largerPve2,
+    follow: (site) => withNode(site, 'pve2', { gib: 64 }),
+  },
+  "small containers rather than a large VM's device": {
+    site: siteOf(
+      [[[16, { ...OBSTACLES.devices, ...OBSTACLES['local disks'] }, 1], 2, 2, 2], [2], [2]],
+      LOCAL_CONTAINER,
+    ),
+    says: /^3 guests cannot leave pve1.*set `migration.containers: Restart`.* and `migration.localDisks: true`/,
+    follow: withSpec({ migration: { containers: 'Restart', localDisks: true } }),
+  },
+  "four VMs' devices rather than one small container": {
+    site: siteOf([[[2, OBSTACLES.containers], 6, 6, 6, 6], [4], [4]], OBSTACLES.devices),
+    says: /^4 guests cannot leave pve1.*Remove the device/,
+    follow: () => siteOf([[[2, OBSTACLES.containers], 6, 6, 6, 6], [4], [4]]),
+  },
+  'a Pin that closes the only node with room': {
+    site: withPin(siteOf(ONE_WITH_ROOM), WITHOUT_ROOM, ['pve1', 'pve2']),
+    says: /^\d guests cannot leave.*rule 'home' of the policy does not allow pve3\. Add nodes to the rule/,
+    follow: withSpec({}),
+  },
+  'an HA rule that closes the only node with room': {
+    site: withHaRule(siteOf(ONE_WITH_ROOM), WITHOUT_ROOM, ['pve1', 'pve2']),
+    says: /^\d guests cannot leave.*its HA rule 'home' does not allow pve3\. Change the HA rule/,
+    follow: withMore({}),
+  },
+  "the absence of a rule's other node": {
+    site: withNode(withHaRule(siteOf([[2, 8, 8, 4, 4], [], [8], [4]]), ON_PVE1, ['pve1', 'pve2']), 'pve2', {
+      maintenance: true,
+    }),
+    says: /its HA rule 'home' does not allow pve\d\. Bring pve2 back into service, which the rule allows\./,
+    follow: (site) => withNode(site, 'pve2', { maintenance: false }),
+  },
+  'memory rather than a Pin without which the guests would fit nowhere either': {
+    site: withPin(siteOf([...TWO_FULL, [14, 14]]), [100, 101, 102, 103]),
+    says: /No setting helps.*: add memory to pve1, or stop guests there/,
+    follow: (site) => withNode(site, 'pve1', { gib: 36 }),
+  },
+  'the exclusion of one small guest that would relieve a full node': {
+    site: withField(ONE_FITS(), 'exclusions.vmids', [100]),
+    says: /^vm-100 \(100\) cannot leave pve1: excluded by VMID\. Change the exclusions/,
+    follow: withSpec({}),
+  },
+  'the device of one small guest that would relieve a full node': {
+    site: ONE_FITS(OBSTACLES.devices),
+    says: /^vm-100 \(100\) cannot leave pve1.*Remove the device/,
+    follow: () => ONE_FITS(),
+  },
+  "a Pin on the busiest node rather than another node's devices": {
+    site: withPin(
+      siteOf([
+        [8, 8, 8, 4],
+        [
+          [4, OBSTACLES.devices],
+          [4, OBSTACLES.devices],
+          [4, OBSTACLES.devices],
+        ],
+        [],
+      ]),
+      [100, 101, 102, 103],
+    ),
+    says: /^4 guests cannot leave pve1.*Add nodes to the rule/,
+    follow: withSpec({}),
+  },
+  'small containers rather than the exclusion of a large VM': {
+    site: withField(
+      siteOf([[[16, {}, 1], 2, 2, 2], [2], [2]], OBSTACLES.containers),
+      'exclusions.vmids',
+      [100],
+    ),
+    says: /^3 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    follow: (site) => withField(site, 'migration.containers', 'Restart'),
   },
   'a dominant VM rather than a rule on a quiet node': {
     site: siteOf(
@@ -177,9 +238,65 @@ describe('the cause that a stuck cluster is told', () => {
 
   it('includes the absent node that leaves Cslb with only two', async () => {
     const site = siteOf([...UNEVEN.slice(0, 2), []]);
-    const nodes = site.nodes.map((node) => ({ ...node, maintenance: node.name === 'pve3' }));
 
-    expect(await messageOf({ ...site, nodes })).to.match(/only two nodes.*, and pve3 is not available\./);
+    expect(await messageOf(withNode(site, 'pve3', { maintenance: true }))).to.match(
+      /only two nodes.*, and pve3 is not available\./,
+    );
+  });
+
+  it('is one exclusion after the other if excluded guests fit only on an excluded node', async () => {
+    const site = withField(siteOf(ONE_WITH_ROOM), 'exclusions.nodes', ['pve3']);
+    const both = withField(site, 'exclusions.vmids', WITHOUT_ROOM);
+
+    expect(await messageOf(both)).to.match(
+      /^\d guests cannot leave.*excluded by VMID\. Change the exclusions/,
+    );
+    expect(await messageOf(site)).to.include('Remove pve3 from the exclusions');
+  });
+
+  it('comes without the advice to stop guests if the node that lacks CPUs runs none', async () => {
+    const site = siteOf(
+      [
+        [
+          [4, {}, 4],
+          [4, {}, 4],
+        ],
+        [],
+        [],
+      ],
+      {},
+      { spec: { strategy: 'Optimize' } },
+    );
+    const small = ['pve2', 'pve3'].reduce((changed, name) => withNode(changed, name, { cpus: 4 }), site);
+
+    expect(await messageOf(small))
+      .to.match(/add CPUs to pve2/i)
+      .and.not.include('stop guests');
+  });
+
+  it('leaves open in a command what the operator achieves with an exchange', async () => {
+    const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
+    const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
+
+    expect(await messageOf(site))
+      .to.include('The operator with Optimize may do more')
+      .and.not.include('No setting helps');
+    expect((await BALANCERS['the operator'](site, labs.folder)).kind).to.equal('Moved');
+  });
+
+  it("is not a guest's CPU load if the remedy is more memory", async () => {
+    const site = siteOf(
+      [
+        [[16, {}, 3], 16],
+        [16, 14],
+      ],
+      {},
+      { spec: { strategy: 'Optimize' } },
+    );
+
+    expect(await messageOf(withPin(site, [100, 101])))
+      .to.match(/add memory to pve1/)
+      .and.not.include('of the CPU');
   });
 
   it('is never a pause that a task with a lock may have caused', async () => {

@@ -5,21 +5,17 @@ import { readerOf } from '../support/advice/reader.ts';
 import { liveLabs } from '../support/commands/live-lab.ts';
 import { MINUTE_MS } from '../support/maintenance/host-world.ts';
 import { hasMigrated, readyMessageOf, runOnSite, withOperator } from '../support/stuck/balance-site.ts';
-import { OBSTACLES, type Site, usedVm } from '../support/stuck/stuck-site.ts';
+import { OBSTACLES, type Site, siteOf, usedVm } from '../support/stuck/stuck-site.ts';
 
-const NODES = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, cpus: 8, gib: 32 }));
 const SHORTEST = { tolerance: '15%', weights: { cpu: 1, memory: 1 }, exclusions: { vmids: [100] } };
 
-/** Returns a site with guests of these sizes in GiB, by node. The first guest is an excluded router. */
-function siteOf(
+/** Returns a site with the shortest policy. Its first guest is an excluded router. */
+function routerSite(
   sizes: readonly number[][],
   traits: Partial<GuestDocument> = {},
   spec: Site['spec'] = {},
-): Site {
-  const guests = sizes.flatMap((onNode, node) =>
-    onNode.map((gib, at) => usedVm(100 * (node + 1) + at, `pve${node + 1}`, gib, traits)),
-  );
-  return { nodes: NODES.slice(0, sizes.length), guests, spec: { ...SHORTEST, ...spec } };
+) {
+  return siteOf(sizes, traits, { spec: { ...SHORTEST, ...spec } });
 }
 
 const UNEVEN = [[2, 8, 8, 4, 4], [8], [4]];
@@ -44,7 +40,7 @@ describe('the message of a cluster in which nothing moves', () => {
   const dryRun = async (site: Site) => (await runOnSite(site, labs.folder, ['balance', '--dry-run'])).stdout;
 
   it('names the four guests with local disks, and neither the excluded router nor another mode', async () => {
-    const site = siteOf(UNEVEN, OBSTACLES['local disks'], { mode: 'DryRun' });
+    const site = routerSite(UNEVEN, OBSTACLES['local disks'], { mode: 'DryRun' });
     const expected =
       /^4 guests cannot leave pve1, such as vm-10\d \(10\d\): it has disks on local storage\. To let 6 guests move, set `migration.localDisks: true` \(a copy of the disks per move\)\. The imbalance of [\d.]+% exceeds the tolerance of 15.0%\. This is a dry run\.\n?$/;
 
@@ -62,7 +58,7 @@ describe('the message of a cluster in which nothing moves', () => {
     ['are containers', OBSTACLES.containers],
   ] as const) {
     it(`asks for memory and for no setting if the nodes are full and their guests ${guests}`, async () => {
-      const site = siteOf(FULL, traits);
+      const site = routerSite(FULL, traits);
 
       for (const command of ['plan', 'balance']) {
         expect((await runOnSite(site, labs.folder, [command])).stdout.replaceAll('\n', ' '))
@@ -73,7 +69,7 @@ describe('the message of a cluster in which nothing moves', () => {
   }
 
   it('advises Optimize for two nodes, and not the restart of containers', async () => {
-    const site = siteOf(UNEVEN.slice(0, 2));
+    const site = routerSite(UNEVEN.slice(0, 2));
     const guests = [...site.guests, usedVm(110, 'pve1', 1, OBSTACLES.containers)];
 
     expect(await dryRun({ ...site, guests }))
@@ -102,25 +98,25 @@ describe('the message of a cluster in which nothing moves', () => {
     ],
   ] as const) {
     it(`names ${setting} that keeps the guests from other nodes`, async () => {
-      expect(await dryRun(siteOf(UNEVEN, {}, spec))).to.include(remedy);
+      expect(await dryRun(routerSite(UNEVEN, {}, spec))).to.include(remedy);
     });
   }
 
   it("names HA's own balancer, and how to turn it off", async () => {
-    const site = { ...siteOf(UNEVEN, OBSTACLES["HA's balancer"]), hasHaBalancer: true };
+    const site = { ...routerSite(UNEVEN, OBSTACLES["HA's balancer"]), hasHaBalancer: true };
 
     expect(await dryRun(site)).to.match(/^4 guests cannot leave pve1.* Turn off `ha-auto-rebalance`/);
   });
 
   it('prints the command that removes a leftover lock, after which the operator migrates the guest', () =>
-    evaluated(siteOf(UNEVEN, OBSTACLES.locks, { strategy: 'Optimize' }), async (world) => {
+    evaluated(routerSite(UNEVEN, OBSTACLES.locks, { strategy: 'Optimize' }), async (world) => {
       await readerOf(readyMessageOf(world), world).runsOnNode('qm unlock');
 
       expect(await world.pass(20 * MINUTE_MS, () => hasMigrated(world))).to.equal(true);
     }));
 
   it('advises waiting, and never unlocking, while a backup job runs on the node', () =>
-    evaluated(siteOf(UNEVEN, OBSTACLES.locks), async (world) => {
+    evaluated(routerSite(UNEVEN, OBSTACLES.locks), async (world) => {
       const job = { node: 'pve1', type: 'vzdump', id: '', user: 'root@pam', durationMs: 60 * MINUTE_MS };
       world.simulator().control.runTask(job);
       await world.pass(6 * MINUTE_MS);
@@ -129,7 +125,7 @@ describe('the message of a cluster in which nothing moves', () => {
     }));
 
   it('names the next cause at the next evaluation once the devices are removed', () =>
-    evaluated(siteOf(UNEVEN, { ...OBSTACLES.devices, ...OBSTACLES['local disks'] }), async (world) => {
+    evaluated(routerSite(UNEVEN, { ...OBSTACLES.devices, ...OBSTACLES['local disks'] }), async (world) => {
       expect(readyMessageOf(world)).to.include('Remove the device');
 
       for (const vmid of [101, 102, 103, 104])
@@ -140,7 +136,7 @@ describe('the message of a cluster in which nothing moves', () => {
     }));
 
   it('names the next cause at the next evaluation once memory is free', () =>
-    evaluated(siteOf(FULL, OBSTACLES.containers), async (world) => {
+    evaluated(routerSite(FULL, OBSTACLES.containers), async (world) => {
       expect(readyMessageOf(world)).to.include('add memory to pve2, or stop guests there');
 
       world.simulator().control.setGuestStatus(201, 'stopped');
@@ -165,7 +161,7 @@ describe('a mistyped exclusion', () => {
     ['has migrations', {}],
     ['is empty', OBSTACLES.containers],
   ] as const) {
-    const site = siteOf(UNEVEN, traits, { mode: 'DryRun', exclusions: { names: ['vm_*'] } });
+    const site = routerSite(UNEVEN, traits, { mode: 'DryRun', exclusions: { names: ['vm_*'] } });
 
     it(`is one warning on its own line in cslb if the plan ${plan}`, async () => {
       for (const command of ['plan', 'balance']) {

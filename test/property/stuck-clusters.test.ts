@@ -1,14 +1,14 @@
 import { appendFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { liveLabs } from '../support/commands/live-lab.ts';
-import { BALANCERS } from '../support/stuck/balance-site.ts';
-import { causeIn, followRemedy } from '../support/stuck/follow-remedy.ts';
+import { BALANCERS, runOnSite } from '../support/stuck/balance-site.ts';
+import { causeIn, followRemedy, withEverySetting } from '../support/stuck/follow-remedy.ts';
 import { drawSite, type Site } from '../support/stuck/stuck-site.ts';
 
 const CORE_SEEDS = 4;
 const SEEDS = Number(process.env.STUCK_SEEDS ?? 30);
 const FIRST_SEED = (Number(process.env.PROPERTY_SEED ?? 1) - 1) * SEEDS;
-/** A drawn guest has at most three obstacles, and its cluster may lack memory, CPUs and the right strategy too. */
+/** A drawn guest has at most three obstacles besides its user's choices, and its cluster may lack memory, CPUs and the right strategy too. */
 const MAX_REMEDIES = 7;
 const MAX_WORDS = 100;
 /** These remedies say what they achieve, so no further cause may follow. */
@@ -16,6 +16,13 @@ const PROMISES = /Optimize would take|To accept this|To migrate for that gain|wo
 
 describe('a user of a random stuck cluster who does only what the first remedy says', () => {
   const labs = liveLabs();
+
+  /** Whether one plan with the most generous settings makes an uneven cluster even. */
+  async function isCuredBySettings(site: Site): Promise<boolean> {
+    const { stdout } = await runOnSite(withEverySetting(site), labs.folder, ['plan', '--output', 'json']);
+    const { imbalance, predicted } = JSON.parse(stdout);
+    return imbalance.value > imbalance.tolerance && predicted.value <= imbalance.tolerance;
+  }
 
   for (const [balancer, balance] of Object.entries(BALANCERS)) {
     /** Draws clusters until one is stuck. An even step keeps the seed's strategy. */
@@ -45,6 +52,8 @@ describe('a user of a random stuck cluster who does only what the first remedy s
           ).not.to.include(causeIn(message));
           expect(steps.length, story).to.be.below(MAX_REMEDIES);
           expect(message.split(' ').length, story).to.be.at.most(MAX_WORDS);
+          if (message.includes('No setting helps'))
+            expect(await isCuredBySettings(site), `a cure by settings, after ${story}`).to.equal(false);
           const followed = followRemedy(site, message);
           steps.push({ message, remedy: followed.remedy });
           site = followed.site;

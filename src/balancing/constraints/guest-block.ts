@@ -172,7 +172,7 @@ export function examinationBlock(
  * - If Proxmox has reported which guests would move along, that list must match the group.
  */
 function companionBlock(guest: Guest, index: ClusterIndex, blockOf: typeof ownBlock): GuestBlock | undefined {
-  if (index.settings.waiver?.splitsHaGroups) return undefined;
+  if (index.settings.waiver?.liftsRules) return undefined;
   const partners = guest.ha === undefined ? [] : index.partnersOf(guest.vmid);
   const known = new Set(partners.flatMap((vmid) => [`vm:${vmid}`, `ct:${vmid}`]));
   const unknown = examined(guest)?.dependents?.filter((sid) => !known.has(sid)) ?? [];

@@ -54,6 +54,11 @@ export function isAboutCapacity(kind: BlockKind): boolean {
   return ALL_REASONS[kind].nature === 'Capacity';
 }
 
+/** Whether blocks of this kind come from Proxmox HA or from a rule of the policy. */
+export function isAboutRules(kind: BlockKind): boolean {
+  return ALL_REASONS[kind].group === 'Rules';
+}
+
 const PERMISSION_BLOCKS: ReadonlySet<string> = new Set(
   Object.entries(ALL_REASONS).flatMap(([kind, { group }]) => (group === 'Permission' ? [kind] : [])),
 );

@@ -11,18 +11,20 @@ export interface Impasse {
   readonly permissions?: readonly MovePermission[];
   /** Set if the remedy works only together with the strategy Optimize. */
   readonly needsOptimize?: true;
+  /** Set if the trial plans have failed, so that it is unknown which remedy helps. */
+  readonly isUntried?: true;
   /** The node whose closure the cause describes, so that no note repeats it. */
   readonly closedNode?: string;
 }
 
 /** The blocks that a trial plan disregards, to find out whether they matter. Such a plan is never executed. */
 export interface Waiver {
-  /** The guests whose own state and configuration do not count. Rules and the targets' capacity still do. */
+  /** The guests whose own state and configuration do not count. The targets' capacity still does. */
   readonly vmids?: ReadonlySet<number>;
   /** Whether nodes receive guests although they have just booted, or are closed for a time. */
   readonly opensTargets?: boolean;
-  /** Whether guests move alone although HA would move others along with them. */
-  readonly splitsHaGroups?: boolean;
+  /** Whether HA's rules and the policy's required rules do not count. */
+  readonly liftsRules?: boolean;
 }
 
 export function isWaived(

@@ -29,14 +29,15 @@ export function indexCluster<Settings extends PlacementSettings>(cluster: Cluste
     return guests.get(vmid);
   };
   let leaving: ReadonlyMap<string, readonly Guest[]> | undefined;
+  const liftsRules = settings.waiver?.liftsRules === true;
   // Sort the HA rules, because PVE lists them in no particular order.
-  const explicitRules = cluster.ha.rules
-    .filter((rule) => !(settings.waiver?.splitsHaGroups && isResourceAffinity(rule, 'Positive')))
-    .sort(byName);
+  const explicitRules = liftsRules ? [] : cluster.ha.rules.toSorted(byName);
   const partners = partnersByRules(explicitRules);
   const haRules = withImpliedRules(explicitRules, partners);
   const rules = byGuest(haRules);
-  const placementRules = bindRules(cluster, settings);
+  const placementRules = bindRules(cluster, settings).filter(
+    ({ enforcement }) => !liftsRules || enforcement !== 'Required',
+  );
   const required = byGuest(placementRules.filter(({ enforcement }) => enforcement === 'Required'));
   const named = placementRules.flatMap(({ vmids }) => vmids);
   const places = placesOf(cluster, new Set([...rules.keys(), ...named]));

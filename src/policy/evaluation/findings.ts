@@ -53,12 +53,14 @@ export function startsRun({ activity, proposal }: Findings): boolean {
 export function evaluationOf(found: Plan, before: Evaluation | undefined, now: number): Evaluation {
   const ruleConflict = ruleConflictIn(found);
   const violations = describeViolations(found);
+  const { impasse } = found;
   const findings = {
     ...(ruleConflict && { ruleConflict }),
     ...(found.advice?.fault && { strategyFault: found.advice.fault }),
-    ...(found.impasse && {
-      helpfulPermissions: (found.impasse.permissions ?? []).map((each) => PERMISSIONS[each].storedAs),
-    }),
+    ...(impasse &&
+      !impasse.isUntried && {
+        helpfulPermissions: (impasse.permissions ?? []).map((each) => PERMISSIONS[each].storedAs),
+      }),
     ...(violations && { violations: shorten(violations, POLICY_LIMITS['evaluation.violations']) }),
   };
   const result = awaitsCpuHistory(found) ? 'Undecided' : found.result.kind;

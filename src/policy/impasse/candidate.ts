@@ -9,9 +9,17 @@ export interface StuckPlan {
   readonly cluster: Cluster;
 }
 
+/** What a remedy asks of the user, the easiest first: a wait or a setting, a change of guests, or undoing a choice. */
+export const EFFORTS = ['Setting', 'Guests', 'Reversal'] as const;
+export type Effort = (typeof EFFORTS)[number];
+
 export interface ExplainedImpasse extends Impasse {
   /** The guests of one node that the remedy frees. If it is absent, the remedy concerns all guests. */
   readonly freed?: readonly SkippedGuest[];
+  /** It defaults to `Setting`. */
+  readonly effort?: Effort;
+  /** Set if a minor remedy is worth naming only if it relieves a full node. */
+  readonly isSideIssue?: boolean;
 }
 
 /** A change that might give an exhausted plan a migration. */

@@ -234,10 +234,15 @@ function freeGuests(
         ({ node, block }) => node === migration.source && block === 'NoRoom',
       );
       // One small guest that would still fit is not to blame if more guests may move and find no room.
-      if (lacksRoom && here - staying.length > obstacle.length) return undefined;
-      return isAboutPermission(obstacle[0].block)
+      const isSideIssue = lacksRoom && here - staying.length > obstacle.length;
+      const found = isAboutPermission(obstacle[0].block)
         ? permission?.explain(migration)
-        : { ...explainObstacle(obstacle, { cluster, settings }), freed: obstacle };
+        : ({
+            ...explainObstacle(obstacle, { cluster, settings }),
+            freed: obstacle,
+            effort: 'Guests',
+          } as const);
+      return found && { ...found, isSideIssue };
     },
   };
 }

@@ -1,14 +1,20 @@
-import { isAboutCapacity } from '../../balancing/model/block.ts';
+import { isAboutCapacity, isAboutRules } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
-import type { Plan, Utilization } from '../../balancing/model/plan.ts';
-import { describeDominantGuests, explainMissingMemory } from '../../balancing/model/plan-findings.ts';
+import type { Plan, Resource, Utilization } from '../../balancing/model/plan.ts';
+import {
+  type DominantGuest,
+  describeDominantGuests,
+  explainMissingMemory,
+} from '../../balancing/model/plan-findings.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { descending, maxBy, minBy, sumBy } from '../../lib/collections.ts';
 import { TARGET_MEMORY_LIMIT } from '../settings.ts';
 import type { StuckPlan } from './candidate.ts';
 import {
+  absentNodes,
+  busyNodes,
   DECISIVE_LOAD_SHARE,
   describeStaying,
   explainObstacle,
@@ -20,14 +26,14 @@ import {
 } from './obstacles.ts';
 
 /**
- * Explains a plan that no candidate remedy gives a migration. What is left are rules, the nodes' capacity, and guests
- * whose sizes allow no better placement.
+ * Explains a plan that no candidate remedy gives a migration. What is left are the nodes' capacity, rules that
+ * cannot be repaired, and guests whose sizes allow no better placement.
  *
  * @param freed The trial plans in which every guest is free to move.
  */
 export function explainDeadEnd(
   stuck: StuckPlan,
-  optimize: Plan | undefined,
+  optimize: StuckPlan | undefined,
   freed: readonly Plan[],
 ): Impasse {
   const { plan } = stuck;
@@ -42,36 +48,38 @@ export function explainDeadEnd(
     .filter((group) => isToBlame(group, stuck))
     .sort(descending(isOnFullNode));
   if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
-  const dominant = describeDominantGuests(plan.dominantGuests ?? optimize?.dominantGuests ?? []).join(' ');
-  const acceptance = describeAcceptance(stuck, optimize);
+  const dominant = describeDominance(plan, optimize?.plan);
+  const acceptance = describeAcceptance(stuck, optimize?.plan);
   if (dominant && acceptance) return { cause: dominant, remedy: acceptance };
   const cause = obstacle ? describeStaying(obstacle) : dominant;
-  const remedy =
-    describeAbsence(stuck) ?? (obstacle ? undefined : acceptance) ?? describeRoom(stuck, optimize, obstacle);
+  const [absent] = absentNodes(stuck);
+  const remedy = absent
+    ? `Bring ${absent} back into service, or stop guests.`
+    : ((obstacle ? undefined : acceptance) ?? describeRoom(stuck, optimize, obstacle));
   return { ...(cause && { cause }), remedy };
 }
 
-/** Whether guests explain the dead end. A rule does not if it keeps little load, or keeps it on a quiet node. */
+/** Names the guests that alone exceed the tolerance. While a node is too full, only those that fill it are a cause. */
+function describeDominance(plan: Plan, optimize = plan): string {
+  const fullNodes = [...plan.fullNodes, ...optimize.fullNodes];
+  const isCause = ({ node, resource }: DominantGuest) =>
+    fullNodes.length === 0 || fullNodes.some((full) => full.name === node && full.resource === resource);
+  return describeDominantGuests((plan.dominantGuests ?? optimize.dominantGuests ?? []).filter(isCause)).join(
+    ' ',
+  );
+}
+
+/** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
 function isToBlame(group: StayingGroup, { plan, cluster }: StuckPlan): boolean {
   const [{ block, node }] = group;
   if (isAboutCapacity(block) || plan.unmet.before > 0) return true;
-  const isBusy = [
-    ...plan.fullNodes,
-    maxBy(
-      plan.nodes.filter(({ role }) => role !== 'Excluded'),
-      highestShareOf,
-    ),
-  ].some((each) => each?.name === node);
-  return isBusy && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
+  // A trial plan without the rules has gained nothing.
+  if (isAboutRules(block)) return false;
+  return busyNodes(plan).includes(node) && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
 }
 
 function highestShareOf({ cpuUsedShare = 0, memoryUsedShare = 0 }: Utilization): number {
   return Math.max(cpuUsedShare, memoryUsedShare);
-}
-
-function describeAbsence({ cluster, settings }: StuckPlan): string | undefined {
-  const absent = cluster.nodes.find((node) => node.availability !== 'Online' && isOpen(node.name, settings));
-  return absent && `Bring ${absent.name} back into service, or stop guests.`;
 }
 
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
@@ -86,16 +94,19 @@ function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | unde
 /** Says what to change in the cluster. `crowded` are the guests that find no room, if those are known. */
 function describeRoom(
   stuck: StuckPlan,
-  optimize: Plan | undefined,
+  optimize: StuckPlan | undefined,
   crowded: StayingGroup | undefined,
 ): string {
   const { strategy, unmet, violations = [] } = stuck.plan;
   if (unmet.before > 0 && crowded === undefined) return 'Change the rules or drainNodes, or add a node.';
   const addition =
     (crowded ? roomOnTarget(crowded, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
+  const { plan: optimized, cluster } = optimize ?? stuck;
+  // Such an exchange needs the CPU history, which a command does not read.
+  if (cluster.cpuHistory === undefined && optimized.fullNodes.some(({ resource }) => resource === 'cpu'))
+    return `Add ${addition}. The operator with Optimize may do more, because it exchanges guests between full nodes.`;
   if (strategy === 'Optimize') return `No setting helps: add ${addition}.`;
-  const isCompared =
-    optimize !== undefined && optimize.result.kind !== 'Undecided' && optimize.cpuSpread !== 'Unknown';
+  const isCompared = optimized.result.kind !== 'Undecided' && optimized.cpuSpread !== 'Unknown';
   // A broken rule or a drain needs Optimize besides the room, and another sentence says so.
   if (!isCompared || violations.length > 0) return `Add ${addition}.`;
   return `No setting helps, and Optimize would migrate nothing either: add ${addition}.`;
@@ -112,14 +123,13 @@ function roomOnTarget(crowded: StayingGroup, { plan, cluster, settings }: StuckP
   const vmids = new Set(crowded.map(({ vmid }) => vmid));
   const needs = cluster.guests.filter(({ vmid }) => vmids.has(vmid)).map((guest) => sharesOn(target, guest));
   const { cpu = 0, memory = 0 } = minBy(needs, (need) => need.memory) ?? {};
-  if (named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory)
-    return describeAddition('CPUs', name);
-  const guestsShare = sumBy(cluster.guests, (guest) =>
-    guest.node === name ? sharesOn(target, guest).memory : 0,
-  );
-  if (Math.max(0, memoryUsedShare - guestsShare) + memory <= TARGET_MEMORY_LIMIT)
-    return describeAddition('memory', name);
-  return `memory to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
+  const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
+  const usedShare = { cpu: cpuUsedShare + cpu, memory: memoryUsedShare + memory }[resource];
+  const stoppable = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
+  const leastShare = usedShare - sumBy(stoppable, (guest) => sharesOn(target, guest)[resource]);
+  const limit = resource === 'cpu' ? settings.relieveAbove.cpu : TARGET_MEMORY_LIMIT;
+  if (stoppable.length > 0 && leastShare <= limit) return describeAddition(resource, name);
+  return `${HARDWARE[resource]} to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
 }
 
 function roomOnBusiest({ plan, settings }: StuckPlan): string | undefined {
@@ -129,10 +139,12 @@ function roomOnBusiest({ plan, settings }: StuckPlan): string | undefined {
   );
   return (
     node &&
-    describeAddition((node.cpuUsedShare ?? 0) > (node.memoryUsedShare ?? 0) ? 'CPUs' : 'memory', node.name)
+    describeAddition((node.cpuUsedShare ?? 0) > (node.memoryUsedShare ?? 0) ? 'cpu' : 'memory', node.name)
   );
 }
 
-function describeAddition(resource: 'CPUs' | 'memory', node: string): string {
-  return `${resource} to ${node}, or stop guests there`;
+const HARDWARE: Readonly<Record<Resource, string>> = { cpu: 'CPUs', memory: 'memory' };
+
+function describeAddition(resource: Resource, node: string): string {
+  return `${HARDWARE[resource]} to ${node}, or stop guests there`;
 }

@@ -12,15 +12,18 @@ import {
   traitsOfGuestBlock,
 } from '../../balancing/model/block.ts';
 import { type Cluster, type Guest, type OnlineNode, onlineNodes } from '../../balancing/model/cluster.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
 import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
-import { byVmid } from '../../balancing/model/order.ts';
+import { byVmid, compareNames } from '../../balancing/model/order.ts';
 import { ALL_PERMISSIONS, withPermissions } from '../../balancing/model/permissions.ts';
 import type {
   BalanceSettings,
+  Plan,
   PlannedMigration,
   Resource,
   SkippedGuest,
+  Utilization,
 } from '../../balancing/model/plan.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { descending, sumBy, unique } from '../../lib/collections.ts';
@@ -64,6 +67,19 @@ export function loadShareOf(staying: readonly SkippedGuest[], cluster: Cluster):
   return total === 0 ? 0 : sumBy(guests, (guest) => (vmids.has(guest.vmid) ? loadOf(guest) : 0)) / total;
 }
 
+/** Returns the nodes that are too full, or within the tolerance of the busiest node in the least even resource. */
+export function busyNodes({ nodes, fullNodes, imbalance }: Plan): readonly string[] {
+  const included = nodes.filter(({ role }) => role !== 'Excluded');
+  const rangeOf = (field: keyof Utilization) => {
+    const shares = included.flatMap((node) => node[field] ?? []);
+    return { field, top: Math.max(...shares), spread: Math.max(...shares) - Math.min(...shares) };
+  };
+  const [cpu, memory] = [rangeOf('cpuUsedShare'), rangeOf('memoryUsedShare')];
+  const { field, top } = cpu.spread > memory.spread ? cpu : memory;
+  const busiest = included.filter((node) => (node[field] ?? 0) >= top - imbalance.tolerance);
+  return [...fullNodes, ...busiest].map(({ name }) => name);
+}
+
 /** Returns the fractions of a node's CPUs and memory that a guest uses there. */
 export function sharesOn(node: OnlineNode, guest: Guest): Readonly<Record<Resource, number>> {
   const { busyCpus, memoryBytes } = comparedLoad(guest);
@@ -75,24 +91,40 @@ export function sharesOn(node: OnlineNode, guest: Guest): Readonly<Record<Resour
  * permission ends hides the permissions, and those hide a reason that passes.
  */
 export function findStaying(
-  { vmid, source, target }: PlannedMigration,
+  migration: PlannedMigration,
   cluster: Cluster,
   settings: BalanceSettings,
 ): readonly SkippedGuest[] {
+  const { target } = migration;
   const index = indexCluster(cluster, settings);
   const permitted = { ...index, settings: withPermissions(settings, ALL_PERMISSIONS) };
   const node = index.node(target);
-  return cluster.guests
+  return guestsBeside(migration, cluster).flatMap((guest) => {
+    const bond = knownBond(guest, permitted);
+    const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, permitted);
+    if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
+    const block = bond ?? knownBond(guest, index) ?? taskBlock(guest);
+    if (block) return skippedGuest(guest, block.kind, describeGuestBlock(block));
+    return partitionGuests(index, undefined, [guest]).skipped;
+  });
+}
+
+/** Returns a migration's own guest, and then the other guests of its source that are not stopped. */
+export function guestsBeside({ vmid, source }: PlannedMigration, { guests }: Cluster): readonly Guest[] {
+  return guests
     .filter((guest) => guest.node === source && (guest.status !== 'stopped' || guest.vmid === vmid))
-    .sort((left, right) => Number(right.vmid === vmid) - Number(left.vmid === vmid) || byVmid(left, right))
-    .flatMap((guest) => {
-      const bond = knownBond(guest, permitted);
-      const misfit = !bond && node?.availability === 'Online' && ownTargetBlock(guest, node, permitted);
-      if (misfit) return skippedGuest(guest, misfit.kind, describeTargetBlock(misfit, target));
-      const block = bond ?? knownBond(guest, index) ?? taskBlock(guest);
-      if (block) return skippedGuest(guest, block.kind, describeGuestBlock(block));
-      return partitionGuests(index, undefined, [guest]).skipped;
-    });
+    .sort((left, right) => Number(right.vmid === vmid) - Number(left.vmid === vmid) || byVmid(left, right));
+}
+
+/** Returns the names of the nodes that would receive guests if they were online, sorted. */
+export function absentNodes({
+  cluster,
+  settings,
+}: Pick<StuckPlan, 'cluster' | 'settings'>): readonly string[] {
+  return cluster.nodes
+    .filter(({ name, availability }) => availability !== 'Online' && isOpen(name, settings))
+    .map(({ name }) => name)
+    .sort(compareNames);
 }
 
 /** Proxmox refuses to examine a locked VM, so a failed examination must not hide the lock. */

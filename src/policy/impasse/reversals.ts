@@ -1,43 +1,66 @@
-import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { skippedGuest } from '../../balancing/constraints/movable-guests.ts';
+import {
+  keptTogether,
+  placementTargetBlock,
+  ruleAgainstNode,
+} from '../../balancing/constraints/placement-block.ts';
+import { describeGuestBlock, describeTargetBlock } from '../../balancing/model/block.ts';
+import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../balancing/model/exclusions.ts';
-import { guestLabel } from '../../balancing/model/guest-name.ts';
 import { isResourceAffinity } from '../../balancing/model/high-availability.ts';
-import type { Plan } from '../../balancing/model/plan.ts';
-import { indexCluster } from '../../balancing/rules/cluster-index.ts';
+import type { Impasse } from '../../balancing/model/impasse.ts';
+import type { Plan, SkippedGuest } from '../../balancing/model/plan.ts';
+import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
+import { followerBlock, haTargetBlock } from '../../balancing/rules/ha-placement.ts';
 import { countOf } from '../../lib/text/listing.ts';
+import { remainingGuests } from '../status/drained-condition.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
 import { includedGuests, withoutObstacles } from './candidates.ts';
-import { explainObstacle, findStaying, groupStaying } from './obstacles.ts';
+import {
+  absentNodes,
+  describeStaying,
+  explainObstacle,
+  findStaying,
+  groupStaying,
+  guestsBeside,
+  type StayingGroup,
+} from './obstacles.ts';
 
 /**
- * Returns the candidates that undo what a user has chosen on purpose. They are tried only if nothing else helps.
+ * Returns the candidates that undo what a user has chosen on purpose. The last one undoes all choices at once,
+ * because one may hide another.
  *
  * @param trials The trial plans in which every guest that is not excluded is free to move.
  */
 export function listReversals(stuck: StuckPlan, trials: readonly Plan[]): readonly CandidateRemedy[] {
-  return [endDrain(stuck), includeNodes(stuck, trials), includeGuests(stuck), splitHaGroups(stuck)].flatMap(
-    (each) => each ?? [],
-  );
+  const vmids = includedGuests(stuck);
+  const single = [
+    endDrain(stuck),
+    includeNodes(stuck, trials),
+    liftRules(stuck),
+    includeGuests(stuck, vmids),
+  ].flatMap((each) => each ?? []);
+  const sets = [...single.map((each) => [each]), ...(single.length > 1 ? [single] : [])];
+  return sets.map((reversals) => ({
+    change: (settings) =>
+      reversals.reduce((changed, { change }) => change(changed), withoutObstacles(settings, { vmids })),
+    explain(migration) {
+      const found = reversals.map(({ explain }) => explain(migration)).find(Boolean);
+      return found && { ...found, effort: 'Reversal', isSideIssue: true };
+    },
+  }));
 }
 
 /** Opens the drained nodes, if their drain has finished. */
-function endDrain(stuck: StuckPlan): CandidateRemedy | undefined {
-  const {
-    cluster,
-    settings: { placement },
-  } = stuck;
-  const isUnfinished = cluster.guests.some(({ node, template }) => !template && isDrained(node, placement));
-  if (placement.drainNodes.length === 0 || isUnfinished) return undefined;
+function endDrain({ plan, cluster, settings: { placement } }: StuckPlan): CandidateRemedy | undefined {
+  const drained = cluster.nodes.map(({ name }) => name).filter((name) => isDrained(name, placement));
+  if (drained.length === 0 || remainingGuests(cluster, drained, plan).length > 0) return undefined;
   return {
-    change: (each) =>
-      withoutObstacles(
-        { ...each, placement: { ...placement, drainNodes: [] } },
-        { vmids: includedGuests(stuck) },
-      ),
+    change: (each) => ({ ...each, placement: { ...each.placement, drainNodes: [] } }),
     explain({ source, target }) {
-      if (!isDrained(target, placement)) return undefined;
+      if (!drained.includes(target)) return undefined;
       return {
-        // Only the condition Drained may call a node drained, because it also counts unreadable guests.
+        // Only the condition Drained may call a node drained, because it knows whether all guests are visible.
         cause: `Guests could leave ${source}, but ${target} is listed in drainNodes.`,
         remedy: `Once ${target} may run guests again, remove it from placement.drainNodes.`,
       };
@@ -45,23 +68,19 @@ function endDrain(stuck: StuckPlan): CandidateRemedy | undefined {
   };
 }
 
-/** Opens the excluded nodes, if the others lack room. */
-function includeNodes(stuck: StuckPlan, trials: readonly Plan[]): CandidateRemedy | undefined {
-  const { cluster, settings } = stuck;
-  const { exclusions } = settings;
+/** Opens the excluded nodes. They are blamed only if the other nodes lack room. */
+function includeNodes(
+  { cluster, settings: { exclusions } }: StuckPlan,
+  trials: readonly Plan[],
+): CandidateRemedy | undefined {
+  if (!onlineNodes(cluster).some(({ name }) => isExcludedNode(name, exclusions))) return undefined;
   const crowded = new Set(
     trials.flatMap(({ skipped }) =>
       skipped.filter(({ block }) => block === 'NoRoom').map(({ node }) => node),
     ),
   );
-  if (crowded.size === 0 || !onlineNodes(cluster).some(({ name }) => isExcludedNode(name, exclusions)))
-    return undefined;
   return {
-    change: (each) =>
-      withoutObstacles(
-        { ...each, exclusions: { ...exclusions, nodes: [] } },
-        { vmids: includedGuests(stuck) },
-      ),
+    change: (each) => ({ ...each, exclusions: { ...each.exclusions, nodes: [] } }),
     explain({ source, target }) {
       if (!crowded.has(source) || !isExcludedNode(target, exclusions)) return undefined;
       return {
@@ -72,12 +91,12 @@ function includeNodes(stuck: StuckPlan, trials: readonly Plan[]): CandidateRemed
   };
 }
 
-function includeGuests(stuck: StuckPlan): CandidateRemedy | undefined {
+function includeGuests(stuck: StuckPlan, included: ReadonlySet<number>): CandidateRemedy | undefined {
   const { cluster, settings } = stuck;
   const vmids = new Set(cluster.guests.map(({ vmid }) => vmid));
-  if (vmids.size === includedGuests(stuck).size) return undefined;
+  if (vmids.size === included.size) return undefined;
   return {
-    change: (each) => withoutObstacles(each, { vmids }),
+    change: (each) => ({ ...each, waiver: { ...each.waiver, vmids } }),
     explain(migration) {
       const [freed] = groupStaying(
         findStaying(migration, cluster, settings).filter(({ block }) => block === 'Excluded'),
@@ -87,22 +106,55 @@ function includeGuests(stuck: StuckPlan): CandidateRemedy | undefined {
   };
 }
 
-/** Lets the guests of HA's positive affinity rules move one by one. */
-function splitHaGroups(stuck: StuckPlan): CandidateRemedy | undefined {
+/** Lifts HA's rules and the policy's required rules. */
+function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
   const { cluster, settings } = stuck;
-  if (!cluster.ha.rules.some((rule) => isResourceAffinity(rule, 'Positive'))) return undefined;
   const index = indexCluster(cluster, settings);
+  if (!cluster.guests.some(({ vmid }) => index.hasRules(vmid))) return undefined;
   return {
-    change: (each) => withoutObstacles(each, { vmids: includedGuests(stuck), splitsHaGroups: true }),
+    change: (each) => ({ ...each, waiver: { ...each.waiver, liftsRules: true } }),
     explain(migration) {
-      const rule = index.rulesOf(migration.vmid).find((each) => isResourceAffinity(each, 'Positive'));
-      const together = countOf(index.movesWith(migration.vmid).length + 1, 'guest');
-      return (
-        rule && {
-          cause: `${guestLabel(migration)} cannot leave ${migration.source}: its HA rule '${rule.name}' keeps ${together} together, and moving them all would not help.`,
-          remedy: 'Take guests out of that HA rule.',
-        }
+      const freed = guestsBeside(migration, cluster).flatMap(
+        (guest) => keptByRule(guest, migration.target, index) ?? [],
       );
+      const [obstacle] = groupStaying(freed);
+      return obstacle && { ...explainRule(obstacle, index), freed };
     },
   };
+}
+
+/** Returns the rule that keeps a guest from going to the target alone. */
+function keptByRule(guest: Guest, target: string, index: ClusterIndex): SkippedGuest | undefined {
+  const group = guest.ha && index.rulesOf(guest.vmid).find((rule) => isResourceAffinity(rule, 'Positive'));
+  if (group) {
+    const together = countOf(index.partnersOf(guest.vmid).length + 1, 'guest');
+    return skippedGuest(guest, 'MovesWithOthers', `its HA rule '${group.name}' keeps ${together} together`);
+  }
+  const own = keptTogether(guest, index) ?? (guest.ha && followerBlock([guest], index));
+  if (own) return skippedGuest(guest, own.kind, describeGuestBlock(own));
+  const block = haTargetBlock(guest, target, index) ?? placementTargetBlock(guest, target, index);
+  return block && skippedGuest(guest, block.kind, describeTargetBlock(block, target));
+}
+
+function explainRule(obstacle: StayingGroup, index: ClusterIndex): Impasse {
+  const [{ vmid, block }] = obstacle;
+  const cause = describeStaying(obstacle);
+  // Optimize moves such a group as a whole if that helps, so the group is too large.
+  if (block === 'MovesWithOthers') return { cause, remedy: 'Take guests out of that HA rule.' };
+  const allowed =
+    (block === 'PinnedElsewhere' || block === 'HaNodeAffinity') &&
+    absentNodes(index).find((name) => ruleAgainstNode(vmid, name, afterReturnOf(name, index)) === undefined);
+  return allowed
+    ? { cause, remedy: `Bring ${allowed} back into service, which the rule allows.` }
+    : explainObstacle(obstacle, index);
+}
+
+/** Returns the index for the moment when an absent node is back, and has not sent statistics yet. HA prefers online nodes. */
+function afterReturnOf(name: string, { cluster, settings }: ClusterIndex): ClusterIndex {
+  const nodes = cluster.nodes.map((node) =>
+    node.name === name && node.availability !== 'Online'
+      ? { ...node, availability: 'Unknown' as const }
+      : node,
+  );
+  return indexCluster({ ...cluster, nodes }, settings);
 }

@@ -86,7 +86,8 @@ interface RemainingGuest {
   readonly reason: string | undefined;
 }
 
-function remainingGuests(
+/** Returns the guests that are on the named nodes or may arrive there, sorted by VMID. */
+export function remainingGuests(
   { guests, unreadable, incoming }: Cluster,
   names: readonly string[],
   { skipped }: Pick<Plan, 'skipped'>,

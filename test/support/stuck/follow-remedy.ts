@@ -2,17 +2,11 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import type { GuestDocument } from '../../../simulator/scenario/guest-document.ts';
 import { parseBytes } from '../../../src/lib/bytes.ts';
-import type { Site } from './stuck-site.ts';
+import { type Site, withField } from './stuck-site.ts';
 
 /** A user who reads a message, and does only what its first remedy says. */
 
 type Action = (site: Site, words: readonly string[], message: string) => Site;
-
-function withSpec(site: Site, path: string, value: unknown): Site {
-  const put = (outer: unknown, [key, ...rest]: string[]): unknown =>
-    key === undefined ? value : { ...Object(outer), [key]: put(Object(outer)[key], rest) };
-  return { ...site, spec: Object(put(site.spec, path.split('.'))) };
-}
 
 /** Changes the guests of the node that the message says they cannot leave. */
 function changesGuests(change: (guest: GuestDocument) => GuestDocument): Action {
@@ -31,13 +25,13 @@ function doubles(field: 'gib' | 'cpus'): Action {
 
 const grantsPermissions: Action = (site, _, message) =>
   [...message.matchAll(/`(migration\.\w+): (\w+)`/g)].reduce(
-    (changed, [, path = '', value = '']) => withSpec(changed, path, parse(value)),
+    (changed, [, path = '', value = '']) => withField(changed, path, parse(value)),
     site,
   );
 
 const raisesTolerance: Action = (site, _, message) => {
   const imbalance = Number(/The imbalance of ([\d.]+)%/.exec(message)?.[1]);
-  return withSpec(site, 'tolerance', `${Math.min(100, Math.floor(imbalance) + 1)}%`);
+  return withField(site, 'tolerance', `${Math.min(100, Math.floor(imbalance) + 1)}%`);
 };
 
 /** Takes each printed amount from the node's idle guests, the largest first. */
@@ -57,15 +51,18 @@ const freesMemory: Action = (site, _, message) => {
 };
 
 const REMEDIES: Readonly<Record<string, readonly [RegExp, Action]>> = {
-  Optimize: [/set spec\.strategy: Optimize/, (site) => withSpec(site, 'strategy', 'Optimize')],
+  Optimize: [/set spec\.strategy: Optimize/, (site) => withField(site, 'strategy', 'Optimize')],
   permissions: [/set `migration\./, grantsPermissions],
   tolerance: [/raise the tolerance/, raisesTolerance],
-  minimumGain: [/lower minimumGain/, (site) => withSpec(site, 'stabilization.minimumGain', '0%')],
+  minimumGain: [/lower minimumGain/, (site) => withField(site, 'stabilization.minimumGain', '0%')],
   overcommit: [
     /raise placement\.overcommit/,
-    (site) => withSpec(site, 'placement.overcommit.memory', '1000%'),
+    (site) => withField(site, 'placement.overcommit.memory', '1000%'),
   ],
-  exclusions: [/Change the exclusions/, (site) => withSpec(site, 'exclusions', {})],
+  exclusions: [/Change the exclusions/, (site) => withField(site, 'exclusions.vmids', [])],
+  'excluded node': [/Remove \w+ from the exclusions/, (site) => withField(site, 'exclusions.nodes', [])],
+  Pin: [/Add nodes to the rule/, (site) => withField(site, 'placement.rules', [])],
+  'HA rule': [/Change the HA rule/, (site) => ({ ...site, more: {} })],
   unlock: [/`(?:qm|pct) unlock \d+`/, changesGuests(({ lock: _, ...guest }) => guest)],
   device: [/Remove the device/, changesGuests(({ config: _, ...guest }) => guest)],
   'CPU type': [/Choose a CPU type/, changesGuests(({ cpuType: _, ...guest }) => guest)],
@@ -91,4 +88,10 @@ export function followRemedy(site: Site, message: string): { readonly remedy: st
 /** Returns the first sentence of a message without its guests and figures, which do not make another cause. */
 export function causeIn(message: string): string {
   return (message.split(/(?<=\.) /, 1)[0] ?? '').replaceAll(/ and \d+ more guests?|(?<!pve)\d[\d.]*/g, '');
+}
+
+/** Returns the site with the settings that let most guests move, short of filling nodes beyond the defaults. */
+export function withEverySetting(site: Site): Site {
+  const migration = { containers: 'Restart', localDisks: true };
+  return { ...site, more: {}, spec: { strategy: 'Optimize', tolerance: site.spec.tolerance, migration } };
 }

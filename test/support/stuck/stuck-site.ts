@@ -39,6 +39,30 @@ export function usedVm(
   return vm(vmid, node, gib, { cpus: 4, demand: { cpu, memory: `${gib * 920}Mi` }, ...more });
 }
 
+type Traits = Partial<GuestDocument>;
+/** A guest's memory in GiB, with its own traits and its busy CPUs. */
+type Size = number | readonly [number, Traits, number?];
+
+/** Returns nodes of 32 GiB with these guests. The VMIDs of pve1 begin at 100, and those of pve2 at 200. */
+export function siteOf(
+  sizes: readonly (readonly Size[])[],
+  traits: Traits = {},
+  rest: Partial<Site> = {},
+): Site {
+  const guests = sizes.flatMap((onNode, node) =>
+    onNode.map((size, at) => {
+      const [gib, own = traits, cpu] = typeof size === 'number' ? [size] : size;
+      return usedVm(100 * (node + 1) + at, `pve${node + 1}`, gib, own, cpu);
+    }),
+  );
+  return {
+    nodes: sizes.map((_, at) => ({ name: `pve${at + 1}`, cpus: 8, gib: 32 })),
+    guests,
+    spec: {},
+    ...rest,
+  };
+}
+
 /** Three nodes whose containers fit on no other node. */
 export const FULL = {
   nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name, cpus: 8, memory: '32Gi' })),
@@ -99,12 +123,55 @@ export function drawSite(seed: number): Site & { readonly title: string } {
     }
   }
   const exclusions = { vmids: random() < 0.3 ? [100] : [] };
-  return {
-    title: [strategy, `${nodes.length} ${isFull ? 'full ' : ''}nodes`, ...obstacles].join(', '),
+  const site: Site = {
     ...{ nodes, guests, hasHaBalancer: obstacles.includes("HA's balancer") },
     spec: { strategy, tolerance: pick(['10%', '15%', '20%']), exclusions },
   };
+  const choices = (Object.keys(CHOICES) as Choice[]).filter(() => random() < 0.15);
+  const some = (share: number) =>
+    guests.filter(({ node }) => node === 'pve1' && random() < share).map(({ vmid }) => vmid);
+  return {
+    ...choices.reduce((chosen, each) => {
+      const vmids = some(pick([0.3, 0.7, 1]));
+      return vmids.length === 0 ? chosen : CHOICES[each](chosen, vmids);
+    }, site),
+    title: [strategy, `${nodes.length} ${isFull ? 'full ' : ''}nodes`, ...obstacles, ...choices].join(', '),
+  };
 }
+
+/** Returns the site with one field of its policy changed. */
+export function withField(site: Site, path: string, value: unknown): Site {
+  const put = (outer: unknown, [key, ...rest]: string[]): unknown =>
+    key === undefined ? value : { ...Object(outer), [key]: put(Object(outer)[key], rest) };
+  return { ...site, spec: Object(put(site.spec, path.split('.'))) };
+}
+
+/** Allows guests only on some nodes, by a required Pin of the policy. */
+export function withPin(site: Site, vmids: readonly number[], nodes = ['pve1']): Site {
+  return withField(site, 'placement.rules', [{ name: 'home', type: 'Pin', nodes, guests: { vmids } }]);
+}
+
+/** Has HA manage guests, and allow them only on some nodes. */
+export function withHaRule(site: Site, vmids: readonly number[], nodes = ['pve1']): Site {
+  const resources = site.guests
+    .filter(({ vmid }) => vmids.includes(vmid))
+    .map(({ vmid, type }) => `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`);
+  return {
+    ...site,
+    guests: site.guests.map((guest) => (vmids.includes(guest.vmid) ? { ...guest, ...HA } : guest)),
+    more: { ha: { rules: [{ name: 'home', type: 'node-affinity', strict: true, nodes, resources }] } },
+  };
+}
+
+/** What a user may have chosen for some guests of pve1, or for another node. */
+const CHOICES = {
+  'a Pin': withPin,
+  'an HA rule': withHaRule,
+  'excluded guests': (site: Site, vmids: readonly number[]) => withField(site, 'exclusions.vmids', vmids),
+  'an excluded node': (site: Site) =>
+    site.nodes.length > 2 ? withField(site, 'exclusions.nodes', ['pve2']) : site,
+} as const;
+type Choice = keyof typeof CHOICES;
 
 /** Returns the site's cluster, which accepts the token of the advice world. */
 export function scenarioOf({ nodes, guests, hasHaBalancer, more }: Site): ScenarioDocument {

@@ -124,6 +124,9 @@ describe('a policy whose strategy Cslb is stuck', () => {
     await world.run(1_000);
     expect(conditionOf(world, 'Ready')).to.equal('True StrategyExhausted');
     expect(messageOf(world, 'Ready')).to.include('no remedy could be tried: The planning thread');
+    expect(world.policy().status?.evaluation)
+      .to.include.keys('result')
+      .and.not.include.keys('helpfulPermissions');
   });
 
   it('stays Ready after a programming error in the comparison, and logs that error', async () => {
