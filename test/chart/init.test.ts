@@ -164,10 +164,12 @@ describe('kubectl cslb init', () => {
       expect(await paste('kubectl cslb plan')).to.match(/qemu\/101 +home +pve1 → pve3/);
     });
 
-    it('does not advise restarting containers that would find no room', async () => {
+    it('advises neither another mode nor restarting containers that would find no room', async () => {
       const { stdout, stderr } = await init(await start({ scenario: FULL }), await createNamespace());
       expect(stdout.replaceAll('\n', ' '), stderr).to.include('No setting helps');
-      expect(stderr).not.to.include('Restart');
+      expect(stderr)
+        .to.include('Follow the remedy above')
+        .and.not.match(/Restart|Approve/);
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {

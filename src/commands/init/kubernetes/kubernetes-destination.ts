@@ -134,6 +134,11 @@ export async function openKubernetes(cluster: ClusterName, options: KubernetesOp
         ]);
         return printSection(io, 'Then see the new plan:', [`kubectl cslb plan ${name} ${scope}`]);
       }
+      // Another mode would migrate nothing either.
+      if (stored.status?.evaluation?.result === 'Exhausted') {
+        const heading = 'Everything is set up, but the plan is empty. Follow the remedy above, and then run:';
+        return printSection(io, heading, [`kubectl cslb plan ${name} ${scope}`]);
+      }
       printSection(
         io,
         `Nothing migrates in mode DryRun. Next, apply your own manifest of BalancePolicy ${name}. Or keep this policy, and let its plans run once you approve them:`,
