@@ -140,11 +140,8 @@ function describePolicy(name: string, policy: PolicyFacts): Headline {
   if (fault !== undefined && FAULTS[fault].balanced.includes(balanced))
     return state(FAULTS[fault].indicator, FAULTS[fault].text);
   if (balanced !== 'False') return state(balanced === 'True' ? 'Good' : 'Unknown', balance);
-  if (status.evaluation?.result === 'Exhausted') {
-    const outlook =
-      policy.spec.strategy === 'Cslb' ? 'Cslb finds no migration that helps' : 'no migration would help';
-    return state('Paused', `${balance}, and ${outlook}`);
-  }
+  if (status.evaluation?.result === 'Exhausted')
+    return state('Paused', `${balance}, and ${policy.spec.strategy} finds no migration that helps`);
   return state(status.activity === 'Migrating' ? 'Working' : 'Paused', balance);
 }
 

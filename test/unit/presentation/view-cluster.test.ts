@@ -54,7 +54,7 @@ describe('what the web UI reports about a cluster', () => {
     ['Paused', 'lab is not balanced.', { conditions: UNEVEN, activity: 'OutsideWindow' }],
     [
       'Paused',
-      'lab is not balanced, and no migration would help.',
+      'lab is not balanced, and Optimize finds no migration that helps.',
       { conditions: UNEVEN, evaluation: { result: 'Exhausted' } },
       { strategy: 'Optimize' },
     ],
