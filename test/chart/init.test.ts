@@ -166,10 +166,8 @@ describe('kubectl cslb init', () => {
 
     it('advises neither another mode nor restarting containers that would find no room', async () => {
       const { stdout, stderr } = await init(await start({ scenario: FULL }), await createNamespace());
-      expect(stdout.replaceAll('\n', ' '), stderr).to.include('No setting helps');
-      expect(stderr)
-        .to.include('Follow the remedy above')
-        .and.not.match(/Restart|Approve/);
+      expect(stdout.replaceAll('\n', ' '), stderr).to.include('No safe setting helps');
+      expect(stderr.match(/Restart|Approve|Follow the remedy/g)).to.deep.equal(['Follow the remedy']);
     });
 
     it('explains an endpoint that pods cannot reach, and accepts another one', async () => {

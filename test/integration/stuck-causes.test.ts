@@ -100,7 +100,7 @@ const CASES: Readonly<Record<string, Case>> = {
       [BUSY, BUSY],
       [BUSY, BUSY],
     ]),
-    says: /pve2 has no room for its memory\. No setting helps.*: add memory to pve2, or stop guests there/,
+    says: /pve2 has no room for its memory\. No safe setting helps.*: add memory to pve2, or stop guests there/,
     follow: (site) => ({ ...site, guests: site.guests.filter(({ node }) => node !== 'pve2') }),
   },
   'a target that is too small, without advising to stop its guests': {
@@ -140,7 +140,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'memory rather than a Pin without which the guests would fit nowhere either': {
     site: withPin(siteOf([...TWO_FULL, [14, 14]]), [100, 101, 102, 103]),
-    says: /No setting helps.*: add memory to pve1, or stop guests there/,
+    says: /No safe setting helps.*: add memory to pve1, or stop guests there/,
     follow: (site) => withNode(site, 'pve1', { gib: 36 }),
   },
   'the exclusion of one small guest that would relieve a full node': {
@@ -177,6 +177,27 @@ const CASES: Readonly<Record<string, Case>> = {
     ),
     says: /^3 guests cannot leave pve1.*set `migration.containers: Restart`/,
     follow: (site) => withField(site, 'migration.containers', 'Restart'),
+  },
+  "the memory of a VM's own node if its device keeps it there anyway": {
+    site: siteOf([[[31, OBSTACLES.devices]], [8, 8], [8, 4]]),
+    says: /: add memory to pve1, or stop guests there/,
+    follow: (site) => withNode(site, 'pve1', { gib: 64 }),
+  },
+  'the architecture of the only node with room': {
+    site: withNode(siteOf([[8, 8, 4, 4, 2], [14, 12], []], OBSTACLES.containers), 'pve3', {
+      architecture: 'aarch64',
+    }),
+    says: /^Guests of pve1 cannot run on pve3, whose architecture is aarch64\. Add pve3 to the exclusions/,
+    follow: withSpec({ strategy: 'Optimize', exclusions: { nodes: ['pve3'] } }),
+  },
+  'a minimum gain that no plan reaches': {
+    site: siteOf(
+      [[8, 8, 2], [8], [8]],
+      {},
+      { spec: { tolerance: '5%', stabilization: { minimumGain: '90%' } } },
+    ),
+    says: /gains less than stabilization\.minimumGain.* lower minimumGain/,
+    follow: withSpec({ tolerance: '5%' }),
   },
   'a dominant VM rather than a rule on a quiet node': {
     site: siteOf(
@@ -274,13 +295,11 @@ describe('the cause that a stuck cluster is told', () => {
       .and.not.include('stop guests');
   });
 
-  it('leaves open in a command what the operator achieves with an exchange', async () => {
+  it('speaks only for the command where the operator exchanges guests', async () => {
     const onNode = (cpus: number) => [[4, {}, cpus] as const, [4, {}, cpus] as const, 18];
     const site = siteOf([onNode(4), onNode(1.8), onNode(1.8)], {}, { spec: { strategy: 'Optimize' } });
 
-    expect(await messageOf(site))
-      .to.include('The operator with Optimize may do more')
-      .and.not.include('No setting helps');
+    expect(await messageOf(site)).to.include('No safe setting helps this command:');
     expect((await BALANCERS['the operator'](site, labs.folder)).kind).to.equal('Moved');
   });
 
@@ -297,6 +316,45 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf(withPin(site, [100, 101])))
       .to.match(/add memory to pve1/)
       .and.not.include('of the CPU');
+  });
+
+  it('comes with more memory as a second remedy if a node is away, which may be too small', async () => {
+    const site = withNode(siteOf([...TWO_FULL, [14, 14], []]), 'pve4', { maintenance: true });
+
+    expect(await messageOf(site)).to.include('Bring pve4 back into service, or add memory to pve2');
+  });
+
+  it('is the devices rather than the HA rule that keeps those VMs on their node', async () => {
+    expect(await messageOf(withHaRule(siteOf(UNEVEN, OBSTACLES.devices), ON_PVE1)))
+      .to.include('Remove the device if the guest can do without it')
+      .and.not.include('HA rule');
+  });
+
+  it('comes with the advice to repair a failing replication before containers restart for it', async () => {
+    const replication = ON_PVE1.map((guest) => ({ guest, target: 'pve2', error: 'no space' }));
+
+    expect(await messageOf(siteOf(UNEVEN, LOCAL_CONTAINER, { more: { replication } }))).to.match(
+      /Repair the replication of vm-10\d \(10\d\) to pve2 first: `pvesr status` on pve1 shows why it fails\..*replicatedDisks: true/,
+    );
+  });
+
+  it('is what keeps Optimize from draining a node while Cslb is content', async () => {
+    const spec = { placement: { drainNodes: ['pve1'] } };
+    const site = siteOf(
+      [
+        [4, 4, 2],
+        [8, 8],
+        [8, 4],
+      ],
+      OBSTACLES.containers,
+      { spec },
+    );
+    const followed = { ...spec, strategy: 'Optimize', migration: { containers: 'Restart' } };
+
+    expect(await messageOf(site)).to.match(
+      /Only Optimize repairs that\. Optimize is stuck too\. 3 guests cannot leave pve1.*set `migration.containers: Restart`/,
+    );
+    expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });
 
   it('is never a pause that a task with a lock may have caused', async () => {

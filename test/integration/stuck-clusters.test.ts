@@ -62,7 +62,9 @@ describe('the message of a cluster in which nothing moves', () => {
 
       for (const command of ['plan', 'balance']) {
         expect((await runOnSite(site, labs.folder, [command])).stdout.replaceAll('\n', ' '))
-          .to.include('No setting helps, and Optimize would migrate nothing either: add memory to pve2')
+          .to.include(
+            'No safe setting helps this command, and Optimize would migrate nothing either: add memory to pve2',
+          )
           .and.not.match(/raise the tolerance|To let|Change the exclusions/);
       }
     });

@@ -52,7 +52,7 @@ describe('a user of a random stuck cluster who does only what the first remedy s
           ).not.to.include(causeIn(message));
           expect(steps.length, story).to.be.below(MAX_REMEDIES);
           expect(message.split(' ').length, story).to.be.at.most(MAX_WORDS);
-          if (message.includes('No setting helps'))
+          if (message.includes('No safe setting helps'))
             expect(await isCuredBySettings(site), `a cure by settings, after ${story}`).to.equal(false);
           const followed = followRemedy(site, message);
           steps.push({ message, remedy: followed.remedy });

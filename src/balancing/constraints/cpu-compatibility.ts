@@ -20,12 +20,8 @@ export function cpuIncompatibility(
   source: NodeCpu,
   target: NodeCpu,
 ): string | undefined {
-  // Nodes report their architecture since PVE 8.1.
-  const known = source.architecture !== '' && target.architecture !== '';
-  if (known && source.architecture !== target.architecture) {
-    return `its architecture is ${target.architecture}, and the guest needs ${source.architecture}`;
-  }
-  if (cpu === undefined) return undefined;
+  const mismatch = architectureMismatch(source, target);
+  if (mismatch !== undefined || cpu === undefined) return mismatch;
   const what = `its CPU type is ${cpu.type}`;
   const isArm = source.architecture === 'aarch64';
   const isNamed = cpu.kind === 'Named' || (cpu.kind === 'Default' && !isArm);
@@ -43,6 +39,14 @@ export function cpuIncompatibility(
   const needed = isNamed ? cpuTypeFeatures(type, cpu.flags) : undefined;
   const missing = lacking.filter((flag) => needed?.has(flag) ?? true);
   return missing.length === 0 ? undefined : `${what}, and it lacks ${abbreviateList(missing)}`;
+}
+
+/** Returns why no guest of the source runs on the target, or undefined if their architectures may be the same. */
+export function architectureMismatch(source: NodeCpu, target: NodeCpu): string | undefined {
+  // Nodes report their architecture since PVE 8.1.
+  const known = source.architecture !== '' && target.architecture !== '';
+  if (!known || source.architecture === target.architecture) return undefined;
+  return `its architecture is ${target.architecture}, and the guest needs ${source.architecture}`;
 }
 
 type Flags = readonly string[];

@@ -22,7 +22,7 @@ import type { BalanceSettings } from '../model/plan.ts';
 import type { ClusterIndex } from '../rules/cluster-index.ts';
 import { haTargetBlock } from '../rules/ha-placement.ts';
 import { vouchesForNode } from '../rules/rule-types.ts';
-import { cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
+import { architectureMismatch, cpuIncompatibility, type NodeCpu } from './cpu-compatibility.ts';
 import { tieBlock } from './node-ties.ts';
 import { placementTargetBlock } from './placement-block.ts';
 import { fullStorage, isLocal } from './volumes.ts';
@@ -85,12 +85,16 @@ export function ownTargetBlock(
   target: OnlineNode,
   index: ClusterIndex,
 ): TargetBlock | undefined {
-  if (isWaived(guest, index.settings)) return undefined;
+  const node = index.node(guest.node);
+  const source = node?.availability === 'Online' ? node.stats : undefined;
+  if (isWaived(guest, index.settings)) {
+    // No change of a guest lets it run on another architecture.
+    const why = source && architectureMismatch(source, target.stats);
+    return why === undefined ? undefined : { kind: 'CpuIncompatible', why };
+  }
   const { replicationTargets } = guest;
   if (replicationTargets?.includes(target.name) === false) return { kind: 'NotReplicated' };
   const examination = examined(guest);
-  const node = index.node(guest.node);
-  const source = node?.availability === 'Online' ? node.stats : undefined;
   const block =
     (examination && examinedBlock(guest, examination, target, index)) ??
     startBlock(guest, examination, source, target, index);

@@ -16,6 +16,7 @@ import type { PlanRequest } from '../../migrations/plan/planning-input.ts';
 import { findImpasse, untriedImpasse } from '../impasse/find-impasse.ts';
 import type { Policy } from '../policy.ts';
 import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
+import { describeImpasse } from '../status/empty-plan.ts';
 
 /** Makes and caches the trial plans on which advice rests. They need far more CPU time than a plan of Cslb. */
 
@@ -146,8 +147,10 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
     verdict: verdictOf(optimize.plan),
   };
   const maxAgeMs = maxAgeMsOf((optimize ?? live).plan);
-  if (live.plan.result.kind !== 'Exhausted' || comparison?.verdict === 'Migrates')
-    return { comparison, maxAgeMs };
+  const isExhausted = live.plan.result.kind === 'Exhausted';
+  // Cslb leaves a drain or a broken rule to Optimize, so the user needs to know what keeps Optimize from it.
+  const repair = optimize?.plan.result.kind === 'Exhausted' && optimize.plan.unmet.before > 0 && optimize;
+  if (!(isExhausted || repair) || comparison?.verdict === 'Migrates') return { comparison, maxAgeMs };
   const read = [...live.cluster.guests, ...(optimize?.cluster.guests ?? [])].flatMap(
     ({ vmid, examination }) => (examination ? [[vmid, examination] as const] : []),
   );
@@ -157,8 +160,14 @@ async function makeTrials(live: LivePlan, { planning, request, planFor }: Advice
     ...{ plan, settings },
     cluster: withExaminations(clusterWithCooldowns, examinations),
   });
+  const shortAgeMs = Math.min(maxAgeMs, MIN_AGE_MS);
+  if (!isExhausted && repair && comparison) {
+    const impasse = await findImpasse(stuck(repair), undefined, planning);
+    const message = asPhrase(`${comparison.message}. ${describeImpasse({ ...repair.plan, impasse })}`);
+    return { comparison: { ...comparison, message }, maxAgeMs: shortAgeMs };
+  }
   const impasse = await findImpasse(stuck(live), optimize && stuck(optimize), planning);
-  return { comparison, impasse, maxAgeMs: Math.min(maxAgeMs, MIN_AGE_MS) };
+  return { comparison, impasse, maxAgeMs: shortAgeMs };
 }
 
 function verdictOf({ migrations, result }: Plan): Comparison['verdict'] {

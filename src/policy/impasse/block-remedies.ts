@@ -3,7 +3,7 @@ import type { NodeTie } from '../../balancing/model/guest-examination.ts';
 
 /** What ends each reason why a guest stays. The table in docs/reference/status.md is checked against this. */
 export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
-  Excluded: 'Change the exclusions, or remove the tag.',
+  Excluded: "Change the exclusions, or remove the guest's tag if that excludes it.",
   NodeExcluded: 'Remove the node from the exclusions.',
   ContainerNeedsRestart: 'Set `migration.containers: Restart`.',
   LocalDisk: 'Set `migration.localDisks` or `replicatedDisks`, or use shared storage.',
@@ -33,9 +33,10 @@ export const BLOCK_REMEDIES: Readonly<Record<BlockKind, string>> = {
   LessEven: "Raise the rule's `maxSkew`.",
   InNoDomain: 'Extend `placement.domains`.',
   FurtherApart: 'Make the rule `Preferred`.',
-  Passthrough: 'Remove the device, or give a VM a resource mapping that supports live migration.',
+  Passthrough:
+    'Remove the device if the guest can do without it, or give a VM a resource mapping that supports live migration.',
   TiedToNode: 'Remove or ignore the tie.',
-  LocalImage: 'Remove that volume from the guest, or use shared storage.',
+  LocalImage: 'Remove that volume if the guest can do without it, or use shared storage.',
   FixedDisk: 'Move the disk to shared storage.',
   LocalSnapshot: 'Delete the snapshot, or use shared storage.',
   StorageUnavailable: 'Enable the storage on more nodes, or use shared storage.',

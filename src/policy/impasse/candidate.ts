@@ -11,13 +11,13 @@ export interface StuckPlan {
 
 /** What a remedy asks of the user, the easiest first: a wait or a setting, a change of guests, or undoing a choice. */
 export const EFFORTS = ['Setting', 'Guests', 'Reversal'] as const;
-export type Effort = (typeof EFFORTS)[number];
+export type RemedyEffort = (typeof EFFORTS)[number];
 
 export interface ExplainedImpasse extends Impasse {
   /** The guests of one node that the remedy frees. If it is absent, the remedy concerns all guests. */
   readonly freed?: readonly SkippedGuest[];
   /** It defaults to `Setting`. */
-  readonly effort?: Effort;
+  readonly effort?: RemedyEffort;
   /** Set if a minor remedy is worth naming only if it relieves a full node. */
   readonly isSideIssue?: boolean;
 }

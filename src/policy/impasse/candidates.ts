@@ -2,13 +2,15 @@ import { TARGET_UPTIME_SECONDS, whyNotATarget } from '../../balancing/constraint
 import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { describeRemedy, remedyFor } from '../../balancing/diagnostics/remedy.ts';
 import { type BlockKind, isAboutPermission, isAboutTarget } from '../../balancing/model/block.ts';
-import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { type Cluster, examined, onlineNodes } from '../../balancing/model/cluster.ts';
 import { exclusionOf, isOpen } from '../../balancing/model/exclusions.ts';
+import { guestLabel } from '../../balancing/model/guest-name.ts';
 import type { Waiver } from '../../balancing/model/impasse.ts';
 import { withPermissions } from '../../balancing/model/permissions.ts';
-import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
+import type { BalanceSettings, Plan, PlannedMigration } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { maxBy } from '../../lib/collections.ts';
+import { present } from '../../lib/text/listing.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import { TARGET_MEMORY_LIMIT } from '../settings.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
@@ -144,10 +146,13 @@ function withUsualHeadroom(settings: BalanceSettings): BalanceSettings {
   return { ...settings, relieveAbove: { ...settings.relieveAbove, memory } };
 }
 
+/** A smaller gain than one point may be no more than an error in the estimate of a VM's size. */
+const LEAST_ADVISED_GAIN = 0.01;
+
 function lowerMinimumGain({ plan: { result } }: StuckPlan): CandidateRemedy | undefined {
   if (result.kind !== 'Exhausted' || !result.gainsTooLittle) return undefined;
   return {
-    change: (each) => ({ ...each, minimumGain: 0 }),
+    change: (each) => ({ ...each, minimumGain: LEAST_ADVISED_GAIN }),
     explain: () => ({ remedy: 'To migrate for that gain, lower minimumGain.' }),
   };
 }
@@ -180,13 +185,25 @@ function grantPermissions({ cluster, settings }: StuckPlan, bound: BoundGuests):
       return (
         typical && {
           cause: describeStaying([typical, ...freed.filter((guest) => guest !== typical)]),
-          remedy: describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
+          remedy: present([
+            adviseOnReplication(migration, cluster),
+            describeRemedy({ ...remedy, isCertain: remedy.isCertain && isCounted }, termsOf(settings)),
+          ]).join(' '),
           permissions,
           freed,
         }
       );
     },
   };
+}
+
+/** A migration runs the guest's replication job, and fails if that job does. */
+function adviseOnReplication(migration: PlannedMigration, { guests }: Cluster): string | undefined {
+  const { vmid, source, target } = migration;
+  const guest = guests.find((each) => each.vmid === vmid);
+  const doubts = (guest && examined(guest)?.replicaDoubts) ?? [];
+  if (!doubts.some((job) => job.kind === 'Failing' && job.target === target)) return undefined;
+  return `Repair the replication of ${guestLabel(migration)} to ${target} first: \`pvesr status\` on ${source} shows why it fails.`;
 }
 
 /** Returns the VMIDs of the guests that are not excluded. */

@@ -1,16 +1,20 @@
+import { architectureMismatch } from '../../balancing/constraints/cpu-compatibility.ts';
+import { findBoundGuests } from '../../balancing/diagnostics/bound-guests.ts';
 import { isAboutCapacity, isAboutRules } from '../../balancing/model/block.ts';
 import { onlineNodes } from '../../balancing/model/cluster.ts';
 import { isOpen } from '../../balancing/model/exclusions.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
-import type { Plan, Resource, Utilization } from '../../balancing/model/plan.ts';
+import { byName } from '../../balancing/model/order.ts';
+import type { Plan, SkippedGuest } from '../../balancing/model/plan.ts';
 import {
   type DominantGuest,
   describeDominantGuests,
   explainMissingMemory,
 } from '../../balancing/model/plan-findings.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
-import { descending, maxBy, minBy, sumBy } from '../../lib/collections.ts';
-import { TARGET_MEMORY_LIMIT } from '../settings.ts';
+import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
+import { descending, partition } from '../../lib/collections.ts';
+import { whatToAdd } from './addition.ts';
 import type { StuckPlan } from './candidate.ts';
 import {
   absentNodes,
@@ -22,7 +26,6 @@ import {
   IDLE_REASONS,
   loadShareOf,
   type StayingGroup,
-  sharesOn,
 } from './obstacles.ts';
 
 /**
@@ -39,24 +42,59 @@ export function explainDeadEnd(
   const { plan } = stuck;
   const [missing] = plan.missingMemory ?? [];
   if (missing) return explainMissingMemory(missing);
-  const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && block !== 'Overcommitted');
-  const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
-  const [obstacle] = [lacking, ...freed.map(({ skipped }) => skipped)]
-    .flatMap((staying) =>
-      groupStaying(staying.filter(({ block }) => block !== 'Excluded' && !IDLE_REASONS.includes(block))),
-    )
-    .filter((group) => isToBlame(group, stuck))
-    .sort(descending(isOnFullNode));
+  const obstacle = findObstacle(stuck, freed);
   if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
+  const foreign = explainForeignNode(stuck);
+  if (foreign) return foreign;
   const dominant = describeDominance(plan, optimize?.plan);
   const acceptance = describeAcceptance(stuck, optimize?.plan);
   if (dominant && acceptance) return { cause: dominant, remedy: acceptance };
   const cause = obstacle ? describeStaying(obstacle) : dominant;
+  const addition = whatToAdd(stuck, obstacle);
   const [absent] = absentNodes(stuck);
-  const remedy = absent
-    ? `Bring ${absent} back into service, or stop guests.`
-    : ((obstacle ? undefined : acceptance) ?? describeRoom(stuck, optimize, obstacle));
+  // The size of an absent node is unknown, so its return has no trial plan and may not be enough.
+  if (absent)
+    return { ...(cause && { cause }), remedy: `Bring ${absent} back into service, or add ${addition}.` };
+  const otherRemedy = plan.unmet.before > 0 ? 'Change the rules or drainNodes, or add a node.' : acceptance;
+  const remedy = (obstacle ? undefined : otherRemedy) ?? adviseAddition(addition, stuck, optimize);
   return { ...(cause && { cause }), remedy };
+}
+
+/** Returns the guests whose reason explains the dead end best: those on a full node, and of these the most. */
+function findObstacle(stuck: StuckPlan, freed: readonly Plan[]): StayingGroup | undefined {
+  const { plan, cluster, settings } = stuck;
+  // More room does not free a guest that a device or a rule binds, so only its own node can be enlarged.
+  const bound = plan.unmet.before > 0 ? [] : findBoundGuests(cluster, settings);
+  const fixed = new Set(bound.filter(({ needed }) => needed.length === 0).map(({ vmid }) => vmid));
+  const isRelevant = ({ vmid, block }: SkippedGuest) =>
+    block !== 'Excluded' && !IDLE_REASONS.includes(block) && !fixed.has(vmid);
+  const lacking = plan.skipped.filter(({ block }) => isAboutCapacity(block) && block !== 'Overcommitted');
+  const isOnFullNode = ([{ node }]: StayingGroup) => Number(plan.fullNodes.some(({ name }) => name === node));
+  return [lacking, ...freed.map(({ skipped }) => skipped)]
+    .flatMap((staying) => groupStaying(staying.filter(isRelevant)))
+    .filter((group) => isToBlame(group, stuck))
+    .sort(descending(({ length }) => length))
+    .sort(descending(isOnFullNode))[0];
+}
+
+/** Explains an imbalance by a quiet node of another architecture. A full node or a broken rule matters more. */
+function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | undefined {
+  if (hasUrgentNeed(plan)) return undefined;
+  const busy = busyNodes(plan);
+  const [sources, others] = partition(
+    onlineNodes(cluster)
+      .filter(({ name }) => isOpen(name, settings))
+      .sort(byName),
+    ({ name }) => busy.includes(name),
+  );
+  const [source] = sources;
+  const foreign = source && others.find(({ stats }) => architectureMismatch(source.stats, stats));
+  return (
+    foreign && {
+      cause: `Guests of ${source.name} cannot run on ${foreign.name}, whose architecture is ${foreign.stats.architecture}.`,
+      remedy: `Add ${foreign.name} to the exclusions, so that its load does not count.`,
+    }
+  );
 }
 
 /** Names the guests that alone exceed the tolerance. While a node is too full, only those that fill it are a cause. */
@@ -73,13 +111,9 @@ function describeDominance(plan: Plan, optimize = plan): string {
 function isToBlame(group: StayingGroup, { plan, cluster }: StuckPlan): boolean {
   const [{ block, node }] = group;
   if (isAboutCapacity(block) || plan.unmet.before > 0) return true;
-  // A trial plan without the rules has gained nothing.
-  if (isAboutRules(block)) return false;
+  // A trial plan without the rules has gained nothing, and only another architecture keeps a freed guest.
+  if (isAboutRules(block) || block === 'CpuIncompatible') return false;
   return busyNodes(plan).includes(node) && loadShareOf(group, cluster) >= DECISIVE_LOAD_SHARE;
-}
-
-function highestShareOf({ cpuUsedShare = 0, memoryUsedShare = 0 }: Utilization): number {
-  return Math.max(cpuUsedShare, memoryUsedShare);
 }
 
 /** Says how the policy would accept the cluster as it is. That is never advised while a node is too full. */
@@ -91,60 +125,15 @@ function describeAcceptance({ plan, settings }: StuckPlan, optimize: Plan | unde
   return `No tolerance makes Cslb accept this, so ${termsOf(settings).chooseOptimize}.`;
 }
 
-/** Says what to change in the cluster. `crowded` are the guests that find no room, if those are known. */
-function describeRoom(
-  stuck: StuckPlan,
-  optimize: StuckPlan | undefined,
-  crowded: StayingGroup | undefined,
-): string {
-  const { strategy, unmet, violations = [] } = stuck.plan;
-  if (unmet.before > 0 && crowded === undefined) return 'Change the rules or drainNodes, or add a node.';
-  const addition =
-    (crowded ? roomOnTarget(crowded, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
+/** Advises an addition to the cluster, and says how sure it is that no setting would do instead. */
+function adviseAddition(addition: string, stuck: StuckPlan, optimize: StuckPlan | undefined): string {
+  const { strategy, violations = [] } = stuck.plan;
   const { plan: optimized, cluster } = optimize ?? stuck;
-  // Such an exchange needs the CPU history, which a command does not read.
-  if (cluster.cpuHistory === undefined && optimized.fullNodes.some(({ resource }) => resource === 'cpu'))
-    return `Add ${addition}. The operator with Optimize may do more, because it exchanges guests between full nodes.`;
-  if (strategy === 'Optimize') return `No setting helps: add ${addition}.`;
+  // An exchange between full nodes needs the load history, which only the operator has.
+  const scope = cluster.cpuHistory === undefined && optimized.fullNodes.length > 0 ? ' this command' : '';
+  if (strategy === 'Optimize') return `No safe setting helps${scope}: add ${addition}.`;
   const isCompared = optimized.result.kind !== 'Undecided' && optimized.cpuSpread !== 'Unknown';
   // A broken rule or a drain needs Optimize besides the room, and another sentence says so.
   if (!isCompared || violations.length > 0) return `Add ${addition}.`;
-  return `No setting helps, and Optimize would migrate nothing either: add ${addition}.`;
-}
-
-/** Says what to add to the node that the guests' reason names, or else to the emptiest other node. */
-function roomOnTarget(crowded: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
-  const [{ node: source, target: named }] = crowded;
-  const others = plan.nodes.filter(({ name }) => name !== source && isOpen(name, settings));
-  const load = others.find(({ name }) => name === named) ?? minBy(others, highestShareOf);
-  const target = onlineNodes(cluster).find(({ name }) => name === load?.name);
-  if (load === undefined || target === undefined) return undefined;
-  const { name, cpuUsedShare = 0, memoryUsedShare = 0 } = load;
-  const vmids = new Set(crowded.map(({ vmid }) => vmid));
-  const needs = cluster.guests.filter(({ vmid }) => vmids.has(vmid)).map((guest) => sharesOn(target, guest));
-  const { cpu = 0, memory = 0 } = minBy(needs, (need) => need.memory) ?? {};
-  const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
-  const usedShare = { cpu: cpuUsedShare + cpu, memory: memoryUsedShare + memory }[resource];
-  const stoppable = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
-  const leastShare = usedShare - sumBy(stoppable, (guest) => sharesOn(target, guest)[resource]);
-  const limit = resource === 'cpu' ? settings.relieveAbove.cpu : TARGET_MEMORY_LIMIT;
-  if (stoppable.length > 0 && leastShare <= limit) return describeAddition(resource, name);
-  return `${HARDWARE[resource]} to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
-}
-
-function roomOnBusiest({ plan, settings }: StuckPlan): string | undefined {
-  const node = maxBy(
-    plan.nodes.filter(({ name }) => isOpen(name, settings)),
-    highestShareOf,
-  );
-  return (
-    node &&
-    describeAddition((node.cpuUsedShare ?? 0) > (node.memoryUsedShare ?? 0) ? 'cpu' : 'memory', node.name)
-  );
-}
-
-const HARDWARE: Readonly<Record<Resource, string>> = { cpu: 'CPUs', memory: 'memory' };
-
-function describeAddition(resource: Resource, node: string): string {
-  return `${HARDWARE[resource]} to ${node}, or stop guests there`;
+  return `No safe setting helps${scope}, and Optimize would migrate nothing either: add ${addition}.`;
 }

@@ -4,7 +4,13 @@ import {
   placementTargetBlock,
   ruleAgainstNode,
 } from '../../balancing/constraints/placement-block.ts';
-import { describeGuestBlock, describeTargetBlock } from '../../balancing/model/block.ts';
+import {
+  type BlockKind,
+  describeGuestBlock,
+  describeTargetBlock,
+  isAboutPermission,
+  isAboutRules,
+} from '../../balancing/model/block.ts';
 import { type Guest, onlineNodes } from '../../balancing/model/cluster.ts';
 import { isDrained, isExcludedNode } from '../../balancing/model/exclusions.ts';
 import { isResourceAffinity } from '../../balancing/model/high-availability.ts';
@@ -118,9 +124,19 @@ function liftRules(stuck: StuckPlan): CandidateRemedy | undefined {
         (guest) => keptByRule(guest, migration.target, index) ?? [],
       );
       const [obstacle] = groupStaying(freed);
-      return obstacle && { ...explainRule(obstacle, index), freed };
+      if (obstacle === undefined) return undefined;
+      // A rule may be there to keep a guest with what it needs, such as a device, so that comes first.
+      const need = groupStaying(findStaying(migration, cluster, settings)).find(
+        ([{ vmid, block }]) => vmid === obstacle[0].vmid && isOwnNeed(block),
+      );
+      return { ...(need ? explainObstacle(need, stuck) : explainRule(obstacle, index)), freed };
     },
   };
+}
+
+/** Proxmox reports an HA rule as a target that it does not allow, so that reason does not count. */
+function isOwnNeed(block: BlockKind): boolean {
+  return !isAboutRules(block) && !isAboutPermission(block) && block !== 'TargetNotAllowed';
 }
 
 /** Returns the rule that keeps a guest from going to the target alone. */

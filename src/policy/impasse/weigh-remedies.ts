@@ -2,7 +2,7 @@ import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { Plan } from '../../balancing/model/plan.ts';
 import { termsOf } from '../../balancing/model/setting-terms.ts';
 import { descending, maxBy } from '../../lib/collections.ts';
-import { type CandidateRemedy, EFFORTS, type Effort, type StuckPlan } from './candidate.ts';
+import { type CandidateRemedy, EFFORTS, type RemedyEffort, type StuckPlan } from './candidate.ts';
 import { busyNodes, DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';
 
 /** Decides which of the remedies that move a guest matters most (docs/reference/status.md#when-nothing-moves). */
@@ -10,7 +10,7 @@ import { busyNodes, DECISIVE_LOAD_SHARE, loadShareOf } from './obstacles.ts';
 /** A remedy with which a trial plan has moved a guest. */
 export interface TriedRemedy {
   readonly impasse: Impasse;
-  readonly effort: Effort;
+  readonly effort: RemedyEffort;
   /** How many guests of a busy node it frees. */
   readonly freedGuests: number;
   /** Those guests' fraction of the load of their node's guests. It is 1 if the remedy ends the impasse altogether. */

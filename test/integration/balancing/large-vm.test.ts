@@ -13,6 +13,7 @@ for (const extraAddressSpace of ['0', '2Gi']) {
       const world = await start(scenario);
       await world.pass(20 * MINUTE_MS);
       expect(world.condition('Balanced')).to.include({ reason: 'StrategyExhausted' });
+      expect(world.condition('Ready')?.message).not.to.include('lower minimumGain');
       return world.migrations().map(({ vmid }) => vmid);
     }
 

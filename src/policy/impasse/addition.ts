@@ -1,0 +1,62 @@
+import { architectureMismatch } from '../../balancing/constraints/cpu-compatibility.ts';
+import { onlineNodes } from '../../balancing/model/cluster.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
+import type { Resource, Utilization } from '../../balancing/model/plan.ts';
+import { indexBy, maxBy, minBy, sumBy } from '../../lib/collections.ts';
+import { TARGET_MEMORY_LIMIT } from '../settings.ts';
+import type { StuckPlan } from './candidate.ts';
+import { type StayingGroup, sharesOn } from './obstacles.ts';
+
+/**
+ * Returns what a cluster without room needs, as a phrase that follows "add".
+ *
+ * @param crowded The guests that find no room, if those are known.
+ */
+export function whatToAdd(stuck: StuckPlan, crowded: StayingGroup | undefined): string {
+  return (crowded ? roomOnTarget(crowded, stuck) : roomOnBusiest(stuck)) ?? 'a node, or stop guests';
+}
+
+/** Says what to add to the node that the guests' reason names, or else to the emptiest other node. */
+function roomOnTarget(crowded: StayingGroup, { plan, cluster, settings }: StuckPlan): string | undefined {
+  const [{ node: source, target: named }] = crowded;
+  const online = indexBy(onlineNodes(cluster), ({ name }) => name);
+  const others = plan.nodes.filter(({ name }) => {
+    const [from, to] = [online.get(source), online.get(name)];
+    return from && to && from !== to && isOpen(name, settings) && !architectureMismatch(from.stats, to.stats);
+  });
+  const load = others.find(({ name }) => name === named) ?? minBy(others, highestShareOf);
+  const target = load && online.get(load.name);
+  if (load === undefined || target === undefined) return undefined;
+  const { name, cpuUsedShare = 0, memoryUsedShare = 0 } = load;
+  const vmids = new Set(crowded.map(({ vmid }) => vmid));
+  const needs = cluster.guests.filter(({ vmid }) => vmids.has(vmid)).map((guest) => sharesOn(target, guest));
+  const { cpu = 0, memory = 0 } = minBy(needs, (need) => need.memory) ?? {};
+  const resource = named === undefined && cpuUsedShare + cpu > memoryUsedShare + memory ? 'cpu' : 'memory';
+  const usedShare = { cpu: cpuUsedShare + cpu, memory: memoryUsedShare + memory }[resource];
+  const stoppable = cluster.guests.filter((guest) => guest.node === name && guest.status !== 'stopped');
+  const leastShare = usedShare - sumBy(stoppable, (guest) => sharesOn(target, guest)[resource]);
+  const limit = resource === 'cpu' ? settings.relieveAbove.cpu : TARGET_MEMORY_LIMIT;
+  if (stoppable.length > 0 && leastShare <= limit) return describeAddition(resource, name);
+  return `${HARDWARE[resource]} to ${name}, which is too small for ${crowded.length === 1 ? 'that guest' : 'each of them'} even when empty`;
+}
+
+function roomOnBusiest({ plan, settings }: StuckPlan): string | undefined {
+  const node = maxBy(
+    plan.nodes.filter(({ name }) => isOpen(name, settings)),
+    highestShareOf,
+  );
+  return (
+    node &&
+    describeAddition((node.cpuUsedShare ?? 0) > (node.memoryUsedShare ?? 0) ? 'cpu' : 'memory', node.name)
+  );
+}
+
+const HARDWARE: Readonly<Record<Resource, string>> = { cpu: 'CPUs', memory: 'memory' };
+
+function describeAddition(resource: Resource, node: string): string {
+  return `${HARDWARE[resource]} to ${node}, or stop guests there`;
+}
+
+function highestShareOf({ cpuUsedShare = 0, memoryUsedShare = 0 }: Utilization): number {
+  return Math.max(cpuUsedShare, memoryUsedShare);
+}
