@@ -1,6 +1,7 @@
 import type { Cluster } from '../../balancing/model/cluster.ts';
 import type { Impasse } from '../../balancing/model/impasse.ts';
 import type { BalanceSettings, Plan } from '../../balancing/model/plan.ts';
+import { hasUrgentNeed } from '../../balancing/model/urgency.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { CandidateRemedy, StuckPlan } from './candidate.ts';
 import { listCandidates } from './candidates.ts';
@@ -36,7 +37,12 @@ export async function findImpasse(
   { clock, makePlan }: TrialPlanner,
 ): Promise<Impasse> {
   const { result, cutShort } = own.plan;
-  if (cutShort) return { remedy: 'The next evaluation plans again.', isUntried: true };
+  if (cutShort) {
+    const wayOut = hasUrgentNeed(own.plan)
+      ? ''
+      : ' If that repeats, raise the tolerance above the imbalance.';
+    return { remedy: `The next evaluation plans again.${wayOut}`, isUntried: true };
+  }
   if (result.kind === 'Exhausted' && result.isDrainImpossible) return { remedy: 'Change drainNodes.' };
   const deadline = clock.monotonic() + TRIALS_TIMEOUT_MS;
   const wantsMigration =

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { withoutMigrations } from '../../../../../src/balancing/model/plan.ts';
 import { OperatorError } from '../../../../../src/lib/errors.ts';
 import { conditionOf, messageOf } from '../../../../support/policies/policy-assertions.ts';
 import { createPolicyWorld, type PolicyWorld } from '../../../../support/policies/policy-world.ts';
@@ -137,5 +138,26 @@ describe('a policy whose strategy Cslb is stuck', () => {
     });
     expect(await world.run(1_000).catch((error) => error)).to.equal(bug);
     expect(conditionOf(world, 'Ready')).to.equal('True StrategyExhausted');
+  });
+});
+
+describe('a policy whose search always times out', () => {
+  it('says that a higher tolerance ends that, and then accepts the cluster', async () => {
+    const spec = { strategy: 'Optimize', interval: '1m', weights: { cpu: 0, memory: 1 } };
+    const world = withNewNode(spec);
+    const { planner } = world;
+    const result = { kind: 'Exhausted', reason: 'Planning timed out' } as const;
+    world.planner = {
+      async makePlan(cluster, settings, request) {
+        const plan = await planner.makePlan(cluster, settings, request);
+        return plan.migrations.length === 0 ? plan : { ...withoutMigrations(plan), result, cutShort: true };
+      },
+    };
+    await world.run(10 * MINUTE_MS);
+    expect(messageOf(world, 'Ready')).to.match(/^Planning timed out.* If that repeats, raise the tolerance/);
+
+    world.apply('lab', { spec: { ...spec, tolerance: '100%' } });
+    await world.run(MINUTE_MS);
+    expect(conditionOf(world, 'Balanced')).to.match(/^True/);
   });
 });
