@@ -97,14 +97,17 @@ function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | u
   );
 }
 
-/** Names the guests that alone exceed the tolerance. While a node is too full, only those that fill it are a cause. */
+/**
+ * Names the guests that alone exceed the tolerance, for one resource. While a node is too full, only those that fill it
+ * are a cause.
+ */
 function describeDominance(plan: Plan, optimize = plan): string {
   const fullNodes = [...plan.fullNodes, ...optimize.fullNodes];
   const isCause = ({ node, resource }: DominantGuest) =>
     fullNodes.length === 0 || fullNodes.some((full) => full.name === node && full.resource === resource);
-  return describeDominantGuests((plan.dominantGuests ?? optimize.dominantGuests ?? []).filter(isCause)).join(
-    ' ',
-  );
+  const guests = (plan.dominantGuests ?? optimize.dominantGuests ?? []).filter(isCause);
+  const [largest = ''] = describeDominantGuests(guests.sort(descending(({ usedShare }) => usedShare)));
+  return largest;
 }
 
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
