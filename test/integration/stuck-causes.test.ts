@@ -357,10 +357,12 @@ describe('the cause that a stuck cluster is told', () => {
     expect(await messageOf({ ...site, spec: followed })).to.include('migrations succeeded');
   });
 
-  it('is one dominant guest if one dominates the CPUs and another the memory', async () => {
+  it('is the larger of two dominant guests, and the other follows the remedy', async () => {
     const site = siteOf([[[2, {}, 3]], [20]], {}, { spec: { strategy: 'Optimize' } });
 
-    expect(await messageOf(site)).to.match(/^Guest 200 'vm-200' alone uses [^']* To accept this/);
+    expect(await messageOf(site)).to.match(
+      /^Guest 200 'vm-200' alone uses [^']* To accept this[^']* Guest 100 /,
+    );
   });
 
   it('is never a pause that a task with a lock may have caused', async () => {

@@ -46,9 +46,9 @@ export function explainDeadEnd(
   if (obstacle && obstacle[0].block !== 'NoRoom') return explainObstacle(obstacle, stuck);
   const foreign = explainForeignNode(stuck);
   if (foreign) return foreign;
-  const dominant = describeDominance(plan, optimize?.plan);
+  const [dominant, ...alsoDominant] = describeDominance(plan, optimize?.plan);
   const acceptance = describeAcceptance(stuck, optimize?.plan);
-  if (dominant && acceptance) return { cause: dominant, remedy: acceptance };
+  if (dominant && acceptance) return { cause: dominant, remedy: [acceptance, ...alsoDominant].join(' ') };
   const cause = obstacle ? describeStaying(obstacle) : dominant;
   const addition = whatToAdd(stuck, obstacle);
   const [absent] = absentNodes(stuck);
@@ -98,16 +98,15 @@ function explainForeignNode({ plan, cluster, settings }: StuckPlan): Impasse | u
 }
 
 /**
- * Names the guests that alone exceed the tolerance, for one resource. While a node is too full, only those that fill it
- * are a cause.
+ * Names the guests that alone exceed the tolerance, in a sentence for each resource, the largest guest first. While a
+ * node is too full, only those that fill it are a cause.
  */
-function describeDominance(plan: Plan, optimize = plan): string {
+function describeDominance(plan: Plan, optimize = plan): readonly string[] {
   const fullNodes = [...plan.fullNodes, ...optimize.fullNodes];
   const isCause = ({ node, resource }: DominantGuest) =>
     fullNodes.length === 0 || fullNodes.some((full) => full.name === node && full.resource === resource);
   const guests = (plan.dominantGuests ?? optimize.dominantGuests ?? []).filter(isCause);
-  const [largest = ''] = describeDominantGuests(guests.sort(descending(({ usedShare }) => usedShare)));
-  return largest;
+  return describeDominantGuests(guests.sort(descending(({ usedShare }) => usedShare)));
 }
 
 /** Whether guests explain the dead end. They do not if they cause little load, or run on a quiet node. */
