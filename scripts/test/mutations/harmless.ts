@@ -232,6 +232,12 @@ export const HARMLESS: readonly HarmlessMutants[] = [
     reason: 'They are shortcuts. With no guest to shut down or to examine, the rest gives the same result.',
   },
   {
+    file: 'src/maintenance/drain/room-shortage.ts',
+    mutants: ['assessRoom: amountCount > 0 -> true'],
+    reason:
+      'It is a shortcut. With nothing to free, either nothing is scarce or the guests still do not fit.',
+  },
+  {
     file: 'src/policy/evaluation/decide-activity.ts',
     mutants: ['dailyLimitReached: limit === undefined -> false'],
     reason: COMPARES_UNDEFINED,

@@ -195,7 +195,7 @@ function describeLack(
 
 function describeShortfall({ scarcity, amounts }: Shortfall): string {
   const list = [...amounts].map(([node, bytes]) => `${formatBytes(bytes)} on ${node}`).join(' and ');
-  return present([describeScarcity(scarcity), list !== '' && `(${list})`]).join(' ');
+  return `${describeScarcity(scarcity)} (${list})`;
 }
 
 function describeScarcity(scarcity: Scarcity): string {

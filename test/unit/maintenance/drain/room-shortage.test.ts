@@ -116,6 +116,13 @@ describe('assessRoom with 9 GiB of room', () => {
   it('counts what a target is above relieveAbove already into the amount', () =>
     expect(assess(withRoom([-2], [liveVm(101, 4)])).lack).to.include('(6Gi on pve2)'));
 
+  it("names no amount in a prediction for the time after other nodes' turns", () => {
+    const cluster = withRoom([-2], [liveVm(101, 4)]);
+    const question = { ...drainQuestion(cluster, { spec: SHUTDOWN }), followsOtherTurns: true };
+
+    expect(assessRoom(question, cluster, []).lack).to.include('lack memory below relieveAbove to take');
+  });
+
   for (const [situation, cluster, traits] of [
     ['a rule would still keep a guest back', withRoom([9], [liveVm(101, 8), liveVm(102, 8)]), APART],
     ['a guest is too large even for an empty target', withRoom([9], [liveVm(101, 95)]), {}],
