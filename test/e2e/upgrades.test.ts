@@ -22,7 +22,7 @@ const MINUTE = 60_000;
 const never = new AbortController().signal;
 
 /** The oldest and the newest release. `test/unit/released/` checks all releases in the core tier. */
-const CORE_RELEASES = ['7f9d7f4', '05df31f'];
+const CORE_RELEASES = ['7f9d7f4', '7c49f37'];
 
 for (const release of readReleases()) {
   describe(`an upgrade from ${release.name}${CORE_RELEASES.includes(release.name) ? '' : ' @extended'}`, () => {
