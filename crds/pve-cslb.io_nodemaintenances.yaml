@@ -261,10 +261,15 @@ spec:
                     bandwidthLimit:
                       description: As in a BalancePolicy.
                       type: string
-                      maxLength: 8
+                      maxLength: 20
                       x-kubernetes-validations:
-                        - rule: self.matches('^[1-9][0-9]{0,3}(Mi|Gi)$')
-                          message: must be a size per second such as '100Mi' or '1Gi', at least 1Mi
+                        # The pattern keeps a huge exponent from the API server's arithmetic.
+                        - rule: >-
+                            self.matches('^[+]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?[0-9]{1,2})?$') &&
+                            quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
+                          message: >-
+                            must be a size per second such as '100Mi' or '1Gi', at least 1Mi and at most 9999Gi
+                            (a number of bytes needs quotes)
                     timeout:
                       description: As in a BalancePolicy.
                       type: string

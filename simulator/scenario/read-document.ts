@@ -1,4 +1,5 @@
 import { Ajv, type ErrorObject } from 'ajv';
+import { QUANTITY } from '../../src/lib/bytes.ts';
 import { invalidInput, isOperatorError, messageOf, OperatorError } from '../../src/lib/errors.ts';
 import { yamlValue } from '../../src/lib/limited-yaml.ts';
 import { trimEndOf } from '../../src/lib/text/trim-end.ts';
@@ -74,7 +75,7 @@ function describe(error: ErrorObject): string {
 }
 
 function patternHint(pattern: string): string {
-  if (pattern.includes('Gi')) return 'must be a number of bytes or a quantity such as 64Gi';
+  if (pattern === QUANTITY.source) return 'must be a number of bytes or a quantity such as 64Gi';
   if (pattern.includes('ms|s|m|h')) return 'must be a duration such as 90s or 1h30m';
   if (pattern.includes('[0-9a-f]{12}')) return 'must be a UUID in lower case';
   if (pattern.includes('@')) return 'must be user@realm';

@@ -1,4 +1,4 @@
-import { parseBytes } from '../../src/lib/bytes.ts';
+import { parseBytes, QUANTITY } from '../../src/lib/bytes.ts';
 import { parseDuration } from '../../src/lib/duration.ts';
 import { type FieldType, type Filled, fieldType, value } from './field-types.ts';
 import { PROFILES, profileOf } from './profile.ts';
@@ -16,7 +16,7 @@ export const RELEASE = fieldType({ enum: PROFILES.map((profile) => profile.relea
 /** Bytes, or a quantity such as `64Gi`. */
 export type Size = number | string;
 export const SIZE: FieldType<Size, number, 'Bytes'> = {
-  schema: { type: ['number', 'string'], minimum: 0, pattern: '^[0-9]+(\\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi)?$' },
+  schema: { type: ['number', 'string'], minimum: 0, pattern: QUANTITY.source },
   fill: (size) => (typeof size === 'number' ? size : (parseBytes(size) ?? 0)),
   unit: 'Bytes',
 };

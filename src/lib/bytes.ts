@@ -16,13 +16,21 @@ export function roundUpBytes(bytes: number, stepBytes = 1): number {
   return Math.round(upTo(stepped, 1024 ** Math.floor(Math.log2(stepped) / 10) / 10));
 }
 
-/**
- * Parses a binary quantity such as `64Gi`, `1.5Mi` or `4096` into whole bytes. Undefined for any other text.
- */
+/** Matches a Kubernetes quantity that can be a size. The groups are its number, its unit and its exponent. */
+export const QUANTITY = /^\+?(\d+(?:\.\d*)?|\.\d+)(?:([KMGTPE]i|[mkMGTPE])|[eE]([+-]?\d{1,2}))?$/;
+
+const EXPONENTS: Readonly<Record<string, number>> = { m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 };
+
+/** Parses a Kubernetes quantity such as `1.5Gi`, `16G` or `4096`. Undefined for any other text. */
+export function parseQuantity(text: string): number | undefined {
+  const [, amount, unit = '', exponent = 0] = QUANTITY.exec(text) ?? [];
+  if (amount === undefined) return undefined;
+  const binaryPower = [...UNITS, 'Ei'].indexOf(unit) + 1;
+  return Number(`${amount}e${EXPONENTS[unit] ?? exponent}`) * 1024 ** binaryPower;
+}
+
+/** Parses a Kubernetes quantity into whole bytes. Undefined for any other text. */
 export function parseBytes(quantity: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?)(Ki|Mi|Gi|Ti|Pi)?$/.exec(quantity);
-  if (!match) return undefined;
-  const units: readonly (string | undefined)[] = UNITS;
-  const power = units.indexOf(match[2]) + 1;
-  return Math.round(Number(match[1]) * 1024 ** power);
+  const bytes = parseQuantity(quantity);
+  return bytes === undefined ? undefined : Math.round(bytes);
 }

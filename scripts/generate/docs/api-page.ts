@@ -18,7 +18,8 @@ import { code, table } from './table.ts';
 const RESOURCES = [PVE_CLUSTER, BALANCE_POLICY, NODE_MAINTENANCE, GUEST_REPORT];
 const NOTICE = '<!-- Generated from crds/ and src/api/ by `npm run generate`. -->';
 const NOTATION = `Parentheses after a type give its range or length, and brackets the size of a list. Durations use \`ms\`, \`s\`,
-\`m\` and \`h\`. Times are RFC 3339, in UTC. The \`Reconciling\` and \`Stalled\` conditions exist only while True.`;
+\`m\` and \`h\`. Sizes are Kubernetes quantities, such as \`1.5Gi\`, \`16384Mi\` or \`16G\`: \`Gi\` is 2³⁰ bytes, and \`G\` is 10⁹.
+A plain number of bytes needs quotes. Times are RFC 3339, in UTC. The \`Reconciling\` and \`Stalled\` conditions exist only while True.`;
 
 /** Generates the API reference: one page per kind, and one for everything that the kinds share. */
 export function generateDocs(root: URL): readonly GeneratedFile[] {

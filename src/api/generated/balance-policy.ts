@@ -105,7 +105,7 @@ export interface BalancePolicySpec {
      */
     readonly window?: string;
     /**
-     * The size of each node's ZFS cache (ARC), from 1Mi to 9999Gi, which counts as free memory. Ignored on Proxmox VE 9, which reports the size.
+     * The size of each node's ZFS cache (ARC), which counts as free memory, as a quantity from 1Mi to 9999Gi. Ignored on Proxmox VE 9, which reports the size.
      */
     readonly zfsCache?: string;
     /**
@@ -359,7 +359,7 @@ export interface MigrationSettings {
    */
   readonly ignoreTies?: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   /**
-   * The bytes per second for each migration, from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit.
+   * The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own limits still apply. HA ignores this limit.
    */
   readonly bandwidthLimit?: string;
   /**

@@ -1,4 +1,5 @@
 import { Environment } from '@marcbachmann/cel-js';
+import { parseQuantity } from '../../lib/bytes.ts';
 import { isRecord } from '../../lib/fields.ts';
 import { describeValue } from './allowed.ts';
 import {
@@ -14,7 +15,9 @@ let environment: Environment | undefined;
 const createEnvironment = () =>
   new Environment()
     .registerVariable('self', 'dyn')
-    // `sum` is a Kubernetes extension to CEL.
+    // These functions are Kubernetes' extensions to CEL. A double stands in for its type Quantity.
+    .registerFunction('quantity(string): double', (text: string) => parseQuantity(text) ?? Number.NaN)
+    .registerFunction('double.compareTo(double): int', (a: number, b: number) => BigInt(Math.sign(a - b)))
     .registerFunction('list<int>.sum(): int', (numbers: readonly bigint[]) =>
       numbers.reduce((sum, number) => sum + number, 0n),
     );

@@ -1,6 +1,6 @@
 import type { ManifestCase } from './manifest-case.ts';
 
-const maintenance = (spec: string) =>
+export const maintenance = (spec: string) =>
   `{apiVersion: pve-cslb.io/v1alpha1, kind: NodeMaintenance, metadata: {name: kernel}, spec: {clusterRef: {name: lab}, ${spec}}}`;
 
 export const MAINTENANCES: readonly ManifestCase[] = [

@@ -4,6 +4,7 @@ import { INVALID_PLACEMENTS } from './invalid-placements.ts';
 import { INVALID_POLICIES } from './invalid-policies.ts';
 import { MAINTENANCES } from './maintenances.ts';
 import type { ManifestCase } from './manifest-case.ts';
+import { SIZES } from './sizes.ts';
 import { VALID_MANIFESTS } from './valid-manifests.ts';
 
 export const MANIFEST_CASES: readonly ManifestCase[] = [
@@ -13,4 +14,5 @@ export const MANIFEST_CASES: readonly ManifestCase[] = [
   ...INVALID_PLACEMENTS,
   ...INVALID_CLUSTERS,
   ...MAINTENANCES,
+  ...SIZES,
 ];

@@ -15,3 +15,20 @@ describe('roundUpBytes', () => {
     });
   }
 });
+
+describe('parseBytes', () => {
+  for (const [quantity, bytes] of [
+    ['1.5Gi', 1_610_612_736],
+    ['16G', 16_000_000_000],
+    ['16384Mi', 17_179_869_184],
+    ['2k', 2000],
+    ['12E6', 12_000_000],
+    ['1181116006400m', 1_181_116_006],
+    ['16GB', undefined],
+    ['Gi', undefined],
+  ] as const) {
+    it(`reads ${quantity} as ${bytes}`, () => {
+      expect(parseBytes(quantity)).to.equal(bytes);
+    });
+  }
+});

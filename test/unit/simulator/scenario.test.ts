@@ -24,6 +24,11 @@ describe('a scenario', () => {
     expect(scenario.guests).to.deep.equal([]);
   });
 
+  it('takes a size with a decimal unit', () => {
+    const { nodes } = createScenario(parseScenario(`${USERS}\nnodes: [{name: a, cpus: 1, memory: 16G}]`));
+    expect(nodes[0]).to.include({ memoryBytes: 16e9 });
+  });
+
   it('draws the members of a group from its ranges, the same ones for the same seed', () => {
     const group = {
       count: 60,

@@ -268,13 +268,18 @@ spec:
                           message: must be a duration such as '15m' or '0s', at most 1h
                     zfsCache:
                       description: >-
-                        The size of each node's ZFS cache (ARC), from 1Mi to 9999Gi, which counts as free
-                        memory. Ignored on Proxmox VE 9, which reports the size.
+                        The size of each node's ZFS cache (ARC), which counts as free memory, as a quantity from 1Mi
+                        to 9999Gi. Ignored on Proxmox VE 9, which reports the size.
                       type: string
-                      maxLength: 8
+                      maxLength: 20
                       x-kubernetes-validations:
-                        - rule: self.matches('^[1-9][0-9]{0,3}(Mi|Gi)$')
-                          message: must be a size such as '16Gi' or '512Mi', at least 1Mi
+                        # The pattern keeps a huge exponent from the API server's arithmetic.
+                        - rule: >-
+                            self.matches('^[+]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?[0-9]{1,2})?$') &&
+                            quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
+                          message: >-
+                            must be a size such as '16Gi' or '512Mi', at least 1Mi and at most 9999Gi
+                            (a number of bytes needs quotes)
                     cpuSpeeds:
                       description: >-
                         The relative CPU speeds of nodes, for Optimize. The first matching entry applies.
@@ -453,13 +458,18 @@ spec:
                         maxLength: 12
                     bandwidthLimit:
                       description: >-
-                        The bytes per second for each migration, from 1Mi to 9999Gi. Proxmox's own limits
-                        still apply. HA ignores this limit.
+                        The bytes per second for each migration, as a quantity from 1Mi to 9999Gi. Proxmox's own
+                        limits still apply. HA ignores this limit.
                       type: string
-                      maxLength: 8
+                      maxLength: 20
                       x-kubernetes-validations:
-                        - rule: self.matches('^[1-9][0-9]{0,3}(Mi|Gi)$')
-                          message: must be a size per second such as '100Mi' or '1Gi', at least 1Mi
+                        # The pattern keeps a huge exponent from the API server's arithmetic.
+                        - rule: >-
+                            self.matches('^[+]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?[0-9]{1,2})?$') &&
+                            quantity(self).compareTo(quantity('1Mi')) >= 0 && quantity(self).compareTo(quantity('9999Gi')) <= 0
+                          message: >-
+                            must be a size per second such as '100Mi' or '1Gi', at least 1Mi and at most 9999Gi
+                            (a number of bytes needs quotes)
                     timeout:
                       description: >-
                         The time after which a migration is overdue, from 1m to 168h. An overdue migration is
