@@ -9,7 +9,7 @@ import {
 } from '../../../src/api/resource.ts';
 import type { GeneratedFile } from '../generated-file.ts';
 import { readDefinition } from '../kind-definition.ts';
-import { type Field, fieldsOf, fieldTable } from './field.ts';
+import { type Field, fieldsOf, fieldTable, splitBookkeeping } from './field.ts';
 import { kindPage } from './kind-page.ts';
 import { ANNOTATIONS, SECRET_KEYS, SECRET_RULES } from './other-names.ts';
 import { linkSharedTypes, type SharedType, sharedTypesOf } from './shared-types.ts';
@@ -69,10 +69,11 @@ function typeSection(type: SharedType, types: readonly SharedType[]): readonly s
   const isInherited = (field: Field) => baseFields.some((other) => isDeepStrictEqual(field, other));
   const fields = entryFields(type);
   const names = fields.filter(isInherited).map(({ path }) => code(path));
+  const { forUsers, bookkeeping } = splitBookkeeping(fields.filter((field) => !isInherited(field)));
   return [
     `### ${type.name}`,
     ...(base ? [`As in [Migration](#migration): ${names.join(', ')}.`] : []),
-    fieldTable(fields.filter((field) => !isInherited(field))),
+    fieldTable([...forUsers, ...bookkeeping]),
   ];
 }
 

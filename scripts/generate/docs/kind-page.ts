@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CONDITION_MEANINGS } from '../../../src/api/conditions.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { type Field, fieldTable } from './field.ts';
+import { type Field, fieldTable, splitBookkeeping } from './field.ts';
 import { code, table } from './table.ts';
 
 /** A description that only refers to the policy's field of the same name. */
 const AS_IN_POLICY = 'As in a BalancePolicy.';
+const BOOKKEEPING_NOTE = 'Only the operator needs these fields.';
 
 /**
  * Returns the paragraphs of a kind's reference page.
@@ -21,11 +22,12 @@ export function kindPage(
   const columnNames = columns.map(
     ({ name, jsonPath, priority }) => `${name.toUpperCase()} (${code(jsonPath)}${priority ? ', wide' : ''})`,
   );
+  const { forUsers, bookkeeping } = splitBookkeeping(below('status'));
   const body = schema.properties?.spec
     ? [
         ...['## Spec', ...describeFields(below('spec'), policyFields)],
         ...['## Validation', constraintList(fields)],
-        ...['## Status', ...describeFields(below('status'), policyFields)],
+        ...['## Status', ...describeFields(forUsers, policyFields)],
         ...['## Conditions', conditionTable(kind)],
       ]
     : ['## Fields', fieldTable(fields)];
@@ -35,6 +37,9 @@ export function kindPage(
     ...body,
     '## Columns',
     `\`kubectl get ${shortNames[0] ?? plural}\` prints ${columnNames.join(', ')}.`,
+    ...(bookkeeping.length > 0
+      ? ['## Bookkeeping', BOOKKEEPING_NOTE, ...describeFields(bookkeeping, policyFields)]
+      : []),
   ];
 }
 

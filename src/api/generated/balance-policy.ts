@@ -84,7 +84,7 @@ export interface BalancePolicySpec {
    */
   readonly ignoreBelow?: string;
   /**
-   * The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Optimize ignores a resource with weight 0, and treats all other weights alike.
+   * The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Cslb combines CPU and memory into one load, in their ratio. Optimize ignores a resource with weight 0, and otherwise holds both to the same tolerance. For Optimize, the ratio only nudges the search for a plan.
    */
   readonly weights?: {
     /**
@@ -431,15 +431,15 @@ export interface BalancePolicyStatus {
     readonly message: string;
   };
   /**
-   * The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
+   * Operator's bookkeeping. The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
    */
   readonly lastHandledRetry?: string;
   /**
-   * The ID of the last approved plan that was started.
+   * Operator's bookkeeping. The ID of the last approved plan that was started.
    */
   readonly lastHandledApproval?: string;
   /**
-   * A copy of the PveCluster's harmed guests, for the operator alone. It lists them again if the PveCluster is deleted and created again.
+   * Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again if the PveCluster is deleted and created again.
    */
   readonly harmCopy?: string;
   /**
@@ -507,7 +507,7 @@ export interface BalancePolicyStatus {
     readonly notDrained?: string;
   };
   /**
-   * Hourly counts for `maxMigrationsPerDay`, newest first.
+   * Operator's bookkeeping. Hourly counts for `maxMigrationsPerDay`, newest first.
    *
    * Items: The migrations of one hour.
    */
@@ -522,7 +522,7 @@ export interface BalancePolicyStatus {
     readonly count: number;
   }[];
   /**
-   * Hourly counts of the migrations that were exempt from `maxMigrationsPerDay`, newest first.
+   * Operator's bookkeeping. Hourly counts of the migrations that were exempt from `maxMigrationsPerDay`, newest first.
    *
    * Items: The exempt migrations of one hour.
    */
@@ -537,13 +537,13 @@ export interface BalancePolicyStatus {
     readonly count: number;
   }[];
   /**
-   * The resources to which `balancingSince` applies. If this is absent, it applies to both.
+   * Operator's bookkeeping. The resources to which `balancingSince` applies. If this is absent, it applies to both.
    *
    * Items: A resource whose spread has exceeded the tolerance.
    */
   readonly balancingResources?: readonly ('cpu' | 'memory')[];
   /**
-   * Since when Optimize has been working towards half the tolerance in Automatic mode.
+   * Operator's bookkeeping. Since when Optimize has been working towards half the tolerance in Automatic mode.
    */
   readonly balancingSince?: string;
   /**
@@ -573,7 +573,7 @@ export interface BalancePolicyStatus {
    */
   readonly nodes?: readonly NodeEntry[];
   /**
-   * Samples of about two days, oldest first: the lowest, mean and highest node load in percent, and `totals.succeeded`. `gap` marks missing data before a sample, and `partial` an unreadable node.
+   * Operator's bookkeeping. Samples of about two days, oldest first: the lowest, mean and highest node load in percent, and `totals.succeeded`. `gap` marks missing data before a sample, and `partial` an unreadable node.
    *
    * Items: A sample, such as `2026-01-01T12:00:00Z memory=31/45/62 cpu=13/20/29 migrated=7`.
    */
@@ -612,12 +612,12 @@ export interface BalancePolicyStatus {
      */
     readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
     /**
-     * The UID of the NodeMaintenance, which may be deleted.
+     * Operator's bookkeeping. The UID of the NodeMaintenance, which may be deleted.
      */
     readonly maintenanceUid: string;
   }[];
   /**
-   * The guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the node stays that full, they may leave it despite their cooldown.
+   * Operator's bookkeeping. The guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If the node stays that full, they may leave it despite their cooldown.
    *
    * Items: A guest of an exchange.
    */
@@ -674,7 +674,7 @@ export interface BalancePolicyStatus {
    */
   readonly cooldowns?: readonly CooldownEntry[];
   /**
-   * The nodes that guests left in the last day. Optimize returns a guest only for a rule, a drain or a full node. The newest are kept, and come first.
+   * Operator's bookkeeping. The nodes that guests left in the last day. Optimize returns a guest only for a rule, a drain or a full node. The newest are kept, and come first.
    */
   readonly departures?: readonly Departure[];
   /**
@@ -847,7 +847,7 @@ export interface PlanStatus {
    */
   readonly time: string;
   /**
-   * In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the plan valid.
+   * Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the plan valid.
    */
   readonly specDigest?: string;
   /**
@@ -1020,11 +1020,11 @@ export interface MigrationEntry {
   }[];
   readonly state: MigrationState;
   /**
-   * The PveCluster's `status.identity`.
+   * Operator's bookkeeping. The PveCluster's `status.identity`.
    */
   readonly identity: string;
   /**
-   * Whether the identity was proven. If so, policies in other namespaces respect this migration.
+   * Operator's bookkeeping. Whether the identity was proven. If so, policies in other namespaces respect this migration.
    */
   readonly identityProven?: boolean;
   /**
@@ -1032,11 +1032,11 @@ export interface MigrationEntry {
    */
   readonly intentTime: string;
   /**
-   * Whether the VM's balloon driver reported before the migration.
+   * Operator's bookkeeping. Whether the VM's balloon driver reported before the migration.
    */
   readonly heartbeat?: boolean;
   /**
-   * The guest's previous migration task, if any.
+   * Operator's bookkeeping. The guest's previous migration task, if any.
    */
   readonly afterUpid?: string;
   /**
@@ -1196,7 +1196,7 @@ export interface FailingTarget {
    */
   readonly failures: number;
   /**
-   * Written only by earlier releases. The guest is handed over to the PveCluster's `status.watchedGuests`.
+   * Operator's bookkeeping. Written only by earlier releases. The guest is handed over to the PveCluster's `status.watchedGuests`.
    */
   readonly downGuest?: number;
 }

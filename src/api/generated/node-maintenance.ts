@@ -222,7 +222,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly lastHandledReconcileAt?: string;
   /**
-   * The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
+   * Operator's bookkeeping. The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
    */
   readonly lastHandledRetry?: string;
   /**
@@ -244,7 +244,7 @@ export interface NodeMaintenanceStatus {
   readonly preview?: PreviewStatus;
   readonly gate?: GateStatus;
   /**
-   * Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
+   * Operator's bookkeeping. Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
    */
   readonly hold?: {
     /**
@@ -276,7 +276,7 @@ export interface NodeMaintenanceStatus {
     }[];
   };
   /**
-   * The nodes on which guests were before the maintenance moved them.
+   * Operator's bookkeeping. The nodes on which guests were before the maintenance moved them.
    *
    * Items: A node and its guests.
    */
@@ -299,7 +299,7 @@ export interface NodeMaintenanceStatus {
    */
   readonly interrupted?: readonly number[];
   /**
-   * The VMIDs of guests that return to `awayFrom` after its reboot.
+   * Operator's bookkeeping. The VMIDs of guests that return to `awayFrom` after its reboot.
    *
    * Items: A VMID.
    */
@@ -326,7 +326,7 @@ export interface NodeMaintenanceStatus {
     readonly ties: readonly ('BackupJob' | 'Snippet' | 'LocalNetwork' | 'HostResource' | 'OlderRelease' | 'CpuVendor')[];
   }[];
   /**
-   * Where the guests of `history` were when the cluster was last read.
+   * Operator's bookkeeping. Where the guests of `history` were when the cluster was last read.
    */
   readonly places?: {
     /**
@@ -350,17 +350,17 @@ export interface NodeMaintenanceStatus {
     }[];
   };
   /**
-   * The node that the guests in `away` left.
+   * Operator's bookkeeping. The node that the guests in `away` left.
    */
   readonly awayFrom?: string;
   readonly turn?: TurnRecord;
   readonly reboot?: RebootIntent;
   /**
-   * A copy of the PveCluster's harmed guests, for the operator alone. It lists them again if the PveCluster is deleted and created again.
+   * Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again if the PveCluster is deleted and created again.
    */
   readonly harmCopy?: string;
   /**
-   * When nodes last needed a reboot again, after all had been done.
+   * Operator's bookkeeping. When nodes last needed a reboot again, after all had been done.
    */
   readonly roundTime?: string;
   /**
@@ -460,7 +460,7 @@ export interface MaintainedNode {
    */
   readonly kernelInstalled?: string;
   /**
-   * From when on a reset or a failed migration counts as a new defect, by Proxmox's clock. Present from the node's boot until the maintenance is complete.
+   * Operator's bookkeeping. From when on a reset or a failed migration counts as a new defect, by Proxmox's clock. Present from the node's boot until the maintenance is complete.
    */
   readonly watchTime?: string;
   /**
@@ -666,7 +666,7 @@ export interface GateStatus {
   readonly since: string;
 }
 /**
- * The node whose turn it is, as it was last seen, so that a boot is followed whoever causes it. While a reboot is followed, `reboot` takes its place.
+ * Operator's bookkeeping. The node whose turn it is, as it was last seen, so that a boot is followed whoever causes it. While a reboot is followed, `reboot` takes its place.
  */
 export interface TurnRecord {
   /**
@@ -733,7 +733,7 @@ export interface TurnRecord {
   readonly guests?: readonly number[];
 }
 /**
- * The current reboot, until the node is usable again.
+ * Operator's bookkeeping. The current reboot, until the node is usable again.
  */
 export interface RebootIntent {
   /**

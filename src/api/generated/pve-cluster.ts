@@ -212,11 +212,11 @@ export interface PveClusterStatus {
    */
   readonly incidents?: readonly Incident[];
   /**
-   * Guests that have been migrated, or started after a reboot, within the last ten minutes.
+   * Operator's bookkeeping. Guests that have been migrated, or started after a reboot, within the last ten minutes.
    */
   readonly watchedGuests?: readonly WatchedGuest[];
   /**
-   * Nodes on which a migrated guest has run for 90 seconds. An entry counts for ten minutes, and for guests of that type. Any other node receives one guest at a time.
+   * Operator's bookkeeping. Nodes on which a migrated guest has run for 90 seconds. An entry counts for ten minutes, and for guests of that type. Any other node receives one guest at a time.
    *
    * Items: A node.
    */
@@ -272,11 +272,11 @@ export interface HarmedGuest {
    */
   readonly migration?: string;
   /**
-   * The guest's tasks count from this time on, by Proxmox's clock.
+   * Operator's bookkeeping. The guest's tasks count from this time on, by Proxmox's clock.
    */
   readonly startTime: string;
   /**
-   * Whether the VM's balloon driver has been seen to report.
+   * Operator's bookkeeping. Whether the VM's balloon driver has been seen to report.
    */
   readonly heartbeat?: boolean;
   /**
@@ -345,11 +345,11 @@ export interface PossiblyHarmedGuest {
    */
   readonly migration?: string;
   /**
-   * The guest's tasks count from this time on, by Proxmox's clock.
+   * Operator's bookkeeping. The guest's tasks count from this time on, by Proxmox's clock.
    */
   readonly startTime: string;
   /**
-   * Whether the VM's balloon driver has been seen to report.
+   * Operator's bookkeeping. Whether the VM's balloon driver has been seen to report.
    */
   readonly heartbeat?: boolean;
   /**

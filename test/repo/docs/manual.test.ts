@@ -3,6 +3,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import { POLICY_DEFAULTS } from '../../../src/api/generated/balance-policy-defaults.ts';
 import { balanceSettings } from '../../../src/policy/settings.ts';
+import { CRD_FILES } from '../../support/crds/crd-files.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const MANUAL = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT });
@@ -63,6 +64,16 @@ describe('the manual', () => {
     expect(searched.map((commit) => commit.slice(0, 7))).to.include.members(
       recorded.filter((name) => /^[\da-f]{7}$/.test(name)),
     );
+  });
+
+  it('agrees with kubectl explain on what the ratio of the weights does', () => {
+    const { schema } = CRD_FILES.find(({ kind }) => kind === 'BalancePolicy') ?? expect.fail('no CRD');
+    for (const text of [
+      schema.properties?.spec?.properties?.weights?.description,
+      read('docs/guides/policy.md'),
+    ]) {
+      expect(text).to.include('in their ratio').and.include('ratio only nudges the search');
+    }
   });
 
   for (const [wish, counted] of [

@@ -231,8 +231,10 @@ spec:
                 weights:
                   # No `default`: kubectl would merge a later {cpu: 1} into the stored one.
                   description: >-
-                    The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Optimize
-                    ignores a resource with weight 0, and treats all other weights alike.
+                    The relative importance of the resources. Defaults to {cpu: 40, memory: 60}. Cslb combines CPU
+                    and memory into one load, in their ratio. Optimize ignores a resource with weight 0, and
+                    otherwise holds both to the same tolerance. For Optimize, the ratio only nudges the search for a
+                    plan.
                   type: object
                   example: {cpu: 40, memory: 60}
                   x-kubernetes-validations:
@@ -904,17 +906,19 @@ spec:
                       maxLength: 512
                 lastHandledRetry:
                   description: >-
-                    The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
+                    Operator's bookkeeping. The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut
+                    to 256 characters.
                   type: string
                   maxLength: 256
                 lastHandledApproval:
-                  description: The ID of the last approved plan that was started.
+                  description: >-
+                    Operator's bookkeeping. The ID of the last approved plan that was started.
                   type: string
                   maxLength: 64
                 harmCopy:
                   description: >-
-                    A copy of the PveCluster's harmed guests, for the operator alone. It lists them
-                    again if the PveCluster is deleted and created again.
+                    Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again
+                    if the PveCluster is deleted and created again.
                   type: string
                   maxLength: 6144
                 lastEvaluationTime:
@@ -996,7 +1000,8 @@ spec:
                       type: string
                       maxLength: 1024
                 dailyMigrations:
-                  description: Hourly counts for `maxMigrationsPerDay`, newest first.
+                  description: >-
+                    Operator's bookkeeping. Hourly counts for `maxMigrationsPerDay`, newest first.
                   type: array
                   maxItems: 25
                   x-kubernetes-list-type: atomic
@@ -1016,7 +1021,9 @@ spec:
                         minimum: 1
                         maximum: 10000
                 exemptMigrations:
-                  description: Hourly counts of the migrations that were exempt from `maxMigrationsPerDay`, newest first.
+                  description: >-
+                    Operator's bookkeeping. Hourly counts of the migrations that were exempt from
+                    `maxMigrationsPerDay`, newest first.
                   type: array
                   maxItems: 25
                   x-kubernetes-list-type: atomic
@@ -1036,7 +1043,9 @@ spec:
                         minimum: 1
                         maximum: 10000
                 balancingResources:
-                  description: The resources to which `balancingSince` applies. If this is absent, it applies to both.
+                  description: >-
+                    Operator's bookkeeping. The resources to which `balancingSince` applies. If this is absent, it
+                    applies to both.
                   type: array
                   maxItems: 2
                   x-kubernetes-list-type: atomic
@@ -1047,7 +1056,8 @@ spec:
                     maxLength: 6
                 balancingSince:
                   description: >-
-                    Since when Optimize has been working towards half the tolerance in Automatic mode.
+                    Operator's bookkeeping. Since when Optimize has been working towards half the tolerance in
+                    Automatic mode.
                   type: string
                   format: date-time
                   maxLength: 20
@@ -1279,8 +1289,9 @@ spec:
                             maximum: 1000000
                 loadSeries:
                   description: >-
-                    Samples of about two days, oldest first: the lowest, mean and highest node load in percent, and
-                    `totals.succeeded`. `gap` marks missing data before a sample, and `partial` an unreadable node.
+                    Operator's bookkeeping. Samples of about two days, oldest first: the lowest, mean and highest
+                    node load in percent, and `totals.succeeded`. `gap` marks missing data before a sample, and
+                    `partial` an unreadable node.
                   type: array
                   maxItems: 96
                   x-kubernetes-list-type: atomic
@@ -1304,8 +1315,8 @@ spec:
                       maxLength: 20
                     specDigest:
                       description: >-
-                        In Approve mode, a digest of the spec, so that reapplying an equivalent spec keeps the
-                        plan valid.
+                        Operator's bookkeeping. In Approve mode, a digest of the spec, so that reapplying an
+                        equivalent spec keeps the plan valid.
                       type: string
                       maxLength: 12
                     strategy:
@@ -1526,13 +1537,14 @@ spec:
                         enum: [Pending, Running, Queued, Overdue]
                         maxLength: 16
                       identity:
-                        description: The PveCluster's `status.identity`.
+                        description: >-
+                          Operator's bookkeeping. The PveCluster's `status.identity`.
                         type: string
                         maxLength: 160
                       identityProven:
                         description: >-
-                          Whether the identity was proven. If so, policies in other namespaces respect this
-                          migration.
+                          Operator's bookkeeping. Whether the identity was proven. If so, policies in other
+                          namespaces respect this migration.
                         type: boolean
                       intentTime:
                         description: When the operator decided to migrate, by Proxmox's clock.
@@ -1540,10 +1552,12 @@ spec:
                         format: date-time
                         maxLength: 20
                       heartbeat:
-                        description: Whether the VM's balloon driver reported before the migration.
+                        description: >-
+                          Operator's bookkeeping. Whether the VM's balloon driver reported before the migration.
                         type: boolean
                       afterUpid:
-                        description: The guest's previous migration task, if any.
+                        description: >-
+                          Operator's bookkeeping. The guest's previous migration task, if any.
                         type: string
                         maxLength: 256
                       upid:
@@ -1709,13 +1723,15 @@ spec:
                           enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                           maxLength: 12
                       maintenanceUid:
-                        description: The UID of the NodeMaintenance, which may be deleted.
+                        description: >-
+                          Operator's bookkeeping. The UID of the NodeMaintenance, which may be deleted.
                         type: string
                         maxLength: 36
                 halfwayGuests:
                   description: >-
-                    The guests whose arrival takes a node above `relieveAbove.memory` halfway through an exchange. If
-                    the node stays that full, they may leave it despite their cooldown.
+                    Operator's bookkeeping. The guests whose arrival takes a node above `relieveAbove.memory`
+                    halfway through an exchange. If the node stays that full, they may leave it despite their
+                    cooldown.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
@@ -1820,8 +1836,8 @@ spec:
                         maximum: 1000
                 departures:
                   description: >-
-                    The nodes that guests left in the last day. Optimize returns a guest only for a rule, a
-                    drain or a full node. The newest are kept, and come first.
+                    Operator's bookkeeping. The nodes that guests left in the last day. Optimize returns a guest
+                    only for a rule, a drain or a full node. The newest are kept, and come first.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1873,8 +1889,8 @@ spec:
                         maximum: 1000
                       downGuest:
                         description: >-
-                          Written only by earlier releases. The guest is handed over to the PveCluster's
-                          `status.watchedGuests`.
+                          Operator's bookkeeping. Written only by earlier releases. The guest is handed over to the
+                          PveCluster's `status.watchedGuests`.
                         type: integer
                         minimum: 1
                         maximum: 999999999

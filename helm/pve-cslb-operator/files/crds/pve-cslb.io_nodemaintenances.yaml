@@ -498,7 +498,8 @@ spec:
                   maxLength: 256
                 lastHandledRetry:
                   description: >-
-                    The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut to 256 characters.
+                    Operator's bookkeeping. The last handled value of the `pve-cslb.io/retry-nodes` annotation, cut
+                    to 256 characters.
                   type: string
                   maxLength: 256
                 node:
@@ -651,8 +652,8 @@ spec:
                         maxLength: 64
                       watchTime:
                         description: >-
-                          From when on a reset or a failed migration counts as a new defect, by Proxmox's
-                          clock. Present from the node's boot until the maintenance is complete.
+                          Operator's bookkeeping. From when on a reset or a failed migration counts as a new defect,
+                          by Proxmox's clock. Present from the node's boot until the maintenance is complete.
                         type: string
                         format: date-time
                         maxLength: 20
@@ -886,7 +887,8 @@ spec:
                       maxLength: 20
                 hold:
                   description: >-
-                    Present from the start of a node's drain until the cluster's lock and all cordoned Kubernetes nodes are released.
+                    Operator's bookkeeping. Present from the start of a node's drain until the cluster's lock and
+                    all cordoned Kubernetes nodes are released.
                   type: object
                   required: [node, lockId]
                   properties:
@@ -920,7 +922,8 @@ spec:
                             description: False if a user had already cordoned the Node.
                             type: boolean
                 homes:
-                  description: The nodes on which guests were before the maintenance moved them.
+                  description: >-
+                    Operator's bookkeeping. The nodes on which guests were before the maintenance moved them.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -958,7 +961,8 @@ spec:
                     minimum: 1
                     maximum: 999999999
                 away:
-                  description: The VMIDs of guests that return to `awayFrom` after its reboot.
+                  description: >-
+                    Operator's bookkeeping. The VMIDs of guests that return to `awayFrom` after its reboot.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic
@@ -997,7 +1001,8 @@ spec:
                           enum: [BackupJob, Snippet, LocalNetwork, HostResource, OlderRelease, CpuVendor]
                           maxLength: 12
                 places:
-                  description: Where the guests of `history` were when the cluster was last read.
+                  description: >-
+                    Operator's bookkeeping. Where the guests of `history` were when the cluster was last read.
                   type: object
                   required: [afterMigration, guests]
                   properties:
@@ -1026,13 +1031,14 @@ spec:
                             maxLength: 63
                 awayFrom:
                   # No `default`: older versions of this CRD do not know it.
-                  description: The node that the guests in `away` left.
+                  description: >-
+                    Operator's bookkeeping. The node that the guests in `away` left.
                   type: string
                   maxLength: 63
                 turn:
                   description: >-
-                    The node whose turn it is, as it was last seen, so that a boot is followed whoever causes
-                    it. While a reboot is followed, `reboot` takes its place.
+                    Operator's bookkeeping. The node whose turn it is, as it was last seen, so that a boot is
+                    followed whoever causes it. While a reboot is followed, `reboot` takes its place.
                   type: object
                   required: [node, time, storages]
                   properties:
@@ -1122,7 +1128,8 @@ spec:
                         minimum: 1
                         maximum: 999999999
                 reboot:
-                  description: The current reboot, until the node is usable again.
+                  description: >-
+                    Operator's bookkeeping. The current reboot, until the node is usable again.
                   type: object
                   required: [node, identity, intentTime, requests, storages]
                   properties:
@@ -1235,12 +1242,13 @@ spec:
                       maxLength: 20
                 harmCopy:
                   description: >-
-                    A copy of the PveCluster's harmed guests, for the operator alone. It lists them
-                    again if the PveCluster is deleted and created again.
+                    Operator's bookkeeping. A copy of the PveCluster's harmed guests. The operator lists them again
+                    if the PveCluster is deleted and created again.
                   type: string
                   maxLength: 2048
                 roundTime:
-                  description: When nodes last needed a reboot again, after all had been done.
+                  description: >-
+                    Operator's bookkeeping. When nodes last needed a reboot again, after all had been done.
                   type: string
                   format: date-time
                   maxLength: 20
@@ -1333,13 +1341,14 @@ spec:
                         enum: [Pending, Running, Queued, Overdue]
                         maxLength: 16
                       identity:
-                        description: The PveCluster's `status.identity`.
+                        description: >-
+                          Operator's bookkeeping. The PveCluster's `status.identity`.
                         type: string
                         maxLength: 160
                       identityProven:
                         description: >-
-                          Whether the identity was proven. If so, policies in other namespaces respect this
-                          migration.
+                          Operator's bookkeeping. Whether the identity was proven. If so, policies in other
+                          namespaces respect this migration.
                         type: boolean
                       intentTime:
                         description: When the operator decided to migrate, by Proxmox's clock.
@@ -1347,10 +1356,12 @@ spec:
                         format: date-time
                         maxLength: 20
                       heartbeat:
-                        description: Whether the VM's balloon driver reported before the migration.
+                        description: >-
+                          Operator's bookkeeping. Whether the VM's balloon driver reported before the migration.
                         type: boolean
                       afterUpid:
-                        description: The guest's previous migration task, if any.
+                        description: >-
+                          Operator's bookkeeping. The guest's previous migration task, if any.
                         type: string
                         maxLength: 256
                       upid:
@@ -1565,8 +1576,8 @@ spec:
                         maximum: 1000
                       downGuest:
                         description: >-
-                          Written only by earlier releases. The guest is handed over to the PveCluster's
-                          `status.watchedGuests`.
+                          Operator's bookkeeping. Written only by earlier releases. The guest is handed over to the
+                          PveCluster's `status.watchedGuests`.
                         type: integer
                         minimum: 1
                         maximum: 999999999

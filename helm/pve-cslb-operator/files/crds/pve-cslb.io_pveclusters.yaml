@@ -448,13 +448,13 @@ spec:
                         maxLength: 48
                       startTime:
                         description: >-
-                          The guest's tasks count from this time on, by Proxmox's clock.
+                          Operator's bookkeeping. The guest's tasks count from this time on, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       heartbeat:
                         description: >-
-                          Whether the VM's balloon driver has been seen to report.
+                          Operator's bookkeeping. Whether the VM's balloon driver has been seen to report.
                         type: boolean
                       since:
                         description: >-
@@ -552,13 +552,13 @@ spec:
                         maxLength: 48
                       startTime:
                         description: >-
-                          The guest's tasks count from this time on, by Proxmox's clock.
+                          Operator's bookkeeping. The guest's tasks count from this time on, by Proxmox's clock.
                         type: string
                         format: date-time
                         maxLength: 20
                       heartbeat:
                         description: >-
-                          Whether the VM's balloon driver has been seen to report.
+                          Operator's bookkeeping. Whether the VM's balloon driver has been seen to report.
                         type: boolean
                       since:
                         description: >-
@@ -630,8 +630,8 @@ spec:
                         type: boolean
                 watchedGuests:
                   description: >-
-                    Guests that have been migrated, or started after a reboot, within the last ten
-                    minutes.
+                    Operator's bookkeeping. Guests that have been migrated, or started after a reboot, within the
+                    last ten minutes.
                   type: array
                   maxItems: 384
                   x-kubernetes-list-type: atomic
@@ -719,8 +719,8 @@ spec:
                         maxLength: 9
                 provenNodes:
                   description: >-
-                    Nodes on which a migrated guest has run for 90 seconds. An entry counts for ten
-                    minutes, and for guests of that type. Any other node receives one guest at a time.
+                    Operator's bookkeeping. Nodes on which a migrated guest has run for 90 seconds. An entry counts
+                    for ten minutes, and for guests of that type. Any other node receives one guest at a time.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: atomic

@@ -77,6 +77,26 @@ describe('the API reference', () => {
     });
   }
 
+  for (const [kind, paths] of Object.entries({
+    BalancePolicy: ['status.harmCopy', 'status.plan.specDigest', 'status.departures[].vmid'],
+    NodeMaintenance: ['status.turn', 'status.hold.lockId'],
+    PveCluster: ['status.provenNodes'],
+  })) {
+    it(`lists the operator's bookkeeping in a ${kind} last`, () => {
+      const [before, after = ''] = pageOf(kind).split('## Bookkeeping\n');
+      expect(before).to.include('| `status.conditions`').and.not.include("Operator's bookkeeping.");
+      expect(after).to.not.include('\n## ');
+      expect(rowsOf(after).map(([path]) => path)).to.include.members(paths.map(code));
+    });
+  }
+
+  it("lists the operator's bookkeeping in a shared type last", () => {
+    const marks = rowsOf(section(text, 'Migration')).map((row) =>
+      row[2]?.startsWith("Operator's bookkeeping."),
+    );
+    expect(marks).to.include(true).and.deep.equal(marks.toSorted());
+  });
+
   it('has every reason of a condition', () => {
     const rows = rowsOf(section(text, 'Condition reasons'));
     const words = Object.keys({ ...REASONS, ...MAINTENANCE_REASONS });
