@@ -54,6 +54,14 @@ describe('the manual', () => {
     expect([...new Set(pages)]).to.deep.equal(['docs/guides/install.md']);
   });
 
+  it('leaves what concerns earlier commits to the upgrade notes', () => {
+    const commits = globSync('*/', { cwd: new URL('test/fixtures/released/', ROOT) }).join('|');
+    const mentions = matchesOf(new RegExp(`(older|earlier)\\s(operator|commit|\`cslb)|${commits}`, 'gi'));
+    expect(
+      mentions.filter(({ page }) => /^(README|docs\/(guides|getting-started))/.test(page)),
+    ).to.deep.equal([]);
+  });
+
   it('tells every recorded release apart in the upgrade notes, newest first like their tables', () => {
     const notes = read('docs/operations/upgrading.md');
     const searched = /git rev-list .*'\^\((.*)\)'/.exec(notes)?.[1]?.split('|') ?? [];
