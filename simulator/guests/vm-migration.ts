@@ -1,6 +1,6 @@
 import type { Cluster } from '../world/cluster.ts';
 import { delay, firstOf, type Process } from '../world/engine/process.ts';
-import { cpuTypeOf, type Guest, hostMemoryBytes } from '../world/guest.ts';
+import { cpuTypeOf, type Guest, hostMemoryBytes, MEMORY_ON_ARRIVAL } from '../world/guest.ts';
 import { moveGuest } from '../world/guest-changes.ts';
 import { runsMachine } from '../world/machine.ts';
 import { cpuFlagsOf, type Node, nextPid } from '../world/node.ts';
@@ -79,7 +79,7 @@ function* moveLive(work: MigrationContext, diskBytes: number): Process {
   const failure = supportsOptions ? failureOnTarget(cluster, guest, target) : UNKNOWN_OPTION;
   for (const line of failure ?? []) log.line(`[${target.name}] ${line}`);
   if (failure) throw log.liveFailure('remote command failed with exit code 255');
-  const memoryBytes = hostMemoryBytes(guest, cluster.elapsedMs());
+  const memoryBytes = hostMemoryBytes({ ...guest, ...MEMORY_ON_ARRIVAL }, cluster.elapsedMs());
   const transfer = cluster.network.start({
     source: guest.node,
     target: target.name,

@@ -84,6 +84,10 @@ const COMMON_FIELDS = {
    * makes Proxmox VE 8 report less of the VM's.
    */
   extraAddressSpace: or(SIZE, 0),
+  /** The part of a VM's memory that is in its node's swap, until the VM migrates or stops. */
+  swapped: or(SIZE, 0),
+  /** What a VM's balloon has given back to its node, until the VM stops. A target allocates those pages again. */
+  ballooned: or(SIZE, 0),
   /** How long the guest takes to shut down. */
   shutdown: or(TIME, '5s'),
   /** How long a VM takes from its start or reset until its balloon driver reports its memory. */

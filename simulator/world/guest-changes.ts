@@ -1,5 +1,5 @@
 import type { Cluster } from './cluster.ts';
-import type { Guest } from './guest.ts';
+import { type Guest, MEMORY_ON_ARRIVAL } from './guest.ts';
 import { updateLoadAverage } from './load.ts';
 import { machineOf } from './machine.ts';
 import { inheritedMtus } from './network-cards.ts';
@@ -17,6 +17,7 @@ export function moveConfiguration(cluster: Cluster, guest: Guest, target: string
   updateLoadAverage(cluster, cluster.node(guest.node));
   updateLoadAverage(cluster, cluster.node(target));
   if (guest.status !== 'stopped') guest.migratedMtus ??= inheritedMtus(cluster, guest);
+  Object.assign(guest, MEMORY_ON_ARRIVAL);
   cluster.guestsByNode.get(guest.node)?.delete(guest);
   guest.node = target;
   cluster.guestsByNode.get(target)?.add(guest);
@@ -44,7 +45,11 @@ export function setStatus(cluster: Cluster, guest: Guest, status: Guest['status'
     guest.machine = machineOf(guest.config, node);
   }
   guest.status = status;
-  if (status === 'stopped') guest.hanging = undefined;
+  if (status === 'stopped') {
+    guest.hanging = undefined;
+    guest.swappedBytes = 0;
+    guest.balloonedBytes = 0;
+  }
   const isHalted = status === 'paused' || status === 'io-error' || guest.hanging !== undefined;
   guest.haltedSince = isHalted ? (guest.haltedSince ?? cluster.now()) : undefined;
 }

@@ -8,7 +8,16 @@ import { createService, type Service } from './service.ts';
 export interface Guest
   extends Omit<
     GuestSpecification,
-    'name' | 'node' | 'status' | 'lock' | 'ha' | 'haState' | 'config' | 'template'
+    | 'name'
+    | 'node'
+    | 'status'
+    | 'lock'
+    | 'ha'
+    | 'haState'
+    | 'config'
+    | 'template'
+    | 'swappedBytes'
+    | 'balloonedBytes'
   > {
   node: string;
   /** QEMU's run state for a VM. A container is only ever running or stopped. */
@@ -32,6 +41,10 @@ export interface Guest
    * local disks and devices. `replicas` lists the guest's replication targets at the time of the recovery.
    */
   recoveredFrom?: { readonly node: string; readonly replicas: readonly string[] } | undefined;
+  swappedBytes: number;
+  balloonedBytes: number;
+  /** Whether the balloon's pages take the node's memory all the same, as they do after a live migration. */
+  isBalloonResident?: boolean;
   cpuDemand: Demand;
   memoryDemand: Demand;
   /** When the guest's current process started. Meaningless while the guest is stopped. */
@@ -111,8 +124,16 @@ export function demandedCores(guest: Guest, elapsedMs: number): number {
 /** The memory use that the guest itself sees. A paused guest keeps its memory. */
 export function guestMemoryBytes(guest: Guest, elapsedMs: number): number {
   if (guest.status === 'stopped') return 0;
-  return Math.round(Math.min(guest.memoryBytes, demandAt(guest.memoryDemand, elapsedMs)));
+  return Math.round(Math.min(balloonSizeBytes(guest), demandAt(guest.memoryDemand, elapsedMs)));
 }
+
+/** Returns the memory that its balloon leaves to a guest. */
+export function balloonSizeBytes({ memoryBytes, balloonedBytes }: Guest): number {
+  return Math.max(0, memoryBytes - balloonedBytes);
+}
+
+/** What a live migration changes. It copies swapped pages, and the target's huge pages fill the balloon's gaps. */
+export const MEMORY_ON_ARRIVAL = { swappedBytes: 0, isBalloonResident: true } as const;
 
 // QEMU's memory overhead: a fixed amount, plus page tables and caches that grow with the guest.
 const QEMU_OVERHEAD_BYTES = 64 * 1024 ** 2;
@@ -126,7 +147,9 @@ export function hostMemoryBytes(guest: Guest, elapsedMs: number): number {
   // part only if ballooning is configured.
   const keptBytes = Number(guest.config.balloon ?? 0) * 1024 ** 2 || guest.memoryBytes;
   const touched = String(guest.config.ostype).startsWith('w') ? Math.max(memory, keptBytes) : memory;
-  return Math.round(touched + QEMU_OVERHEAD_BYTES + QEMU_OVERHEAD_FRACTION * guest.memoryBytes);
+  const unswapped = Math.max(0, Math.min(touched, balloonSizeBytes(guest)) - guest.swappedBytes);
+  const resident = unswapped + (guest.isBalloonResident ? guest.balloonedBytes : 0);
+  return Math.round(resident + QEMU_OVERHEAD_BYTES + QEMU_OVERHEAD_FRACTION * guest.memoryBytes);
 }
 
 export function countersOf(guest: Guest, uptime: number): Counters {

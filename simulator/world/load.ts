@@ -1,7 +1,7 @@
 import type { Cluster } from './cluster.ts';
 import { demandedCores, type Guest, hostMemoryBytes } from './guest.ts';
 import { mergeableBytes } from './guest-memory.ts';
-import type { Node } from './node.ts';
+import { type Node, SWAP_BYTES } from './node.ts';
 
 /** The present load of a node. */
 export interface NodeLoad {
@@ -64,6 +64,14 @@ export function nodeLoad(cluster: Cluster, node: Node): NodeLoad {
     zfsCacheBytes,
     memoryFreeBytes: Math.round((node.memoryBytes - used) * (1 - node.pageCacheShare)),
   };
+}
+
+/** Returns the node's swap in bytes. It grows to hold whatever the scenario puts there. */
+export function swapOf(cluster: Cluster, node: Node) {
+  let used = node.swappingBytes;
+  for (const guest of cluster.guestsOn(node.name)) used += guest.swappedBytes;
+  const total = Math.max(SWAP_BYTES, used);
+  return { total, used, free: total - used };
 }
 
 function nodeCores(cluster: Cluster, node: Node): number {

@@ -5,7 +5,8 @@ import { withUrgentMemory } from './load/average-load.ts';
 import { withoutFreed } from './load/memory-account.ts';
 import type { Cluster, Guest } from './model/cluster.ts';
 import type { BalanceSettings } from './model/plan.ts';
-import { buildProblem, type Problem, resourceIndex, slotOf } from './optimize/problem/problem.ts';
+import { initialTally, tallyArrival } from './optimize/problem/hidden-budget.ts';
+import { buildProblem, neededOn, type Problem, resourceIndex, slotOf } from './optimize/problem/problem.ts';
 import { at } from './optimize/problem/typed-arrays.ts';
 import { formUnits, unitGuests } from './optimize/problem/unit.ts';
 import { countRules, keepsApart, moveGuests } from './optimize/state/counted-rules.ts';
@@ -40,8 +41,8 @@ interface RoomLimit {
   readonly left: Float64Array;
   /** How far each node is beyond the limit already. */
   readonly overdrawn: Float64Array;
-  /** What a target must have left before each unit arrives. */
-  readonly needed: Float64Array;
+  /** Returns what a target must have left before the unit arrives, given the tally of `MemoryBudget.hidden`. */
+  needed(tally: Float64Array, unit: number, target: number): number;
   /** What each unit then uses. */
   readonly taken: Float64Array;
 }
@@ -98,9 +99,13 @@ function limitsOf(
     left: Float64Array.from(nodes, (_, node) => (open.has(node) ? Math.max(0, leftOn(node)) : 0)),
     overdrawn: Float64Array.from(nodes, (_, node) => Math.max(0, -leftOn(node))),
   });
-  const limit = (scarcity: Scarcity, leftOn: (node: number) => number, sizeOf: (unit: number) => number) => {
+  const limit = (
+    scarcity: Scarcity,
+    leftOn: (node: number) => number,
+    sizeOf: (unit: number) => number,
+  ): RoomLimit => {
     const sizes = Float64Array.from(units, (_, unit) => sizeOf(unit));
-    return { scarcity, ...byNode(leftOn), needed: sizes, taken: sizes };
+    return { scarcity, ...byNode(leftOn), needed: (_, unit) => at(sizes, unit), taken: sizes };
   };
   const memory = resourceIndex(problem, 'memory');
   // The planner raises a full target's threshold to its usage, which would hide how far above it is.
@@ -117,7 +122,7 @@ function limitsOf(
   const free: RoomLimit = {
     scarcity: { kind: 'FreeMemory' },
     ...byNode((node) => at(memoryBudget.free, node)),
-    needed: memoryBudget.demand,
+    needed: (tally, unit, target) => neededOn(problem, tally, unit, target),
     taken: memoryBudget.taken,
   };
   const storages = unique([...copiedDisks.bytes.values()].flatMap((copied) => [...copied.keys()])).map(
@@ -163,14 +168,16 @@ export function pack(room: Room, units: readonly number[], effort: Effort): Pack
   const limits = room.limits.map((limit) => ({ ...limit, left: limit.left.slice() }));
   const separations = countRules(problem.rules.separations, problem.origin);
   const packing = new Map<number, number>();
+  const tally = initialTally(problem.memoryBudget.hidden);
   const lastCheck = effort.checks + units.length * problem.nodes.length + BACKTRACKING_CHECKS;
   const memoryLeft = (node: number) => limits[0]?.left[node] ?? 0;
   const mayGo = (unit: number, node: number) =>
-    limits.every(({ left, needed }) => at(needed, unit) <= at(left, node)) &&
+    limits.every(({ left, needed }) => needed(tally, unit, node) <= at(left, node)) &&
     (neighbours[unit] ?? []).every((other) => (packing.get(other) ?? node) === node) &&
     keepsApart(separations, unit, at(problem.origin, unit), node);
   const use = (unit: number, node: number, sign: 1 | -1) => {
     for (const { left, taken } of limits) left[node] = at(left, node) - sign * at(taken, unit);
+    tallyArrival(problem.memoryBudget.hidden, tally, unit, node, sign);
   };
 
   function packFrom(position: number): boolean {
@@ -229,11 +236,12 @@ export function shortfallsOf(room: Room, packing: Packing): readonly Shortfall[]
 
 /** Returns for each limit the bytes that are missing in sum, or for the units that fit nowhere even alone. */
 function lowerBounds(room: Room): readonly number[] {
+  const tally = initialTally(room.problem.memoryBudget.hidden);
   const inSum = excessBytes(room, room.units);
   return room.limits.map(({ left, needed }, position) => {
     const alone = room.units.map((unit) => {
-      const lefts = (room.targets[unit] ?? []).map((node) => at(left, node));
-      return lefts.length === 0 ? 0 : at(needed, unit) - Math.max(...lefts);
+      const lacks = (room.targets[unit] ?? []).map((node) => needed(tally, unit, node) - at(left, node));
+      return lacks.length === 0 ? 0 : Math.min(...lacks);
     });
     return Math.max(
       inSum[position] ?? 0,
@@ -252,8 +260,12 @@ function lacksBeside(
     left: limit.left.map((bytes, node) => bytes - at(limit.overdrawn, node)),
     lack: new Float64Array(limit.left.length),
   }));
-  const lackOf = ({ needed, left }: RoomLimit, unit: number, node: number) =>
-    at(needed, unit) > 0 ? Math.max(0, at(needed, unit) - at(left, node)) : 0;
+  const { hidden } = room.problem.memoryBudget;
+  const tally = initialTally(hidden);
+  const lackOf = ({ needed, left }: RoomLimit, unit: number, node: number) => {
+    const bytes = needed(tally, unit, node);
+    return bytes > 0 ? Math.max(0, bytes - at(left, node)) : 0;
+  };
   const placed = new Map(packing);
   const use = (unit: number, node: number) => {
     for (const limit of limits) {
@@ -261,6 +273,7 @@ function lacksBeside(
       limit.lack[node] = at(limit.lack, node) + bytes;
       limit.left[node] = at(limit.left, node) + bytes - at(limit.taken, unit);
     }
+    tallyArrival(hidden, tally, unit, node, 1);
     placed.set(unit, node);
   };
   for (const [unit, node] of packing) use(unit, node);

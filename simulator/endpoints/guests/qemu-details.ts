@@ -1,5 +1,5 @@
 import { hasBalloonDevice, lastBalloonReport } from '../../world/balloon.ts';
-import { type Guest, type GuestStatistics, isQemuSilent } from '../../world/guest.ts';
+import { balloonSizeBytes, type Guest, type GuestStatistics, isQemuSilent } from '../../world/guest.ts';
 import type { Call } from '../common/route.ts';
 
 /** Returns the statistics that QEMU reports about a VM (docs/development/proxmox-api.md §4.6). */
@@ -30,11 +30,11 @@ export function qemuDetails(call: Call, guest: Guest, statistics: GuestStatistic
 }
 
 function balloonDetails(guest: Guest, statistics: GuestStatistics, now: number) {
-  const { memoryBytes } = guest;
+  const memoryBytes = balloonSizeBytes(guest);
   const report = lastBalloonReport(guest, now);
   const info = {
     actual: memoryBytes,
-    max_mem: memoryBytes,
+    max_mem: guest.memoryBytes,
     ...(report && { last_update: report.timeSeconds }),
   };
   if (!report?.hasFigures) return { balloon: memoryBytes, ballooninfo: info };

@@ -1,15 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { fingerprintOf } from '../../access/certificates.ts';
 import { machineVersions } from '../../scenario/profile.ts';
-import { nodeLoad, updateLoadAverage } from '../../world/load.ts';
-import {
-  cpuFlagsOf,
-  type Node,
-  ROOT_DISK_BYTES,
-  ROOT_USED_BYTES,
-  SWAP_BYTES,
-  uptimeSeconds,
-} from '../../world/node.ts';
+import { nodeLoad, swapOf, updateLoadAverage } from '../../world/load.ts';
+import { cpuFlagsOf, type Node, ROOT_DISK_BYTES, ROOT_USED_BYTES, uptimeSeconds } from '../../world/node.ts';
 import { nodeEntry } from '../common/node-entry.ts';
 import { AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
@@ -34,7 +27,6 @@ function status(call: Call) {
   updateLoadAverage(cluster, node);
   const load = nodeLoad(cluster, node);
   const available = node.memoryBytes - load.memoryUsedBytes;
-  const swapBytes = Math.max(SWAP_BYTES, node.swappingBytes);
   const kernelVersion = `#1 SMP PREEMPT_DYNAMIC PMX ${node.kernel} (2025-10-21T11:55Z)`;
   return {
     uptime: uptimeSeconds(node.bootTime, cluster.now()),
@@ -70,7 +62,7 @@ function status(call: Call) {
       available: profile.features.has('availableMemory') ? available : undefined,
     },
     ksm: { shared: load.ksmSharedBytes },
-    swap: { total: swapBytes, used: node.swappingBytes, free: swapBytes - node.swappingBytes },
+    swap: swapOf(cluster, node),
     pveversion: `pve-manager/${profile.version}/${profile.repositoryId}`,
     rootfs: {
       total: ROOT_DISK_BYTES,

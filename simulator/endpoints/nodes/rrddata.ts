@@ -1,8 +1,8 @@
 import { demandAt } from '../../scenario/demand.ts';
 import type { Guest } from '../../world/guest.ts';
 import { reportedMemory } from '../../world/guest-memory.ts';
-import { nodeLoad } from '../../world/load.ts';
-import { ROOT_DISK_BYTES, ROOT_USED_BYTES, SWAP_BYTES } from '../../world/node.ts';
+import { nodeLoad, swapOf } from '../../world/load.ts';
+import { ROOT_DISK_BYTES, ROOT_USED_BYTES } from '../../world/node.ts';
 import { diskBytes, usedDiskBytes } from '../common/guest-entry.ts';
 import { hasStatistics } from '../common/node-entry.ts';
 import { AUDIT_GUEST, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
@@ -47,6 +47,7 @@ function times(call: Call): number[] {
  */
 function nodeRows(call: Call) {
   const node = call.cluster.nodes.get(call.parameters.text('node') ?? '');
+  const swap = node && swapOf(call.cluster, node);
   const first = node?.history[0];
   const samples = new Map(node?.history.map((sample) => [Math.floor(sample.time / 60_000), sample]));
   return times(call).map((time) => {
@@ -63,8 +64,8 @@ function nodeRows(call: Call) {
       iowait: node.swappingBytes > 0 ? 0.3 : 0.001,
       memtotal: node.memoryBytes,
       memused: sample.memoryUsedBytes,
-      swaptotal: Math.max(SWAP_BYTES, node.swappingBytes),
-      swapused: node.swappingBytes,
+      swaptotal: swap?.total,
+      swapused: swap?.used,
       roottotal: ROOT_DISK_BYTES,
       rootused: ROOT_USED_BYTES,
       netin: 120_000,

@@ -7,7 +7,7 @@ import type { BalanceSettings, Companion, Plan, PlannedMigration } from '../mode
 import { indexCluster } from '../rules/cluster-index.ts';
 import { companionsOf, guestBlock } from './guest-block.ts';
 import { headroomBlock } from './headroom.ts';
-import { ownTargetBlock, targetBlock } from './target-block.ts';
+import { hiddenMemoryBlock, ownTargetBlock, targetBlock } from './target-block.ts';
 import { copiedBytes } from './volumes.ts';
 
 /**
@@ -53,8 +53,8 @@ function isSameGuest({ type, name }: Guest, planned: Companion): boolean {
 
 /**
  * Whether a plan is still valid now that the configurations of the `examined` guests have been read. Planning
- * assumed that these guests can migrate, have no ties, no local disks to copy and no undetected hugepages. Only
- * the planned targets are checked.
+ * assumed that these guests can migrate, have no ties, no local disks to copy, no inflated balloon and no
+ * undetected hugepages. Only the planned targets are checked.
  */
 export function isConfirmed(
   { migrations }: Plan,
@@ -63,6 +63,10 @@ export function isConfirmed(
   settings: BalanceSettings,
 ): boolean {
   const index = indexCluster(cluster, settings);
+  const findsBalloon = cluster.guests.some(
+    (guest) => examined.has(guest.vmid) && examinedGuest(guest)?.balloonedBytes,
+  );
+  if (findsBalloon && !fitsHiddenMemory(migrations, cluster, settings)) return false;
   const isAsAssumed = (vmid: number, { source, target }: PlannedMigration) => {
     const [guest, node] = [index.guest(vmid), index.node(target)];
     return (
@@ -80,4 +84,19 @@ export function isConfirmed(
       .filter(({ vmid }) => examined.has(vmid))
       .every(({ vmid }) => isAsAssumed(vmid, migration)),
   );
+}
+
+/** Whether each target has room for the hidden memory of its arrivals, even if no guest leaves it. */
+function fitsHiddenMemory(
+  migrations: readonly PlannedMigration[],
+  cluster: Cluster,
+  settings: BalanceSettings,
+): boolean {
+  const index = indexCluster(accountMemory(cluster, settings), settings);
+  return [...Map.groupBy(migrations, ({ target }) => index.node(target))].every(([node, arrivals]) => {
+    const guests = arrivals
+      .flatMap((each) => [each, ...each.companions])
+      .flatMap(({ vmid }) => index.guest(vmid) ?? []);
+    return node?.availability === 'Online' && hiddenMemoryBlock(guests, node, index) === undefined;
+  });
 }

@@ -1,4 +1,6 @@
-import { unique } from '../../lib/collections.ts';
+import { sumBy, unique } from '../../lib/collections.ts';
+import { expectedHiddenMemory, hiddenMemoriesOf, totalHiddenBytes } from '../load/hidden-memory.ts';
+import { memoryDemandBytes } from '../load/load.ts';
 import type { TargetBlock } from '../model/block.ts';
 import {
   type ClusterNode,
@@ -55,8 +57,11 @@ export function targetBlock(
   const moved = [guest, ...companions];
   if (!hasFreeMemory(moved, target, index, index.settings.placement)) {
     const isReserved = hasFreeMemory(moved, target, index, NO_PLACEMENT);
-    return { kind: 'NoRoom', ...(isReserved && { isReserved }) };
+    if (!isReserved) return { kind: 'NoRoom' };
+    return hiddenMemoryBlock(moved, target, index) ?? { kind: 'NoRoom', isReserved };
   }
+  const hiddenBlock = hiddenMemoryBlock(moved, target, index);
+  if (hiddenBlock) return hiddenBlock;
   const storage = fullStorage(moved, target.name, index);
   return storage === undefined ? undefined : { kind: 'StorageFull', storage };
 }
@@ -127,6 +132,18 @@ function hasFreeMemory(
   const demanding = moved.filter(({ status }) => status !== 'stopped');
   const demand = demanding.reduce((sum, guest) => sum + requiredMemoryBytes(guest), 0);
   return demanding.length === 0 || availableMemoryBytes(target, index, placement) >= demand;
+}
+
+/** Returns a block if pages from swap and balloons may exhaust the target's physical memory once all guests are there. */
+export function hiddenMemoryBlock(
+  moved: readonly Guest[],
+  target: OnlineNode,
+  index: ClusterIndex,
+): TargetBlock | undefined {
+  const hidden = [...expectedHiddenMemory(target, index), ...hiddenMemoriesOf(moved, index)];
+  if (hidden.length === 0 || moved.every(({ status }) => status === 'stopped')) return undefined;
+  const bytes = sumBy(moved, memoryDemandBytes) + totalHiddenBytes(hidden);
+  return bytes <= availableMemoryBytes(target, index, NO_PLACEMENT) ? undefined : { kind: 'NoRoom', hidden };
 }
 
 /** Returns a node's free memory minus its reserve and incoming migrations. The result may be negative. */

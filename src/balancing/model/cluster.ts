@@ -1,6 +1,7 @@
 import type { ClusterServices } from '../outage/assess-outage.ts';
 import type { CpuHistory } from './cpu-history.ts';
 import type { ExaminedGuest, GuestExamination } from './guest-examination.ts';
+import type { HiddenMemory } from './hidden-memory.ts';
 import type { ClusterHa, HaService } from './high-availability.ts';
 
 /**
@@ -32,6 +33,8 @@ export interface OnlineNode extends NodeBase {
   readonly loadShift?: Load;
   /** The memory that `accountMemory` counts as freed, so that a plan shows whether freeing it would help. */
   readonly assumedFreedBytes?: number;
+  /** What VMs that migrate to the node may bring, where the cluster's guests do not show it. */
+  readonly hiddenArrivals?: readonly HiddenMemory[];
   /**
    * The pressure samples of the last hour, oldest first. The list is empty if the node reports none, and
    * undefined if they were not read.
@@ -115,9 +118,9 @@ export interface NodeStats {
   readonly ksmSharedBytes: number;
   /** The size of the ZFS ARC, which PVE counts as used memory. Undefined if the node does not report it. */
   readonly zfsCacheBytes?: number;
-  /**
-   * The swap in use. It is set only if the node is actively swapping, since most nodes always use a little.
-   */
+  /** The swap in use, if there is any. */
+  readonly swapUsedBytes?: number;
+  /** The swap in use. It is set only if the node is actively swapping, since most nodes always use a little. */
   readonly swappedBytes?: number;
   /** The swap in use. It is set only if the swap is nearly full. */
   readonly fullSwapBytes?: number;

@@ -41,6 +41,8 @@ export interface ExaminedGuest {
   readonly cpu: GuestCpu | undefined;
   /** The VM's hardware requirements. Undefined for a container. */
   readonly needs: HardwareRequirements | undefined;
+  /** The memory that a VM's balloon has given back to its node. Absent unless the balloon is inflated. */
+  readonly balloonedBytes?: number;
   /** Absent unless a container has an option that older releases do not know. */
   readonly neededRelease?: NeededRelease;
   /** What individual nodes lack in order to start the guest, such as a network bridge. */

@@ -3,6 +3,7 @@ import { formatPercent } from '../../lib/percent.ts';
 import { abbreviateList } from '../../lib/text/listing.ts';
 import type { UnavailableNode } from './cluster.ts';
 import type { GuestVolume, NeededRelease } from './guest-examination.ts';
+import { describeHidingPlaces, type HiddenMemory } from './hidden-memory.ts';
 import { describeLack, type NetworkLack } from './network-defect.ts';
 
 import { reason, reasonTable } from './reason-row.ts';
@@ -312,15 +313,20 @@ export const TARGET_REASONS = reasonTable({
   ),
   /**
    * `isReserved` is set if the guest would fit only by using the target's memory reserve. `limit` is set if it would
-   * fit, but fill more than this fraction of the target's memory.
+   * fit, but fill more than this fraction of the target's memory. `hidden` is set if only pages in swap or balloons do not fit.
    */
   NoRoom: reason(
     'Capacity',
     'Momentary',
-    ({ isReserved, limit }: { isReserved?: true; limit?: number }, target) =>
-      limit === undefined
-        ? `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`
-        : `it would take ${target} above ${formatPercent(limit)} of its memory`,
+    (
+      { isReserved, limit, hidden }: { isReserved?: true; limit?: number; hidden?: readonly HiddenMemory[] },
+      target,
+    ) => {
+      if (hidden)
+        return `${target} has no room for the pages in ${describeHidingPlaces(hidden)} on top of its memory`;
+      if (limit !== undefined) return `it would take ${target} above ${formatPercent(limit)} of its memory`;
+      return `${target} has ${isReserved ? 'room for its memory only in its reserve (placement.reserve)' : 'no room for its memory'}`;
+    },
   ),
   /** The target's running guests would be configured with more memory or CPUs than the policy allows. */
   Overcommitted: reason(

@@ -1,7 +1,11 @@
 import { addUsage, createHaScheduler, toHaNode } from '../../balancing/capacity/model/ha-scheduler.ts';
 import { haCandidates } from '../../balancing/capacity/recovery/ha-recovery.ts';
 import { withoutHaRefusals } from '../../balancing/constraints/mobility.ts';
-import { availableMemoryBytes, ownTargetBlock } from '../../balancing/constraints/target-block.ts';
+import {
+  availableMemoryBytes,
+  hiddenMemoryBlock,
+  ownTargetBlock,
+} from '../../balancing/constraints/target-block.ts';
 import { memoryDemandBytes } from '../../balancing/load/load.ts';
 import { describeTargetBlock, traitsOfTargetBlock } from '../../balancing/model/block.ts';
 import { type Guest, isUp, requiredMemoryBytes } from '../../balancing/model/cluster.ts';
@@ -9,7 +13,7 @@ import { byName } from '../../balancing/model/order.ts';
 import { NO_PLACEMENT } from '../../balancing/model/placement.ts';
 import type { ClusterIndex } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
-import { addTo } from '../../lib/collections.ts';
+import { getOrCreate, sumBy } from '../../lib/collections.ts';
 import type { Stay } from './guest-fate.ts';
 
 /**
@@ -36,7 +40,7 @@ export function checkHaEvacuation(source: string, index: ClusterIndex): (guest: 
   const online = new Set(nodes.map(({ name }) => name));
   const choose = createHaScheduler(scheduler, nodes);
   const places = new Map<number, string>();
-  const takenBytes = new Map<string, number>();
+  const arrivals = new Map<string, Guest[]>();
   const placeOf = (vmid: number) => places.get(vmid) ?? index.guest(vmid)?.node;
 
   function refusalOn(guest: Guest, name: string, isPreferred: boolean): Stay | undefined {
@@ -62,11 +66,17 @@ export function checkHaEvacuation(source: string, index: ClusterIndex): (guest: 
         remedies: [traitsOfTargetBlock(block).nature === 'Passing' ? 'Wait' : 'ActOnGuests'],
       };
     }
-    const freeBytes =
-      availableMemoryBytes(node, index, NO_PLACEMENT) - (isPreferred ? (takenBytes.get(name) ?? 0) : 0);
-    if (freeBytes >= requiredMemoryBytes(guest)) return undefined;
-    const phrase = `HA may move it to ${name}, which has no room for its memory of ${formatBytes(requiredMemoryBytes(guest))}`;
-    return { reason: 'NoRoom', phrase, remedies: ['FreeCapacity'] };
+    const earlier = isPreferred ? (arrivals.get(name) ?? []) : [];
+    const freeBytes = availableMemoryBytes(node, index, NO_PLACEMENT) - sumBy(earlier, memoryDemandBytes);
+    const noRoom = (why: string): Stay => ({
+      reason: 'NoRoom',
+      phrase: `HA may move it to ${name}, ${why}`,
+      remedies: ['FreeCapacity'],
+    });
+    if (freeBytes < requiredMemoryBytes(guest))
+      return noRoom(`which has no room for its memory of ${formatBytes(requiredMemoryBytes(guest))}`);
+    const hiddenBlock = hiddenMemoryBlock([...earlier, guest], node, index);
+    return hiddenBlock && noRoom(`but ${describeTargetBlock(hiddenBlock, name)}`);
   }
 
   return (guest) => {
@@ -81,7 +91,7 @@ export function checkHaEvacuation(source: string, index: ClusterIndex): (guest: 
     const [refusal] = candidates.flatMap((name) => refusalOn(guest, name, name === preferred.name) ?? []);
     if (refusal) return refusal;
     addUsage(preferred, guest, 1);
-    addTo(takenBytes, preferred.name, memoryDemandBytes(guest));
+    getOrCreate(arrivals, preferred.name, () => []).push(guest);
     places.set(guest.vmid, preferred.name);
     return undefined;
   };

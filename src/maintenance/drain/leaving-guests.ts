@@ -1,6 +1,7 @@
 import type { NodeMaintenanceSpec } from '../../api/generated/node-maintenance.ts';
 import { ACTIONS } from '../../api/maintenance-actions.ts';
 import { needsPerson, type Remedy } from '../../api/remedies.ts';
+import { withHiddenMemoryMoved } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import type { Cluster, Guest } from '../../balancing/model/cluster.ts';
 import { hasTaskLock, isStoppedAtRest } from '../../balancing/model/guest-activity.ts';
@@ -71,9 +72,10 @@ function sortUnplanned(unplanned: readonly Guest[], question: DrainQuestion, clu
   const bound: NodeGuests['bound'][number][] = [];
   const leftToHa: Guest[] = [];
   if (unplanned.length === 0) return { stuck, bound, leftToHa };
-  // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
-  const drained = afterMoves(accountMemory(cluster, question.settings), targetsOf(plan.migrations));
   const { spec, settings, survey } = question;
+  const before = indexCluster(accountMemory(cluster, settings), settings);
+  // The guests that leave first may take a node's room, or be the reason why a rule forbids it.
+  const drained = withHiddenMemoryMoved(afterMoves(before.cluster, targetsOf(plan.migrations)), before);
   const scope: FateScope = {
     spec,
     haOnReboot: survey.impact.haOnReboot,

@@ -15,9 +15,11 @@ import {
   shortfallsOf,
 } from '../../balancing/drain-room.ts';
 import { chooseStayingUnits, type Price } from '../../balancing/least-downtime.ts';
+import { hiddenMemoriesOf } from '../../balancing/load/hidden-memory.ts';
 import { accountMemory } from '../../balancing/load/memory-account.ts';
 import { type Cluster, examined, type Guest } from '../../balancing/model/cluster.ts';
 import { vmidAndName } from '../../balancing/model/guest-name.ts';
+import { describeHidingPlaces, type HiddenMemory } from '../../balancing/model/hidden-memory.ts';
 import { ignoreTiesTerm } from '../../balancing/model/setting-terms.ts';
 import { type ClusterIndex, indexCluster } from '../../balancing/rules/cluster-index.ts';
 import { formatBytes } from '../../lib/bytes.ts';
@@ -114,12 +116,13 @@ export function assessRoom(
   const scarce = shortfalls.map((each) =>
     namesAmounts ? describeShortfall(each) : describeScarcity(each.scarcity),
   );
+  const lacksFreeMemory = shortfalls.some(({ scarcity }) => scarcity.kind === 'FreeMemory');
   return {
     staying,
     targets: new Map(targets),
     isAllowed: staying.every(isGiven),
     alternatives: alternativesIn(room, isGiven),
-    lack: describeLack(scarce, staying, question),
+    lack: describeLack(scarce, lacksFreeMemory ? hiddenMemoriesOf(guests, index) : [], staying, question),
     lacksDiskSpace: shortfalls.some(({ scarcity }) => scarcity.kind === 'Storage'),
     mayCountCache:
       shortfalls.some(({ scarcity }) => scarcity.kind !== 'Storage') &&
@@ -181,13 +184,15 @@ function firstAwaited(
 
 function describeLack(
   scarce: readonly string[],
+  hidden: readonly HiddenMemory[],
   staying: readonly Guest[],
   { settings }: DrainQuestion,
 ): string {
   const what = scarce.length === 0 ? 'room' : scarce.join(' and ');
+  const pages = hidden.length === 0 ? '' : ` with the pages in ${describeHidingPlaces(hidden)}`;
   const networks = unique(staying.flatMap((guest) => privateNetworksOf(guest, settings.ignoredTies)));
   return present([
-    `the other nodes lack ${what} to take all guests`,
+    `the other nodes lack ${what} to take all guests${pages}`,
     networks.length > 0 &&
       `the guests of the private network ${abbreviateList(networks)} need one node together (${ignoreTiesTerm(settings, 'LocalNetwork')} lets them part)`,
   ]).join(', and ');

@@ -16,14 +16,15 @@ import {
 } from '../responses/guest-responses.ts';
 import { compareVersions, isSet, ownValue } from '../responses/lenient.ts';
 import { apiPath, type BoundReader, unlessError } from '../responses/reader.ts';
-import { partial, text } from '../responses/schema.ts';
+import { ANYTHING, partial, text } from '../responses/schema.ts';
+import { BALLOON_FIELDS, inflatedBalloon } from './balloon.ts';
 import type { GuestToExamine } from './guest.ts';
 import { parseNodeRejections } from './node-refusals.ts';
 import { machineVersion } from './start-requirements.ts';
 import { DRIVES, parseVolumeValue, volumeOf, volumesIn } from './volume-value.ts';
 
 /** GET .../status/current. Only a running VM reports its machine type, such as `pc-q35-10.1+pve0`. */
-export const vmMachine = partial({ 'running-machine': text() });
+export const vmStatus = partial({ 'running-machine': text(), status: ANYTHING, ...BALLOON_FIELDS });
 
 /**
  * GET /cluster/qemu/custom-cpu-models/{cputype} (docs/development/proxmox-api.md §6.6). The flags are like
@@ -40,7 +41,7 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
     // Read the running configuration, without pending changes.
     reader.read(vmConfig, guestPath(guest, 'config'), { current: 1 }),
     reader.read(vmPrecondition, guestPath(guest, 'migrate')),
-    reader.read(vmMachine, guestPath(guest, 'status', 'current')),
+    reader.read(vmStatus, guestPath(guest, 'status', 'current')),
   ]);
   // A running VM keeps the machine type that it was started with.
   const machine = status['running-machine'] ?? String(config.machine ?? '');
@@ -59,6 +60,7 @@ export async function examineVm(reader: BoundReader, guest: GuestToExamine) {
     volumes: volumesOf(guest.vmid, config, precondition.local_disks),
     cpu: await cpuOf(reader, config),
     needs: hardwareNeeds(config),
+    ...inflatedBalloon(status),
   };
 }
 

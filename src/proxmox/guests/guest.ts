@@ -15,6 +15,7 @@ import {
   textOrNull,
   VMID,
 } from '../responses/schema.ts';
+import { BALLOON_FIELDS, inflatedBalloon } from './balloon.ts';
 
 export interface GuestToExamine extends GuestOnNode {
   /** The node that the guest is about to migrate to. */
@@ -35,6 +36,7 @@ const guestStatus = object(
     mem: BYTES,
     uptime: ANYTHING,
     ballooninfo: ANYTHING,
+    ...BALLOON_FIELDS,
   },
 );
 
@@ -59,6 +61,7 @@ export async function readGuest(reader: BoundReader, guest: GuestOnNode) {
       haManaged: Boolean(ha.managed) && ha.state !== 'ignored',
       haState: ha.managed ? (ha.state ?? undefined) : undefined,
       memoryBytes: mem ?? 0,
+      ...inflatedBalloon(data),
       /** The age of the guest's process. A live migration starts a new process. */
       ...(Number.isSafeInteger(uptime) && Number(uptime) > 0 && { uptimeSeconds: Number(uptime) }),
       /** When the VM's balloon driver last reported, on its node's clock. Only a running kernel reports. */

@@ -188,6 +188,7 @@ function statsOf(status: NodeStatus, cpuUsedShare: number): NodeStats {
     memoryTotalBytes: memory.total,
     memoryUsedBytes: memory.used,
     ksmSharedBytes: status.ksm?.shared ?? 0,
+    ...(swapUsed > 0 && { swapUsedBytes: swapUsed }),
     ...(swapTotal > 0 && swapUsed > FULL_SWAP_FRACTION * swapTotal && { fullSwapBytes: swapUsed }),
   };
   // Use `status.wait` as the I/O wait only until the node's history supplies a better value. `status.wait` is

@@ -1,4 +1,4 @@
-import { type cpuModel, DEVICE_MAPPING, DIRECTORY_MAPPING, type vmMachine } from '../guests/examine-vm.ts';
+import { type cpuModel, DEVICE_MAPPING, DIRECTORY_MAPPING, type vmStatus } from '../guests/examine-vm.ts';
 import { VERSION } from '../guests/node-refusals.ts';
 import type { replicationStates } from '../guests/replication-state.ts';
 import { type Dependency, hasDependency } from '../guests/ties/guest-options.ts';
@@ -193,6 +193,9 @@ export const GUEST_SCRUBBERS: readonly (readonly [RegExp, Scrubber])[] = [
   [/^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/migrate$/, precondition],
   [
     /^\/nodes\/[^/]+\/(qemu|lxc)\/\d+\/status\/current$/,
-    record<Infer<typeof vmMachine>>(keep('running-machine', 'status', 'qmpstatus')),
+    record<Infer<typeof vmStatus>>({
+      ...keep('running-machine', 'status', 'qmpstatus'),
+      ...numeric('maxmem', 'balloon', 'balloon_min'),
+    }),
   ],
 ];

@@ -1,7 +1,7 @@
 import { minBy } from '../../../lib/collections.ts';
 import { MIN_RELIEF } from '../../load/minimum-gain.ts';
 import type { MemoryEstimate } from '../../model/plan-findings.ts';
-import { type Problem, resourceIndex, slotOf, takenOn } from '../problem/problem.ts';
+import { neededOn, type Problem, resourceIndex, slotOf, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
 import type { Assignment } from '../state/assignment.ts';
 import { fullResources, halfwayRoomBytes, memoryShare } from '../state/full-nodes.ts';
@@ -83,20 +83,20 @@ function curesFor(present: Assignment, source: number, mayExchange: boolean): re
 }
 
 /** Returns the nodes that lack memory at the end of a cure, or halfway through its better order. */
-function lacksOf({ problem }: Assignment, { source, target, leaving, arriving }: Cure): readonly Lack[] {
-  const atTarget = lackAtEnd(problem, target, source, leaving, arriving);
+function lacksOf(present: Assignment, { source, target, leaving, arriving }: Cure): readonly Lack[] {
+  const atTarget = lackAtEnd(present, target, source, leaving, arriving);
   if (arriving === undefined) return [atTarget].filter(({ bytes }) => bytes > 0);
-  const atSource = lackAtEnd(problem, source, target, arriving, leaving);
+  const atSource = lackAtEnd(present, source, target, arriving, leaving);
   const orders = [
-    [withFirstArrival(problem, atTarget, leaving), atSource],
-    [atTarget, withFirstArrival(problem, atSource, arriving)],
+    [withFirstArrival(present, atTarget, leaving), atSource],
+    [atTarget, withFirstArrival(present, atSource, arriving)],
   ].map((lacks) => lacks.filter(({ bytes }) => bytes > 0));
   return minBy(orders, (lacks) => lacks.reduce((sum, { bytes }) => sum + bytes, 0)) ?? [];
 }
 
 /** Returns what a node lacks to satisfy `leavesHeadroom` and its threshold once one unit has come and another has gone. */
 function lackAtEnd(
-  problem: Problem,
+  { problem, hidden }: Assignment,
   node: number,
   from: number,
   comes: number,
@@ -112,20 +112,20 @@ function lackAtEnd(
   const freedBytes = goes === undefined ? 0 : takenOn(problem, goes, node);
   const bytes = Math.max(
     at(memoryBudget.taken, comes) - roomBytes,
-    at(memoryBudget.demand, comes) - at(memoryBudget.free, node),
+    neededOn(problem, hidden, comes, node) - at(memoryBudget.free, node),
   );
   return { node, bytes: bytes - freedBytes };
 }
 
 /** Raises a node's lack to what it lacks if the unit arrives before any other has left. */
-function withFirstArrival(problem: Problem, { node, bytes }: Lack, unit: number): Lack {
+function withFirstArrival({ problem, hidden }: Assignment, { node, bytes }: Lack, unit: number): Lack {
   const { memoryBudget, nodes } = problem;
   const freeBytes = at(memoryBudget.free, node);
   const belowThreshold = memoryThreshold(problem, node) - memoryShare(problem, node, freeBytes);
   const usualLack =
     at(memoryBudget.taken, unit) - belowThreshold * (nodes[node]?.stats.memoryTotalBytes ?? 0);
   const halfwayLack = -halfwayRoomBytes(problem, node, freeBytes, [unit]);
-  const freeLack = at(memoryBudget.demand, unit) - freeBytes;
+  const freeLack = neededOn(problem, hidden, unit, node) - freeBytes;
   const countsPeaks = halfwayLack > 0 && halfwayLack < usualLack;
   return { node, bytes: Math.max(bytes, Math.min(usualLack, halfwayLack), freeLack), countsPeaks };
 }

@@ -6,6 +6,7 @@ import {
   overcommitmentBlock,
 } from '../../constraints/overcommitment.ts';
 import { targetBlock } from '../../constraints/target-block.ts';
+import { withHiddenMemoryMoved } from '../../load/hidden-memory.ts';
 import { describeTargetBlock, type TargetBlock } from '../../model/block.ts';
 import { type Cluster, type ClusterNode, type Guest, withStats } from '../../model/cluster.ts';
 import { pursues } from '../../model/goals.ts';
@@ -33,10 +34,8 @@ const MAX_EXPLAINED = 1_000;
  *
  * @param reached The assignment of guests to nodes after the plan.
  */
-export function explainStayingGuests(
-  { cluster, settings }: ClusterIndex,
-  reached: Assignment,
-): readonly SkippedGuest[] {
+export function explainStayingGuests(before: ClusterIndex, reached: Assignment): readonly SkippedGuest[] {
+  const { cluster, settings } = before;
   const { problem, place } = reached;
   const hot = hotNodes(reached, settings);
   const [unmet, others] = partition(
@@ -45,7 +44,7 @@ export function explainStayingGuests(
   );
   const staying = [...unmet, ...others.filter((unit) => hot.has(at(place, unit)))].slice(0, MAX_EXPLAINED);
   if (staying.length === 0) return [];
-  const after = clusterAfter(cluster, reached);
+  const after = withHiddenMemoryMoved(clusterAfter(cluster, reached), before);
   const guests = indexBy(after.guests, ({ vmid }) => vmid);
   const index = indexCluster(after, settings);
   const situation: Situation = {

@@ -11,6 +11,7 @@ import type { BalanceSettings, Resource } from '../../model/plan.ts';
 import type { ClusterIndex } from '../../rules/cluster-index.ts';
 import { type AllowedTargets, findAllowedTargets } from './allowed-targets.ts';
 import { type CopiedDisks, findCopiedDisks } from './copied-disks.ts';
+import { findHiddenBudget, type HiddenBudget, hiddenBytesWith } from './hidden-budget.ts';
 import { countMisplaced, ruleAgainst } from './must-leave.ts';
 import { reachableSpread } from './reachable-spread.ts';
 import { loadsWithStopped, type ResourceLoad, reliefThresholds, resourceLoads } from './resource-load.ts';
@@ -148,6 +149,8 @@ export interface MemoryBudget {
   readonly taken: Float64Array;
   /** The part of `taken` that each unit's initial node does not get back (see `Guest.memoryRetainedBytes`). */
   readonly retained: Float64Array;
+  /** What units may bring beyond `taken`. It may use the reserved memory. */
+  readonly hidden: HiddenBudget | undefined;
   /** Whether all guests of each unit are stopped. */
   readonly stopped: readonly boolean[];
 }
@@ -211,6 +214,7 @@ export function buildProblem(
       demand: sumsOf(units, requiredFreeBytes),
       taken: sumsOf(units, memoryDemandBytes),
       retained: sumsOf(units, retainedMemoryBytes),
+      hidden: findHiddenBudget(units, nodes, index),
       stopped: units.map((unit) => unitGuests(unit).every(({ status }) => status === 'stopped')),
     },
     tightMemory: Math.max(TIGHT_MEMORY, settings.relieveAbove.memory - TIGHT_MEMORY_MARGIN),
@@ -306,6 +310,19 @@ export function takenOn(
   node: number,
 ): number {
   return at(taken, unit) - (node === at(origin, unit) ? at(retained, unit) : 0);
+}
+
+/** Returns how much of `MemoryBudget.free` a target must have before the unit joins the arrivals in the tally. */
+export function neededOn(
+  { memoryBudget }: Problem,
+  tally: Float64Array,
+  unit: number,
+  target: number,
+): number {
+  const { demand, taken, reserved, hidden, stopped } = memoryBudget;
+  if (hidden === undefined || stopped[unit] === true) return at(demand, unit);
+  const physicalBytes = at(taken, unit) + hiddenBytesWith(hidden, tally, unit, target);
+  return Math.max(at(demand, unit), physicalBytes - at(reserved, target));
 }
 
 /** Whether a guest of the unit is down while it migrates. */

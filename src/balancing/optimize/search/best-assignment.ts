@@ -117,7 +117,7 @@ function joinRounds(
 /** Returns the problem with the given assignment as its starting point. */
 function startingFrom(
   problem: Problem,
-  { place, used, rated, free, uncommittedBytes, uncommittedCpus }: Assignment,
+  { place, used, rated, free, hidden, uncommittedBytes, uncommittedCpus }: Assignment,
 ): Problem {
   return {
     ...problem,
@@ -126,6 +126,7 @@ function startingFrom(
     memoryBudget: {
       ...problem.memoryBudget,
       free: Float64Array.from(free),
+      hidden: problem.memoryBudget.hidden && { ...problem.memoryBudget.hidden, initial: hidden.slice() },
       retained: problem.memoryBudget.retained.map((bytes, unit) =>
         place[unit] === problem.origin[unit] ? bytes : 0,
       ),

@@ -1,3 +1,4 @@
+import { hiddenBytesOn, initialTally, tallyArrival } from '../problem/hidden-budget.ts';
 import { demandOn, type Problem, takenOn } from '../problem/problem.ts';
 import type { Rule, Rules } from '../problem/rules.ts';
 import { at } from '../problem/typed-arrays.ts';
@@ -25,6 +26,8 @@ export interface Assignment {
   readonly rated: Float64Array;
   /** The memory available to guests on each node, like `MemoryBudget.free`. */
   readonly free: Float64Array;
+  /** The tally of `MemoryBudget.hidden`. */
+  readonly hidden: Float64Array;
   /** The memory that each node may still commit to guests. */
   readonly uncommittedBytes: Float64Array;
   /** The CPUs that each node may still commit to guests. */
@@ -51,6 +54,7 @@ export function currentAssignment(problem: Problem): Assignment {
     used: problem.used.slice(),
     rated: problem.rated.used.slice(),
     free: memoryBudget.free.slice(),
+    hidden: initialTally(memoryBudget.hidden),
     uncommittedBytes: committedMemory.left.slice(),
     uncommittedCpus: committedCpus.left.slice(),
     rules,
@@ -68,6 +72,7 @@ export function copyAssignment(source: Assignment, target: Assignment): void {
   target.used.set(source.used);
   target.rated.set(source.rated);
   target.free.set(source.free);
+  target.hidden.set(source.hidden);
   target.uncommittedBytes.set(source.uncommittedBytes);
   target.uncommittedCpus.set(source.uncommittedCpus);
   copyCounts(source.rules.separations, target.rules.separations);
@@ -111,7 +116,21 @@ export function moveUnit(assignment: Assignment, unit: number, target: number): 
   moveGuests(rules.preferred, unit, source, target);
   const home = at(problem.origin, unit);
   if (source === home) assignment.cost += at(problem.migrationCost, unit);
+  else tallyArrival(problem.memoryBudget.hidden, assignment.hidden, unit, source, -1);
   if (target === home) assignment.cost -= at(problem.migrationCost, unit);
+  else tallyArrival(problem.memoryBudget.hidden, assignment.hidden, unit, target, 1);
+}
+
+/**
+ * Returns the least of `free` that the node has to keep. Its arrivals' hidden memory must fit, and a shortage
+ * that the node had before must not grow.
+ */
+export function leastFreeBytes({ problem, hidden: tally }: Assignment, node: number): number {
+  const { free, reserved, hidden } = problem.memoryBudget;
+  if (hidden === undefined) return Math.min(0, at(free, node));
+  const keptBytes = (each: Float64Array) =>
+    Math.max(0, hiddenBytesOn(hidden, each, node) - at(reserved, node));
+  return keptBytes(tally) + Math.min(0, at(free, node) - keptBytes(hidden.initial));
 }
 
 function shift(values: Float64Array, amount: number, to: number, from: number): void {

@@ -1,8 +1,8 @@
 import { CPU_EPSILON } from '../../constraints/overcommitment.ts';
 import { hasDiskSpace } from '../problem/copied-disks.ts';
-import { type Problem, takenOn } from '../problem/problem.ts';
+import { neededOn, type Problem, takenOn } from '../problem/problem.ts';
 import { at } from '../problem/typed-arrays.ts';
-import { type Assignment, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
+import { type Assignment, leastFreeBytes, mustLeave, unmetChange, unpreferredChange } from './assignment.ts';
 import { brokenChange, keepsApart, rulesOf } from './counted-rules.ts';
 import { isFromFullNode, leavesHeadroom, staysWithinThresholds } from './full-nodes.ts';
 
@@ -19,11 +19,10 @@ export function mayMoveUnit(assignment: Assignment, unit: number, target: number
     if (at(place, unit) === target) return true;
     // A unit may return to its initial node even if that node was already short of memory, provided that the
     // shortage does not grow.
-    const before = Math.min(0, at(problem.memoryBudget.free, target));
     const freeBytes = at(free, target) - takenOn(problem, unit, target);
     return (
       !mustLeave(problem, unit) &&
-      freeBytes >= before - SLACK_BYTES &&
+      freeBytes >= leastFreeBytes(assignment, target) - SLACK_BYTES &&
       // Other units may have arrived meanwhile, and relied on the memory that this unit had freed.
       (!problem.keepsHeadroom ||
         leavesHeadroom(problem, { source: target, target }, freeBytes + SLACK_BYTES)) &&
@@ -141,8 +140,8 @@ export function mayMigrateGivenRoom(reached: Assignment, unit: number, target: n
 }
 
 /** Whether the node has enough memory for the unit. Stopped guests need none, so they always fit. */
-function hasFreeMemory({ problem, free }: Assignment, unit: number, target: number): boolean {
-  const demand = at(problem.memoryBudget.demand, unit);
+function hasFreeMemory({ problem, free, hidden }: Assignment, unit: number, target: number): boolean {
+  const demand = neededOn(problem, hidden, unit, target);
   return at(free, target) >= demand || (demand === 0 && problem.memoryBudget.stopped[unit] === true);
 }
 

@@ -99,3 +99,31 @@ describe('the preflight check of guests that HA moves together', () => {
     });
   }
 });
+
+describe('the preflight check of a migration to a node to which another guest is under way', () => {
+  for (const [subject, balloonGib, verdict] of [
+    ['a VM with a small balloon', 1, /^Clear$/],
+    ['a VM with a large balloon', 80, /no room for the pages in the balloon of VM 102/],
+  ] as const) {
+    it(`says ${verdict} beside ${subject}`, async () => {
+      const { context, proxmox, plan } = createOwner();
+      showNode(proxmox, 'pve2', using(30));
+      const { cluster } = await proxmox.readInventory(context.signal);
+      const { readGuest } = proxmox;
+      proxmox.readGuest = async (guest, signal) => ({
+        ...(await readGuest(guest, signal)),
+        ...(guest.vmid === 102 && { balloonedBytes: gib(balloonGib) }),
+      });
+
+      const result = await runPreflight(context, plan([MOVE]), MOVE, [], {
+        ...cluster,
+        guests: cluster.guests.map((guest) =>
+          guest.vmid === 102 ? { ...guest, memoryMaxBytes: gib(96) } : guest,
+        ),
+        incoming: [{ node: 'pve2', vmid: 102, bytes: gib(1) }],
+      });
+
+      expect(result.kind === 'Clear' ? result.kind : result.reason).to.match(verdict);
+    });
+  }
+});

@@ -45,6 +45,7 @@ describe('inventory', () => {
           memoryTotalBytes: 137438953472,
           memoryUsedBytes: 97827946496,
           ksmSharedBytes: 734003200,
+          swapUsedBytes: 4_194_304,
         },
       });
     });
