@@ -16,7 +16,7 @@ import { delay, type Process } from './world/engine/process.ts';
 import { createGuest, type Guest } from './world/guest.ts';
 import { addGuest, moveGuest, removeGuest, setStatus } from './world/guest-changes.ts';
 import { updateLoadAverage } from './world/load.ts';
-import type { StartFault } from './world/node.ts';
+import type { Node, StartFault } from './world/node.ts';
 import { createService } from './world/service.ts';
 import type { Task } from './world/tasks/task.ts';
 
@@ -72,6 +72,10 @@ function createNodeControl(
     /** Makes the node's own API answer as a standalone host. The other nodes notice nothing. */
     setDetached(node: string, isDetached: boolean): void {
       nodeOf(node).isDetached = isDetached;
+    },
+    /** Cuts the node's own API off from the cluster. The other nodes notice nothing. */
+    setIsolation(node: string, isolation: Node['isolation']): void {
+      nodeOf(node).isolation = isolation;
     },
     /** Forces the cluster to have or lack quorum. Pass undefined to compute quorum from the votes again. */
     setQuorate(quorate: boolean | undefined): void {

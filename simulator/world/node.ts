@@ -25,6 +25,8 @@ export interface Node extends NodeSpecification {
   statisticsFrozen: boolean;
   /** Whether `pve-cluster` runs without corosync, so that the node knows of no other node and no statistics. */
   isDetached: boolean;
+  /** Whether the node alone has lost its quorum, or has been made a standalone host. Only its own API shows it. */
+  isolation: 'inquorate' | 'separated' | undefined;
   startFaults: readonly StartFault[];
   /** One sample a minute for the last hour, oldest first. */
   readonly history: NodeSample[];
@@ -106,6 +108,7 @@ export function createNode(specification: NodeSpecification, number: number, sta
     slowMs: 0,
     statisticsFrozen: false,
     isDetached: false,
+    isolation: undefined,
     startFaults: [],
     history: [],
     bootTime: start - specification.uptimeMs,

@@ -1,4 +1,4 @@
-import { knownNodes } from '../common/node-entry.ts';
+import { knownNodes, seesQuorum } from '../common/node-entry.ts';
 import { AUDIT, AUDIT_NODE, type Call, get, type Route } from '../common/route.ts';
 
 function status(call: Call) {
@@ -6,7 +6,7 @@ function status(call: Call) {
   const nodes = knownNodes(call);
   // Without quorum, the responding node reports all other nodes as offline.
   const isOnline = (name: string) =>
-    cluster.node(name).online && (cluster.quorate || name === call.localNode.name);
+    cluster.node(name).online && (seesQuorum(call) || name === call.localNode.name);
   const entries = nodes.map((node) => ({
     type: 'node',
     id: `node/${node.name}`,
@@ -26,16 +26,16 @@ function status(call: Call) {
       name: cluster.scenario.cluster.name,
       version: cluster.corosync.version,
       nodes: nodes.length,
-      quorate: cluster.quorate ? 1 : 0,
+      quorate: seesQuorum(call) ? 1 : 0,
     },
     ...entries,
   ]);
 }
 
 /** GET /cluster/config/nodes: the nodes in corosync.conf. All values are strings. */
-function members({ cluster }: Call) {
+function members({ cluster, localNode }: Call) {
   // A standalone host has no corosync.conf.
-  if (cluster.nodes.size === 1) return [];
+  if (cluster.nodes.size === 1 || localNode.isolation === 'separated') return [];
   return [...cluster.nodes.values()].map(({ name, number, ip }) => ({
     node: name,
     name,

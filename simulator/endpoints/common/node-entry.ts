@@ -12,6 +12,7 @@ const EXPIRY_MS = 300_000;
 export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unknown>> {
   const { cluster } = call;
   const identity = { id: `node/${node.name}`, node: node.name, type: 'node' };
+  if (call.localNode.isolation && node !== call.localNode) return { ...identity, status: 'offline' };
   const statistics = hasStatistics(cluster, node) && !call.localNode.isDetached ? node.statistics : undefined;
   if (!statistics) return { ...identity, status: node.online ? 'unknown' : 'offline' };
   const audited = call.hasPrivilege(`/nodes/${node.name}`, 'Sys.Audit');
@@ -31,9 +32,16 @@ export function nodeEntry(call: Call, node: Node): Readonly<Record<string, unkno
   };
 }
 
+/** Whether the responding node is part of a cluster with quorum. */
+export function seesQuorum({ cluster, localNode }: Call): boolean {
+  return cluster.quorate && localNode.isolation === undefined;
+}
+
 /** Returns the nodes that the responding node knows. */
 export function knownNodes({ cluster, localNode }: Call): readonly Node[] {
-  return localNode.isDetached ? [localNode] : [...cluster.nodes.values()];
+  return localNode.isDetached || localNode.isolation === 'separated'
+    ? [localNode]
+    : [...cluster.nodes.values()];
 }
 
 /** Whether the cluster has unexpired statistics for the node and its guests. */

@@ -4,6 +4,7 @@ import { startMigration } from '../../ha/start-migration.ts';
 import { type Guest, kindOf } from '../../world/guest.ts';
 import type { Node } from '../../world/node.ts';
 import { parameterError, permissionError, serverError } from '../common/api-error.ts';
+import { seesQuorum } from '../common/node-entry.ts';
 import { COUNT, FLAG, NODE, type ParameterDeclarations, TEXT } from '../common/parameters.ts';
 import { type Call, post, type Route } from '../common/route.ts';
 import { GUEST_TYPES, type GuestType, guestOf } from './guests.ts';
@@ -63,7 +64,7 @@ function migrate(call: Call, type: GuestType): string {
 }
 
 export function checkQuorum(call: Call): void {
-  if (!call.cluster.quorate) throw serverError('cluster not ready - no quorum?');
+  if (!seesQuorum(call)) throw serverError('cluster not ready - no quorum?');
 }
 
 export function checkLock(guest: Guest): void {

@@ -63,6 +63,7 @@ export function createEndpointSelector(endpoints: readonly string[], clock: Pick
       return startingWith(endpoints.slice(0, endpoints.indexOf(best)).find(shouldTry));
     },
     shouldTry,
+    working,
     /**
      * Returns the endpoints in the order to try for a write. A write is sent only once, so an endpoint that
      * is known to work comes first.

@@ -1,3 +1,4 @@
+import { orAborted } from '../../lib/abort.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { getOrCreate } from '../../lib/collections.ts';
 import { type ErrorCode, OperatorError } from '../../lib/errors.ts';
@@ -6,9 +7,16 @@ import { nodeOfPath } from '../responses/reader.ts';
 import type { ProxmoxClientObserver } from './client-observer.ts';
 import { createConcurrencyLimit } from './concurrency-limit.ts';
 import { EndpointError, endpointFailure } from './connection-failure.ts';
-import { rejectingDetachedMembers } from './detached-member.ts';
 import { createEndpointSelector } from './endpoint-selector.ts';
-import { type HttpResponse, isSuccess } from './http-response.ts';
+import {
+  describeBody,
+  type HttpResponse,
+  hasProxmoxServerHeader,
+  isHtml,
+  isSuccess,
+  notProxmoxError,
+} from './http-response.ts';
+import { createMembership, STATUS_PATH } from './membership.ts';
 import type { Exchange, ExchangeRequest, Transport } from './transport.ts';
 
 /** A request to whichever endpoint works. */
@@ -48,8 +56,16 @@ export function createFailover(
   const { clock, logger, observer } = options;
   const endpoints = createEndpointSelector(options.endpoints, clock);
   const limits = new Map<string, ReturnType<typeof createConcurrencyLimit>>();
-
-  const exchangeWithMember = rejectingDetachedMembers(exchangeObserved);
+  const { working, shouldTry } = endpoints;
+  const membership = createMembership({
+    all: options.endpoints,
+    send: exchangeObserved,
+    working,
+    shouldTry,
+    markFailed,
+  });
+  const hasChoice = options.endpoints.length > 1;
+  const statusReads = new Set<Promise<HttpResponse>>();
 
   function markFailed(endpoint: string, error: OperatorError): void {
     const { code, message } = error;
@@ -100,40 +116,85 @@ export function createFailover(
     return limited(async () => {
       const known = endpoints.failedSince(endpoint, sequence);
       if (known) return endpointFailure(known, true);
-      const { maySend, ...request } = call;
-      if (maySend?.() === false)
-        throw new NotSentError(`${call.method} ${call.path} may not be sent any more.`);
-      const exchange = await exchangeWithMember({ ...request, endpoint }, signal);
-      if (exchange.kind === 'Answered') {
-        const isHealthy = !isFromFailedEndpoint(exchange.response);
-        if (isHealthy && endpoints.responded(endpoint)) logger.info({ endpoint }, 'Regained endpoint');
-      } else if (exchange.endpointFails) markFailed(endpoint, exchange.error);
+      const exchange = await exchangeWithMember(endpoint, call, signal);
+      if (exchange.kind === 'Failed') {
+        if (exchange.endpointFails) markFailed(endpoint, exchange.error);
+        return exchange;
+      }
+      const error = endpointErrorIn(exchange.response);
+      if (error) markFailed(endpoint, error);
+      else if (!membership.rejectionOf(endpoint) && endpoints.responded(endpoint))
+        logger.info({ endpoint }, 'Regained endpoint');
       return exchange;
     });
+  }
+
+  async function exchangeWithMember(
+    endpoint: string,
+    { maySend, ...call }: Call,
+    signal: AbortSignal,
+  ): Promise<Exchange> {
+    const request = { ...call, endpoint };
+    if (call.path === STATUS_PATH) return await membership.readStatus(request, signal);
+    // No other answer shows whether a rejected endpoint speaks for the cluster again.
+    const status = membership.rejectionOf(endpoint) && (await membership.readStatus(request, signal));
+    if (status?.kind === 'Failed') return { ...status, neverConnected: true };
+    if (maySend?.() === false)
+      throw new NotSentError(`${call.method} ${call.path} may not be sent any more.`);
+    return await exchangeObserved(request, signal);
+  }
+
+  /** Returns an error if the response shows that the endpoint itself does not work. */
+  function endpointErrorIn(response: HttpResponse): OperatorError | undefined {
+    if (isFromFailedEndpoint(response)) return toError(response);
+    // Giving up the only endpoint for one error page would just fail the calls in its queue.
+    if (!hasChoice || hasProxmoxServerHeader(response) || isTimeoutOfNode(response)) return undefined;
+    if (isSuccess(response))
+      return isHtml(response) ? notProxmoxError(response, describeBody(response)) : undefined;
+    // A proxy also puts its name on the errors of Proxmox VE that it passes on. Those have other codes.
+    const error = toError(response);
+    return error.code === 'UnexpectedAnswer' ? error : undefined;
+  }
+
+  /** Waits for the running reads of the status, which may show that the endpoint's answer to the call is worthless. */
+  async function awaitVerdicts({ method, path }: Call, signal: AbortSignal): Promise<void> {
+    if (statusReads.size === 0 || !hasChoice || method !== 'GET' || path === STATUS_PATH) return;
+    await orAborted(Promise.allSettled(statusReads), signal);
+  }
+
+  async function readFromAny(call: Call, signal: AbortSignal): Promise<HttpResponse> {
+    const failures: OperatorError[] = [];
+    const sequence = endpoints.mark();
+    let notImplemented: HttpResponse | undefined;
+    for (const endpoint of endpoints.forRead()) {
+      if (notImplemented && !endpoints.shouldTry(endpoint)) continue;
+      const earlierRejection = membership.rejectionOf(endpoint);
+      const exchange = await send(endpoint, call, sequence, signal);
+      if (exchange.kind === 'Failed') {
+        if (!exchange.endpointFails) throw exchange.error;
+        failures.push(exchange.error);
+        continue;
+      }
+      await awaitVerdicts(call, signal);
+      const rejection = membership.rejectionOf(endpoint);
+      const error =
+        endpointErrorIn(exchange.response) ?? (rejection === earlierRejection ? undefined : rejection);
+      if (error) failures.push(error);
+      else if (isUnknownPath(exchange.response)) notImplemented ??= exchange.response;
+      else return exchange.response;
+    }
+    if (notImplemented) return notImplemented;
+    throw combineFailures(failures);
   }
 
   return {
     endpoints,
     /** Tries the endpoints in order until one serves the path. Throws an `OperatorError` if none responds. */
-    async read(call: Call, signal: AbortSignal): Promise<HttpResponse> {
-      const failures: OperatorError[] = [];
-      const sequence = endpoints.mark();
-      let notImplemented: HttpResponse | undefined;
-      for (const endpoint of endpoints.forRead()) {
-        if (notImplemented && !endpoints.shouldTry(endpoint)) continue;
-        const exchange = await send(endpoint, call, sequence, signal);
-        if (exchange.kind === 'Failed') {
-          if (!exchange.endpointFails) throw exchange.error;
-          failures.push(exchange.error);
-        } else if (isFromFailedEndpoint(exchange.response)) {
-          const error = toError(exchange.response);
-          markFailed(endpoint, error);
-          failures.push(error);
-        } else if (isUnknownPath(exchange.response)) notImplemented ??= exchange.response;
-        else return exchange.response;
-      }
-      if (notImplemented) return notImplemented;
-      throw combineFailures(failures);
+    read(call: Call, signal: AbortSignal): Promise<HttpResponse> {
+      const response = readFromAny(call, signal);
+      if (call.path !== STATUS_PATH) return response;
+      statusReads.add(response);
+      return response.finally(() => statusReads.delete(response));
     },
     /**
      * Sends a call at most once, and tries another endpoint only if no connection was made. Throws
@@ -160,6 +221,11 @@ export function createFailover(
  */
 function isFromFailedEndpoint({ status, path }: HttpResponse): boolean {
   return status >= 595 && status <= 599 && nodeOfPath(path) === undefined;
+}
+
+/** Whether a proxy has given up on a request to one node. That node may be slow, whichever endpoint is asked. */
+function isTimeoutOfNode({ status, path }: HttpResponse): boolean {
+  return status === 504 && nodeOfPath(path) !== undefined;
 }
 
 /**

@@ -120,8 +120,12 @@ export function notProxmoxError(response: HttpResponse, what: string): OperatorE
   );
 }
 
+export function isHtml({ body }: HttpResponse): boolean {
+  return /^\s*</.test(body);
+}
+
 export function describeBody(response: HttpResponse): string {
   if (response.body === '') return 'it is empty';
-  if (/^\s*</.test(response.body)) return 'it is HTML';
+  if (isHtml(response)) return 'it is HTML';
   return /^\s*[{[]/.test(response.body) ? 'its JSON is broken or has no `data`' : 'it is not JSON';
 }

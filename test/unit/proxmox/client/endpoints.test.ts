@@ -75,6 +75,77 @@ describe('Proxmox client: several endpoints', () => {
     for (const close of closing.splice(0)) await close();
   });
 
+  describe('behind a reverse proxy', () => {
+    const PAGE = '<html><body>Sorry</body></html>';
+    async function proxied(status: number, body: string) {
+      const calls: string[] = [];
+      const proxy = await start({
+        handler(_request, response) {
+          calls.push('proxy');
+          response.writeHead(status, { Server: 'nginx', 'Content-Type': 'text/html' }).end(body);
+        },
+      });
+      const next = await start({
+        handler(request, response) {
+          calls.push('next');
+          answerOk(request, response);
+        },
+      });
+      return { calls, client: clientOf([proxy, next]) };
+    }
+
+    for (const [status, body, path] of [
+      [502, PAGE, '/version'],
+      [502, PAGE, '/nodes/pve1/status'],
+      [503, '', '/cluster/status'],
+      [200, PAGE, '/version'],
+    ] as const) {
+      it(`leaves an endpoint whose proxy answers ${path} itself, with status ${status}`, async () => {
+        const { calls, client } = await proxied(status, body);
+        await client.get(path);
+        await client.get(path);
+        expect(calls).to.deep.equal(['proxy', 'next', 'next']);
+      });
+    }
+
+    for (const [subject, status, body] of [
+      ['an error of Proxmox VE', 500, '{"data":null}'],
+      ['an unreachable node', 595, ''],
+      ['a slow node', 504, PAGE],
+    ] as const) {
+      it(`keeps an endpoint whose proxy reports ${subject}`, async () => {
+        const { calls, client } = await proxied(status, body);
+        await operatorError(client.get('/nodes/pve1/status'));
+        expect(calls).not.to.include('next');
+      });
+    }
+
+    it('does not repeat a write that got an error page, and sends the next write elsewhere', async () => {
+      const { calls, client } = await proxied(502, PAGE);
+      const write = async () => (await client.post('/nodes/pve1/qemu/100/migrate', {})).kind;
+      expect([await write(), await write()]).to.deep.equal(['Unknown', 'Done']);
+      expect(calls).to.deep.equal(['proxy', 'next']);
+    });
+  });
+
+  it('uses a standalone host, and tries its dead second address only after a backoff', async () => {
+    const host = await start({
+      handler: (_request, response) =>
+        void response.writeHead(200, HEADERS).end('{"data":[{"type":"node"}]}'),
+    });
+    let tries = 0;
+    const dead = await start({
+      handler(request, response) {
+        tries += 1;
+        breakOff(request, response);
+      },
+    });
+    const client = clientOf([host, dead]);
+    await client.get('/cluster/status');
+    await client.get('/cluster/status');
+    expect([client.activeEndpoint, tries]).to.deep.equal([host.url, 1]);
+  });
+
   it('asks only the first while that responds', async () => {
     const [first, second] = [await start(), await start()];
     const client = clientOf([first, second]);
