@@ -111,7 +111,15 @@ export const balance: Command = {
       const state = await openRunState(location, { identity, isDryRun }, sharedLock, io.env);
       if (state === undefined) return skip();
       try {
-        const record = await createRunRecord({ store: state.store, spec, identity, args, isDryRun });
+        const retriesNodes = options.run['retry-nodes'] === true;
+        const record = await createRunRecord({
+          store: state.store,
+          spec,
+          identity,
+          args,
+          isDryRun,
+          retriesNodes,
+        });
         if (acceptedUntil !== undefined)
           return await acceptHarm(record, Date.parse(acceptedUntil), cluster.probe.proxmoxTime, io);
         return await balanceOnce(cluster, options, { record, checkPolicy, terms }, state.lock, io);

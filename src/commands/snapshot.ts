@@ -51,7 +51,10 @@ export const snapshot: Command = {
     const setUp = await readSetUp(values, io);
     const policy =
       values.policy === undefined ? setUp.configuredPolicy : await readPolicyFile(values.policy, io);
-    const recorded = await withSetUpCluster(setUp, io, ({ client }) => recordSnapshot(client, NEVER_ABORTED));
+    const recorded = await withSetUpCluster(setUp, io, async ({ client }) => ({
+      user: client.user,
+      ...(await recordSnapshot(client, NEVER_ABORTED)),
+    }));
     const errors = Object.entries(recorded.errors ?? {});
     if (errors.some(([path, { code }]) => code === 'Forbidden' && path.endsWith('/migrate'))) {
       io.stderr.write(`cslb: ${WITHOUT_VM_MIGRATE}\n`);

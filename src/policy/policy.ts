@@ -17,7 +17,8 @@ export interface PolicyRequests {
   /** An opaque value that a user changes to request an immediate evaluation. */
   readonly evaluation?: string | undefined;
   /**
-   * An opaque value that a user changes to allow migrations to the nodes in `status.failingTargets` again.
+   * An opaque value that a user changes to allow migrations to the nodes in `status.failingTargets` and
+   * `status.emptiedNodes` again.
    */
   readonly retry?: string | undefined;
   /** The ID of the approved plan. */

@@ -43,6 +43,7 @@ const KINDS: readonly Kind[] = [
       'spec.windows[]': 'MigrationWindow',
       'status.cooldowns[]': 'CooldownEntry',
       'status.departures[]': 'Departure',
+      'status.emptiedNodes[]': 'EmptiedNode',
       'status.failingTargets[]': 'FailingTarget',
       'status.plan.blocked[]': 'BlockedEntry',
       'status.migrations[]': 'MigrationEntry',

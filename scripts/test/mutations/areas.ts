@@ -30,7 +30,7 @@ export const AREAS: Readonly<Record<string, MutationScope>> = {
       'src/migrations/record/migration-record.ts',
     ],
     tests: [
-      'test/unit/guards/{bulk-shutdown,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
+      'test/unit/guards/{bulk-shutdown,emptied-node,later-evaluations,maintenance-limits,pauses,planning-limits}.test.ts',
       'test/unit/guards/{preflight,reported-state,running-plan,stored-status}.test.ts',
       'test/unit/controllers/balance-policy/**/*.test.ts',
       'test/unit/migrations/{outcome,record,run}/*.test.ts',

@@ -678,6 +678,10 @@ export interface BalancePolicyStatus {
    */
   readonly departures?: readonly Departure[];
   /**
+   * Operator's bookkeeping. Nodes from which another user has migrated guests in the last two hours. Balancing sends no guest to such a node for an hour. Times use Proxmox's clock. The newest are kept, and come first.
+   */
+  readonly emptiedNodes?: readonly EmptiedNode[];
+  /**
    * Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes` annotation clears the list.
    */
   readonly failingTargets?: readonly FailingTarget[];
@@ -1178,6 +1182,39 @@ export interface Departure {
    * When the guest left.
    */
   readonly time: string;
+}
+/**
+ * One user's series of migrations off a node.
+ */
+export interface EmptiedNode {
+  /**
+   * The node's name.
+   */
+  readonly node: string;
+  /**
+   * The Proxmox user who has asked for the migrations.
+   */
+  readonly user: string;
+  /**
+   * When the series was first seen.
+   */
+  readonly since: string;
+  /**
+   * When its last migration ended.
+   */
+  readonly time: string;
+  /**
+   * When the node may receive guests again.
+   */
+  readonly until: string;
+  /**
+   * The fewest guests that the series has left on the node. After three hours, only a migration that leaves fewer closes the node.
+   */
+  readonly fewestGuests: number;
+  /**
+   * Whether the `pve-cslb.io/retry-nodes` annotation, or a guest that somebody has moved to the node, has ended the wait early.
+   */
+  readonly reopened?: boolean;
 }
 /**
  * A node to which migrations failed.

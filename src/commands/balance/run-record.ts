@@ -4,6 +4,8 @@ import { readStatus } from '../../api/validation/validate-manifest.ts';
 import { statusEquals } from '../../kubernetes/runtime/status-writer.ts';
 import { invalidInput } from '../../lib/errors.ts';
 import { parseFields } from '../../lib/fields.ts';
+import { withRootDepartures } from '../../migrations/record/foreign-moves.ts';
+import type { MigrationRecord } from '../../migrations/record/migration-record.ts';
 import { type WatchRecord, watchRecordOf } from '../../migrations/record/watch-record.ts';
 import { type Policy, type PolicyStore, withInFlightCount } from '../../policy/policy.ts';
 import { createRunWatch, type RunWatch } from './run-watch.ts';
@@ -27,6 +29,13 @@ interface RunRecordOptions {
   readonly args?: readonly string[];
   /** Whether the run stores nothing. By default, the spec's mode decides. */
   readonly isDryRun?: boolean;
+  /** Whether the user has asked to retry the closed nodes. */
+  readonly retriesNodes?: boolean;
+}
+
+/** The part of a stored maintenance that concerns `cslb balance`. */
+interface MigratingObject {
+  readonly status?: MigrationRecord;
 }
 
 export interface RunRecord extends PolicyStore {
@@ -36,11 +45,11 @@ export interface RunRecord extends PolicyStore {
   /** What `cslb drain` or `cslb reboot` has stored. `cslb balance` keeps it as it is. */
   readonly maintenance: unknown;
   /** Replaces `maintenance`, or removes it if given undefined. It removes `endedMaintenance`. */
-  storeMaintenance(maintenance: object | undefined): Promise<void>;
+  storeMaintenance(maintenance: MigratingObject | undefined): Promise<void>;
   /** A maintenance that `--end` has ended while guests were away from their nodes. */
   readonly endedMaintenance: unknown;
   /** Replaces `endedMaintenance`, or removes it if given undefined. It removes `maintenance`. */
-  storeEndedMaintenance(endedMaintenance: object | undefined): Promise<void>;
+  storeEndedMaintenance(endedMaintenance: MigratingObject | undefined): Promise<void>;
 }
 
 /**
@@ -54,6 +63,7 @@ export async function createRunRecord({
   identity,
   args = [],
   isDryRun = spec.mode === 'DryRun',
+  retriesNodes = false,
 }: RunRecordOptions): Promise<RunRecord> {
   const before = parseStateFile(await store.read(), store.name);
   const { migrations = [] } = before?.status ?? {};
@@ -70,7 +80,8 @@ export async function createRunRecord({
   const { plan: _, migrations: inFlight, ...last } = known?.status ?? {};
   // A dry run ignores in-flight migrations, so that it never has to wait for another run.
   const status = { ...last, ...(inFlight && !isDryRun ? { migrations: inFlight } : {}) };
-  let policy: Policy = { uid, generation: runs, spec, status, requests: {} };
+  const requests = retriesNodes ? { retry: `run ${runs}` } : {};
+  let policy: Policy = { uid, generation: runs, spec, status, requests };
 
   let lists = known?.watch ?? {};
   let filed: Partial<Pick<RunRecord, 'maintenance' | 'endedMaintenance'>> = {
@@ -113,11 +124,13 @@ export async function createRunRecord({
     get maintenance() {
       return filed.maintenance;
     },
-    storeMaintenance: (next) => save(policy.status, lists, { maintenance: next }),
+    storeMaintenance: (next) =>
+      save(withRootDepartures(policy.status, next?.status), lists, { maintenance: next }),
     get endedMaintenance() {
       return filed.endedMaintenance;
     },
-    storeEndedMaintenance: (next) => save(policy.status, lists, { endedMaintenance: next }),
+    storeEndedMaintenance: (next) =>
+      save(withRootDepartures(policy.status, next?.status), lists, { endedMaintenance: next }),
     approve(approval) {
       policy = { ...policy, requests: { approval } };
     },

@@ -13,7 +13,11 @@ export const run = policyCommand({
     'Asks the operator to evaluate the cluster immediately, and migrate what the policy then allows. ' +
       'Mode, windows, cooldowns and `suspend` still apply.',
   ],
-  options: { 'retry-nodes': { help: 'retry the nodes to which migrations failed, and end the backoff' } },
+  options: {
+    'retry-nodes': {
+      help: 'retry the nodes that somebody has emptied or to which migrations failed, and end the backoff',
+    },
+  },
   examples: ['run', 'run lab --retry-nodes'],
   async execute(request) {
     const { client, values, io, commandFor } = request;

@@ -42,6 +42,8 @@ export interface LoadedCluster {
   /** The cluster's name, or the name of the snapshot file. */
   readonly name: string;
   readonly inventory: Inventory;
+  /** The Proxmox user that has read the cluster. An older snapshot does not name it. */
+  readonly user?: string | undefined;
   /** The policy in force: that of the options, the configuration file or the snapshot, or else the default one. */
   readonly policy: BalancePolicy;
   /** Cancels the reads below, and the search for a plan. */
@@ -102,6 +104,7 @@ export async function readLiveCluster(
   return {
     ...readsOf(await readInventoryOnce(client, signal), client, signal),
     name,
+    user: client.user,
     logger,
     policy: defaultPolicy(),
     hasExamination: () => true,
@@ -125,6 +128,7 @@ export async function readSnapshot(file: string, io: CommandIo): Promise<LoadedC
   return {
     ...reads,
     logger: loggerFor(io),
+    user: reader.user,
     name: file === '-' ? 'cluster' : basename(file, '.json'),
     policy: reader.policy === undefined ? defaultPolicy() : checkPolicy(nameOf(file), reader.policy),
     // A container needs only its configuration, because Proxmox VE 8 has no migration precondition endpoint

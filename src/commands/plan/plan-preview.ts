@@ -12,6 +12,8 @@ import { abbreviateList, countOf, present } from '../../lib/text/listing.ts';
 import { bulkShutdownWait } from '../../migrations/bulk-shutdown.ts';
 import { NO_OTHER_MIGRATIONS } from '../../migrations/migration-context.ts';
 import { examineIfFew } from '../../migrations/plan/examine-guests.ts';
+import { findEmptying } from '../../migrations/record/emptied-nodes.ts';
+import { closuresFor } from '../../policy/evaluation/closed-nodes.ts';
 import { planPolicy, withEndedMigrations } from '../../policy/evaluation/plan-policy.ts';
 import { describeExemptPlan } from '../../policy/status/daily-limit-notes.ts';
 import { describeImpasse } from '../../policy/status/empty-plan.ts';
@@ -73,18 +75,26 @@ export async function previewPlan(
       earlier === 'ReadIfFew' ? examineIfFew(unread, cluster.examine) : Promise.resolve(examinations);
     return others;
   };
+  const own = { user: cluster.user, status: {}, others: NO_OTHER_MIGRATIONS, now: inventory.proxmoxTime };
+  const closures = closuresFor(spec, findEmptying(inventory, own));
   const made = await planPolicy(
     { ...planning, examineOthers, terms: cluster.terms },
-    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, isRequested: false },
+    { inventory, spec, status, others: NO_OTHER_MIGRATIONS, closures, isRequested: false },
     {},
   );
   const { settings, clusterWithCooldowns } = made;
   const plan = inventory.quorate ? made.plan : neverBalanced(made.plan);
   const besideStatus = plan.problems.filter(({ kind }) => kind !== 'Conflict' || lacksData(plan.result));
+  const closed = shortened(
+    closures
+      .filter(({ node }) => node !== plan.impasse?.closedNode)
+      .map(({ node, reason }) => `${node} ${reason}.`),
+    'more nodes receive no guests.',
+  );
   // The remarks come first, because what is read from here on has no bearing on the plan.
   const remarks = {
-    notes: notesOnInput(plan, cluster, plan.problems),
-    notesBesideStatus: notesOnInput(plan, cluster, besideStatus),
+    notes: [...notesOnInput(plan, cluster, plan.problems), ...closed],
+    notesBesideStatus: [...notesOnInput(plan, cluster, besideStatus), ...closed],
     doubts: doubtsAbout(cluster, examinations),
   };
   const known = withExaminations(

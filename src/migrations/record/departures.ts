@@ -1,6 +1,6 @@
 import type { Departure } from '../../api/generated/balance-policy.ts';
 import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
-import { minBy } from '../../lib/collections.ts';
+import { ascending, descending, indexBy, minBy } from '../../lib/collections.ts';
 import { formatTime } from '../../lib/timestamp.ts';
 import type { PastMove } from './cooldowns.ts';
 import type { MigrationRecord } from './migration-record.ts';
@@ -30,6 +30,26 @@ export function lastDeparture({ departures = [] }: MigrationRecord, vmid: number
   );
 }
 
+/** Whether the guest has left the node at that time, or later. */
+export function hasDeparture(
+  { departures = [] }: MigrationRecord,
+  { vmid, node }: Omit<Departure, 'time'>,
+  time: number,
+): boolean {
+  return departures.some(
+    (each) =>
+      each.vmid === vmid && each.node === node && Date.parse(each.time) >= time - CLOCK_DRIFT_TOLERANCE_MS,
+  );
+}
+
+/** Returns the status with another record's departures. Of a guest's departures from one node, the last is kept. */
+export function mergeDepartures<S extends MigrationRecord>(status: S, added: readonly Departure[]): S {
+  const timeOf = ({ time }: Departure) => Date.parse(time);
+  const all = [...(status.departures ?? []), ...added].sort(ascending(timeOf));
+  const last = [...indexBy(all, ({ vmid, node }) => `${vmid} ${node}`).values()];
+  return { ...status, departures: last.sort(descending(timeOf)).slice(0, POLICY_LIMITS.departures) };
+}
+
 /** Returns the status with a departure added for each move that is not recorded yet. */
 export function withDepartures<S extends MigrationRecord>(
   status: S,
@@ -40,11 +60,9 @@ export function withDepartures<S extends MigrationRecord>(
   const added = moves.flatMap(({ vmid, source: node, millisecondsAgo }): readonly Departure[] => {
     if (node === undefined || millisecondsAgo >= RETENTION_MS) return [];
     const time = now - Math.max(0, millisecondsAgo);
-    const isKnown = known.some(
-      (each) =>
-        each.vmid === vmid && each.node === node && Date.parse(each.time) >= time - CLOCK_DRIFT_TOLERANCE_MS,
-    );
-    return isKnown ? [] : [{ vmid, node, time: formatTime(time) }];
+    return hasDeparture({ departures: known }, { vmid, node }, time)
+      ? []
+      : [{ vmid, node, time: formatTime(time) }];
   });
   if (added.length === 0) return status;
   const others = known.filter(

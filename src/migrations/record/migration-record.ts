@@ -30,7 +30,13 @@ export interface MigrationRecord
   extends Partial<MigrationRestrictions>,
     Pick<
       BalancePolicyStatus,
-      'migrations' | 'history' | 'totals' | 'dailyMigrations' | 'exemptMigrations' | 'lastEvaluationTime'
+      | 'migrations'
+      | 'history'
+      | 'totals'
+      | 'dailyMigrations'
+      | 'exemptMigrations'
+      | 'lastEvaluationTime'
+      | 'emptiedNodes'
     > {
   readonly displaced?: readonly Displacement[];
 }

@@ -2,6 +2,7 @@ import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
 import { TARGET_UPTIME_SECONDS } from '../../balancing/constraints/target-block.ts';
 import { type Cluster, onlineNodes } from '../../balancing/model/cluster.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import type { NodeClosure } from '../../migrations/record/emptied-nodes.ts';
 import { digestOf, placementDigest, specDigest } from '../spec-digest.ts';
 
 /** Remembers that a search has found nothing for a harmless CPU spread, so that it is not repeated at every interval. */
@@ -18,6 +19,7 @@ export interface SpreadCache {
 interface Subject {
   readonly spec: BalancePolicySpec;
   readonly cluster: Cluster;
+  readonly closures?: readonly NodeClosure[];
   readonly monotonicTime: number;
 }
 
@@ -38,8 +40,9 @@ export function rememberSpread(cache: SpreadCache, subject: Subject, { plan, coo
     : undefined;
 }
 
-function digestOfSubject({ spec, cluster }: Subject): string {
-  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)}`;
+function digestOfSubject({ spec, cluster, closures = [] }: Subject): string {
+  const closed = closures.map(({ node }) => node).sort();
+  return `${specDigest(spec)} ${placementDigest(cluster)} ${obstacleDigest(cluster)} ${closed.join()}`;
 }
 
 /** Returns a digest of the guests that a lock or a task keeps in place, and of the nodes that have just booted. */

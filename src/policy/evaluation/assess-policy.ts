@@ -7,6 +7,7 @@ import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
 import type { OtherMigrations } from '../../migrations/migration-context.ts';
 import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
 import { outlivingEntries, stillDisplaced } from '../../migrations/record/displaced.ts';
+import { type NodeClosure, withEmptiedNodes } from '../../migrations/record/emptied-nodes.ts';
 import { stillFailing } from '../../migrations/record/failing-targets.ts';
 import { mergeHardToMigrate } from '../../migrations/record/hard-to-migrate.ts';
 import { untrackedMigrations } from '../../migrations/record/in-flight.ts';
@@ -14,6 +15,7 @@ import { countMovesBack } from '../../migrations/record/moved-back.ts';
 import type { Inventory } from '../../proxmox/inventory/inventory.ts';
 import type { RunningMigration } from '../../proxmox/inventory/running-migration.ts';
 import { isEvaluationRequested, isRetryRequested } from '../policy.ts';
+import { assessEmptying, closuresFor } from './closed-nodes.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { withoutHalfwayBackoffs } from './halfway-guests.ts';
 import { planPolicy, withEndedMigrations } from './plan-policy.ts';
@@ -26,6 +28,8 @@ export interface Assessment {
   readonly live: LivePlan;
   /** The target nodes of this policy's failed migrations, excluding those recorded by other objects. */
   readonly failingTargets: readonly FailingTarget[];
+  /** The nodes that somebody else may be emptying. */
+  readonly closures: readonly NodeClosure[];
   /** Whether the credentials can see every guest in the cluster. */
   readonly seesAllGuests: boolean;
   /** The running migrations that our Proxmox user started but that no object's status lists. */
@@ -61,8 +65,10 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
     recordedUser,
   });
   const updated = movedBack.length === 0 ? ended : { ...ended, movedBack };
+  const emptying = assessEmptying(context, inventory);
+  const closures = closuresFor(spec, emptying);
   const before = mergeHardToMigrate(
-    withDisplaced(updated, spec, inventory, others),
+    withDisplaced(withEmptiedNodes(updated, emptying), spec, inventory, others),
     others.hardToMigrate,
     now,
   );
@@ -70,10 +76,10 @@ export async function assessPolicy(context: EvaluationContext, inventory: Invent
   const isRequested = isEvaluationRequested(policy);
   const live = await planPolicy(
     planning,
-    { inventory, spec, status, others, isRequested, isRetried },
+    { inventory, spec, status, others, closures, isRequested, isRetried },
     memory,
   );
-  return { inventory, before, live, failingTargets, seesAllGuests, untrackedMigrations: untracked };
+  return { inventory, before, live, failingTargets, closures, seesAllGuests, untrackedMigrations: untracked };
 }
 
 /** Copies the guests that maintenances have displaced, so that the policy knows them after those are deleted. */

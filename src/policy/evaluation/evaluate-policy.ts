@@ -12,6 +12,7 @@ import { handledRequests, isBalancing } from '../policy.ts';
 import { specDigest } from '../spec-digest.ts';
 import { acquireClusterAndAdopt } from './adopt-migrations.ts';
 import { assessPolicy } from './assess-policy.ts';
+import { nextOpening } from './closed-nodes.ts';
 import { decideActivity } from './decide-activity.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import { exchangeDeadlines } from './exchange-deadlines.ts';
@@ -102,6 +103,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     acts ? halfwayLimits(live, proposal.migrations).keys() : [],
   );
   const retry = nextReliefAttempt(live, activity, now);
+  const opening = nextOpening(live.plan, findings.closures, findings.inventory.proxmoxTime, now);
   await record.store(() => ({
     ...status,
     ...(halfwayGuests.length > 0 && { halfwayGuests }),
@@ -110,7 +112,7 @@ async function storeEvaluation(context: EvaluationContext, findings: Findings): 
     // Mark the approval as used in the same status write that starts the run. An approval is valid for one
     // run, even if that run fails.
     ...(acts && proposal.approved && { lastHandledApproval: proposal.id }),
-    nextEvaluationTime: formatTimeAfter(Math.min(next, retry, endOfWait(activity, now))),
+    nextEvaluationTime: formatTimeAfter(Math.min(next, retry, opening, endOfWait(activity, now))),
     ...(continues && { balancingSince, ...(balancingResources && { balancingResources }) }),
     inFlight: status.migrations?.length ?? 0,
     // Trim the history, because `historyLimit` may have been lowered since the entries were stored.

@@ -28,7 +28,7 @@ const LISTED_TASKS_PER_NODE = 25;
 /** How long a request may wait for one of HA's workers. An older request is taken for one that HA has ignored. */
 const MAX_QUEUE_MS = 600_000;
 
-type MigrateTask = ReturnType<typeof migrateTasks>[number];
+export type ListedTask = ReturnType<typeof migrateTasks>[number];
 
 /**
  * Returns the successful migrations of all users. HA runs each migration as root, so the `hamigrate` task that has
@@ -64,7 +64,7 @@ export function isForeign({ user, cause }: ListedMigration, ownUser: string | un
 }
 
 /** Returns the migrate tasks, the oldest first. */
-function migrateTasks(tasks: readonly TaskEntry[]) {
+export function migrateTasks(tasks: readonly TaskEntry[]) {
   return tasks
     .flatMap(({ upid, type, id, endtime, status }) => {
       const [task, vmid] = [isMigrateTask(type) && parseUpid(upid), parseVmid(id)];
@@ -75,13 +75,13 @@ function migrateTasks(tasks: readonly TaskEntry[]) {
 }
 
 /** Maps each of HA's tasks to its request. A request explains the next task of its guest, and of each companion. */
-function matchRequests(
-  requests: readonly MigrateTask[],
-  moves: readonly MigrateTask[],
+export function matchRequests(
+  requests: readonly ListedTask[],
+  moves: readonly ListedTask[],
   companionsOf: (vmid: number) => readonly number[],
-): ReadonlyMap<MigrateTask, MigrateTask> {
+): ReadonlyMap<ListedTask, ListedTask> {
   const byVmid = Map.groupBy(moves, ({ vmid }) => vmid);
-  const requestOf = new Map<MigrateTask, MigrateTask>();
+  const requestOf = new Map<ListedTask, ListedTask>();
   for (const request of requests) {
     for (const vmid of [request.vmid, ...companionsOf(request.vmid)]) {
       const next = byVmid.get(vmid)?.find(({ startTime }) => startTime >= request.startTime);
@@ -92,7 +92,7 @@ function matchRequests(
 }
 
 /** Whether a node's list of tasks is full, and no longer reaches back to the time of a request for this task. */
-function mayHaveDroppedRequest({ startTime }: MigrateTask, ofNode: readonly TaskEntry[]): boolean {
+export function mayHaveDroppedRequest({ startTime }: ListedTask, ofNode: readonly TaskEntry[]): boolean {
   const isOlder = ({ endtime }: TaskEntry) =>
     endtime !== undefined && endtime * 1_000 < startTime - HA_PICKUP_TIMEOUT_MS;
   return ofNode.length >= LISTED_TASKS_PER_NODE && !ofNode.some(isOlder);

@@ -15,6 +15,7 @@ import { readGuests } from './guest-entry.ts';
 import { closedIfHeld } from './hold-pools.ts';
 import { createHostMemory, type HostMemory } from './host-memory.ts';
 import { readNodes, unreadNode } from './node-availability.ts';
+import { type NodeBulkTask, nodeBulkTasks, type RequestedMove, requestedMoves } from './requested-moves.ts';
 import {
   incomingMemory,
   type RunningMigration,
@@ -33,6 +34,9 @@ export interface Inventory extends ClusterStatus {
   readonly runningMigrations: readonly RunningMigration[];
   /** The recent successful migrations of all users. */
   readonly endedMigrations: readonly ListedMigration[];
+  /** The running and the recent successful migrations that a user has asked for. */
+  readonly requestedMoves: readonly RequestedMove[];
+  readonly nodeBulkTasks: readonly NodeBulkTask[];
   /** No migration may start while this is set. */
   readonly bulkShutdown?: BulkShutdown;
   readonly apiCalls: number;
@@ -134,6 +138,8 @@ export async function readInventory(
     proxmoxTime,
     runningMigrations: migrations,
     endedMigrations: endedMigrations(reads.tasks, { guests, ha }),
+    requestedMoves: requestedMoves(reads.tasks, { guests, ha }, proxmoxTime),
+    nodeBulkTasks: nodeBulkTasks(running),
     ...(bulkShutdown && { bulkShutdown }),
     apiCalls,
   };

@@ -6,7 +6,7 @@ import { hostKey, USUAL_BRIDGES } from '../nodes/storage-servers.ts';
 import { apiPath } from '../responses/reader.ts';
 import { anonymousCpuType } from './guest-scrubbers.ts';
 import { anonymousChanges } from './network-scrubbers.ts';
-import { anonymousUpid, scrubberFor } from './response-scrubbers.ts';
+import { anonymousUpid, anonymousUser, scrubberFor } from './response-scrubbers.ts';
 import type { NameKind, Rename } from './scrubber.ts';
 import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } from './snapshot.ts';
 
@@ -14,8 +14,8 @@ import { INTERFACE_LIST, joinInterfaces, type RecordedError, type Snapshot } fro
 export type Replacements = (kind: NameKind) => readonly (readonly [string, string])[];
 
 /**
- * Replaces all names and addresses, and drops all text that a plan does not need: comments, certificates and
- * users. VMIDs, sizes, loads, CPU models and versions are kept. The result yields the same plan, except for
+ * Replaces all names and addresses, and drops all text that a plan does not need: comments and
+ * certificates. VMIDs, sizes, loads, CPU models and versions are kept. The result yields the same plan, except for
  * names and error messages.
  */
 export function anonymise(recorded: Snapshot): { readonly snapshot: Snapshot; readonly names: Replacements } {
@@ -86,7 +86,7 @@ function numbered(kind: NameKind, names: ReadonlySet<string>): ReadonlyMap<strin
 }
 
 function renamed(snapshot: Snapshot, rename: Rename): Snapshot {
-  const { responses, errors = {}, changes, times = {}, policy: _, ...unnamed } = snapshot;
+  const { responses, errors = {}, changes, times = {}, user, policy: _, ...unnamed } = snapshot;
   // A new part of a snapshot does not compile until it is named above.
   unnamed satisfies Record<string, never>;
   const change = <T, R>(entries: Readonly<Record<string, T>>, scrub: (value: T, path: string) => R) =>
@@ -96,6 +96,7 @@ function renamed(snapshot: Snapshot, rename: Rename): Snapshot {
         .map(([path, value]) => [renamedPath(path, rename), scrub(value, path)]),
     );
   return {
+    ...(user !== undefined && { user: anonymousUser(user, rename) }),
     times: change(times, (time) => time),
     responses: change(responses, (data, path) => scrubberFor(path)?.(data, rename)),
     errors: change(errors, anonymousError),

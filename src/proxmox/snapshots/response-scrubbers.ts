@@ -15,7 +15,7 @@ import type {
 } from '../responses/cluster-resources.ts';
 import type { NodeStatus } from '../responses/node-status.ts';
 import type { Infer } from '../responses/schema.ts';
-import { formatUpid, parseUpid, parseVmid } from '../responses/upid.ts';
+import { formatUpid, HA_USER, parseUpid, parseVmid } from '../responses/upid.ts';
 import { nodesNamedIn, type taskLog } from '../tasks/task-log.ts';
 import { succeeded } from '../tasks/tasks.ts';
 import { FAILOVER_SCRUBBERS } from './failover-scrubbers.ts';
@@ -94,7 +94,17 @@ export function anonymousUpid(value: string, rename: Rename): string {
   const parsed = parseUpid(value);
   if (!parsed) return 'unreadable';
   const id = parseVmid(parsed.id) === undefined ? '' : parsed.id;
-  return formatUpid({ ...parsed, node: rename('node', parsed.node), id, user: 'user@pve' });
+  return formatUpid({
+    ...parsed,
+    node: rename('node', parsed.node),
+    id,
+    user: anonymousUser(parsed.user, rename),
+  });
+}
+
+/** Keeps users apart, and keeps root, because a plan depends on who has migrated a guest. */
+export function anonymousUser(user: string, rename: Rename): string {
+  return user === HA_USER ? user : `${rename('user', user)}@pve`;
 }
 
 /** Reduces a log line to the target nodes that it names. */

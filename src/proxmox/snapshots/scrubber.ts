@@ -110,7 +110,8 @@ export type NameKind =
   | 'ceph'
   | 'model'
   | 'mapping'
-  | 'backup';
+  | 'backup'
+  | 'user';
 
 /** Returns the replacement for a name. An empty name stays empty. */
 export type Rename = (kind: NameKind, name: string) => string;

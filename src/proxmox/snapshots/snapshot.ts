@@ -24,6 +24,8 @@ export interface SnapshotReader extends ProxmoxReader {
   wasLocked(path: string): boolean;
   /** The BalancePolicy that was recorded with the cluster. It has not been validated. */
   readonly policy: unknown;
+  /** The Proxmox user that has recorded the snapshot. Earlier releases did not store it. */
+  readonly user: string | undefined;
   /**
    * Returns the requested paths that were missing from the snapshot and got a default response, sorted.
    * Per-guest paths are not listed; use `has` to check those.
@@ -58,6 +60,8 @@ const snapshotSchema = object(
     times: record(text()),
     /** The BalancePolicy to plan with. */
     policy: ANYTHING,
+    /** The Proxmox user that has recorded the snapshot, whose own migrations close no node. */
+    user: text(),
   },
 );
 
@@ -74,7 +78,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
     const message = `This is not a snapshot of a cluster: ${describeMismatch(snapshotSchema, json)}. Record one with \`cslb snapshot\`.`;
     throw new OperatorError('InvalidInput', message);
   }
-  const { responses, errors = {}, changes = {}, times = {}, policy } = json;
+  const { responses, errors = {}, changes = {}, times = {}, policy, user } = json;
   const assumed = new Set<string>();
 
   async function get(path: string) {
@@ -106,6 +110,7 @@ export function createSnapshotReader(json: unknown, defaultTime = 0): SnapshotRe
   const wasLocked = (path: string) => errors[path]?.text.includes('is locked (') === true;
   return {
     policy,
+    user,
     get,
     wasLocked,
     has: (path) => Object.hasOwn(responses, path),

@@ -62,6 +62,8 @@ const CHANGES_IN_PROXMOX: Readonly<Record<string, (proxmox: FakeProxmoxCluster) 
   },
   'a command starts to work on a node': (proxmox) => lockByCommand(proxmox, 'pve6'),
   'a command keeps the next target empty': (proxmox) => holdByCommand(proxmox, 'pve3'),
+  'an admin takes a guest from the next target': (proxmox) =>
+    proxmox.startForeign(301, 'pve6', { milliseconds: 500 }),
   'the next target goes offline': (proxmox) => proxmox.offline.add('pve3'),
   'the next target fills up': (proxmox) => showNode(proxmox, 'pve3', using(95)),
   'the next target loses its headroom': (proxmox) => showNode(proxmox, 'pve3', using(81)),

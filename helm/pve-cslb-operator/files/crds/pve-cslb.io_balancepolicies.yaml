@@ -1860,6 +1860,54 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 20
+                emptiedNodes:
+                  description: >-
+                    Operator's bookkeeping. Nodes from which another user has migrated guests in the last two hours.
+                    Balancing sends no guest to such a node for an hour. Times use Proxmox's clock.
+                    The newest are kept, and come first.
+                  type: array
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    description: One user's series of migrations off a node.
+                    type: object
+                    required: [node, user, since, time, until, fewestGuests]
+                    properties:
+                      node:
+                        description: The node's name.
+                        type: string
+                        maxLength: 63
+                      user:
+                        description: The Proxmox user who has asked for the migrations.
+                        type: string
+                        maxLength: 64
+                      since:
+                        description: When the series was first seen.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      time:
+                        description: When its last migration ended.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      until:
+                        description: When the node may receive guests again.
+                        type: string
+                        format: date-time
+                        maxLength: 20
+                      fewestGuests:
+                        description: >-
+                          The fewest guests that the series has left on the node. After three hours, only a migration
+                          that leaves fewer closes the node.
+                        type: integer
+                        minimum: 0
+                        maximum: 1000000
+                      reopened:
+                        description: >-
+                          Whether the `pve-cslb.io/retry-nodes` annotation, or a guest that somebody has moved to the
+                          node, has ended the wait early.
+                        type: boolean
                 failingTargets:
                   description: >-
                     Nodes to which migrations failed. A node receives no guests during a backoff. The `pve-cslb.io/retry-nodes`

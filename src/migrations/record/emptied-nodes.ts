@@ -1,0 +1,217 @@
+import type { BalancePolicyStatus, EmptiedNode } from '../../api/generated/balance-policy.ts';
+import { POLICY_LIMITS } from '../../api/generated/status-limits.ts';
+import type { Cluster, ClusterNode } from '../../balancing/model/cluster.ts';
+import { descending, indexBy, maxBy, unique } from '../../lib/collections.ts';
+import { shorten } from '../../lib/text/shortened-text.ts';
+import { withoutBackticks } from '../../lib/text/untrusted-text.ts';
+import { formatTime } from '../../lib/timestamp.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
+import { listedBootTime } from '../../proxmox/responses/node-status.ts';
+import { foreignMoves, type OwnWork } from './foreign-moves.ts';
+
+/**
+ * Finds the nodes that somebody else may be emptying, to which balancing sends no guest
+ * (docs/development/decisions/emptied-nodes.md). Times use the Proxmox clock.
+ */
+
+const HOUR_MS = 3_600_000;
+/** How long a node stays closed after a guest has left it. */
+const CLOSED_MS = HOUR_MS;
+/** A pause of this length ends a user's series of migrations off a node. */
+const PAUSE_MS = 2 * HOUR_MS;
+/** A longer series is taken for a tool's routine, unless the node still gets emptier. */
+const ROUTINE_AFTER_MS = 3 * HOUR_MS;
+/** A run that comes once a day cannot see the pauses in between, and must recognise a routine all the same. */
+const MAX_UNSEEN_MS = 27 * HOUR_MS;
+
+/** Why a node receives no guests for now. */
+export type NodeClosure = {
+  readonly node: string;
+  /** A phrase that follows the node's name. */
+  readonly reason: string;
+} & (
+  | { readonly kind: 'BulkTask'; readonly task: string }
+  | { readonly kind: 'GuestLeaves' }
+  | { readonly kind: 'GuestHasLeft'; readonly until: number }
+);
+
+export interface Emptying {
+  /** The new value of `status.emptiedNodes`. */
+  readonly entries: readonly EmptiedNode[];
+  readonly closures: readonly NodeClosure[];
+}
+
+export interface RetryOptions {
+  /** Whether a user has asked to open the nodes. A task that still runs keeps its node closed. */
+  readonly isRetried?: boolean;
+  /** How to ask for that. The phrase follows "run". */
+  readonly retryPhrase?: string;
+}
+
+type Tasks = Pick<Inventory, 'cluster' | 'requestedMoves' | 'nodeBulkTasks' | 'proxmoxTime'>;
+
+/** What has happened on a node since its boot. */
+interface NodeFacts {
+  readonly node: string;
+  readonly isOnline: boolean;
+  readonly guests: number;
+  readonly stored: readonly EmptiedNode[];
+  readonly moves: readonly RequestedMove[];
+  readonly proxmoxTime: number;
+}
+
+export function findEmptying(inventory: Tasks, own: OwnWork, retry: RetryOptions = {}): Emptying {
+  const { cluster, proxmoxTime } = inventory;
+  const stored = own.status.emptiedNodes ?? [];
+  const moves = foreignMoves(inventory, own).map((move) => ({
+    ...move,
+    user: shorten(move.user, POLICY_LIMITS['emptiedNodes[].user']),
+  }));
+  const nodes = cluster.nodes.map((node) => factsOf(node, stored, moves, inventory));
+  const entries = nodes
+    .flatMap(entriesOf)
+    .filter(({ time }) => isWithin(PAUSE_MS, Date.parse(time), proxmoxTime))
+    .map((entry) => (retry.isRetried ? { ...entry, reopened: true } : entry))
+    .sort(descending(({ time }) => Date.parse(time)))
+    .slice(0, POLICY_LIMITS.emptiedNodes);
+  const closures = nodes
+    .filter(({ isOnline }) => isOnline)
+    .flatMap((facts) => {
+      const ofNode = entries.filter(({ node }) => node === facts.node);
+      return (
+        duringBulkTask(facts, inventory) ?? duringMove(facts, ofNode) ?? afterMove(facts, ofNode, retry) ?? []
+      );
+    });
+  return { entries, closures };
+}
+
+function factsOf(
+  { name, uptimeSeconds, availability }: ClusterNode,
+  stored: readonly EmptiedNode[],
+  moves: readonly RequestedMove[],
+  { cluster, proxmoxTime }: Tasks,
+): NodeFacts {
+  const isOnline = availability === 'Online';
+  // The uptime of any other node may be stale, and would then pass for a boot.
+  const bootTime = isOnline ? (listedBootTime(uptimeSeconds, proxmoxTime) ?? 0) : 0;
+  const counts = (time: number, maxAgeMs: number) => time > bootTime && isWithin(maxAgeMs, time, proxmoxTime);
+  return {
+    node: name,
+    isOnline,
+    guests: cluster.guests.filter(({ node }) => node === name).length,
+    stored: stored.filter(({ node, time }) => node === name && counts(Date.parse(time), MAX_UNSEEN_MS)),
+    moves: moves.filter((move) => move.state === 'Running' || counts(move.endTime, PAUSE_MS)),
+    proxmoxTime,
+  };
+}
+
+/** A time in the future also has to be near, because a clock may have been set back. */
+function isWithin(milliseconds: number, time: number, proxmoxTime: number): boolean {
+  return Math.abs(proxmoxTime - time) < milliseconds;
+}
+
+/** Returns an entry for each user who has taken a guest from the node. */
+function entriesOf(facts: NodeFacts): readonly EmptiedNode[] {
+  const { node, stored } = facts;
+  const ended = facts.moves.filter((move) => move.state === 'Succeeded');
+  const left = ended.filter(({ source }) => source === node);
+  const arrived = ended.filter(({ source, target }) => target === node && source !== node);
+  return unique([...stored, ...left].map(({ user }) => user)).flatMap((user) => {
+    const earlier = stored.find((entry) => entry.user === user);
+    const last = maxBy(
+      left.filter((move) => move.user === user),
+      ({ endTime }) => endTime,
+    );
+    const entry = last ? withDeparture(earlier, last, facts) : earlier;
+    if (entry === undefined) return [];
+    return arrived.some(({ endTime }) => endTime > Date.parse(entry.time))
+      ? { ...entry, reopened: true }
+      : entry;
+  });
+}
+
+function withDeparture(
+  earlier: EmptiedNode | undefined,
+  { user, endTime }: { readonly user: string; readonly endTime: number },
+  { node, guests }: NodeFacts,
+): EmptiedNode {
+  const time = formatTime(endTime);
+  if (earlier && Date.parse(time) <= Date.parse(earlier.time)) return earlier;
+  if (earlier && isRoutine(earlier, endTime, guests)) return { ...earlier, time };
+  return {
+    node,
+    user,
+    since: earlier?.since ?? time,
+    time,
+    until: formatTime(endTime + CLOSED_MS),
+    fewestGuests: Math.min(guests, earlier?.fewestGuests ?? POLICY_LIMITS['emptiedNodes[].fewestGuests']),
+  };
+}
+
+/** Whether a migration that leaves the node with so many guests belongs to a routine, and so closes nothing. */
+function isRoutine({ since, fewestGuests }: EmptiedNode, time: number, guests: number): boolean {
+  return time - Date.parse(since) >= ROUTINE_AFTER_MS && guests >= fewestGuests;
+}
+
+function duringBulkTask({ node }: NodeFacts, { nodeBulkTasks }: Tasks): NodeClosure | undefined {
+  const task = nodeBulkTasks.find((each) => each.node === node);
+  if (task === undefined) return undefined;
+  return {
+    kind: 'BulkTask',
+    node,
+    task: task.type,
+    reason: `takes no part until its ${task.action} has ended`,
+  };
+}
+
+function duringMove(
+  { node, guests, moves }: NodeFacts,
+  entries: readonly EmptiedNode[],
+): NodeClosure | undefined {
+  const move = moves
+    .filter(({ state, source }) => state === 'Running' && source === node)
+    .find(
+      ({ user, startTime }) =>
+        !entries.some((each) => each.user === user && isRoutine(each, startTime, guests - 1)),
+    );
+  if (move === undefined) return undefined;
+  const reason = `receives no guests while ${withoutBackticks(move.user)} migrates a guest away from it, and for an hour afterwards`;
+  return { kind: 'GuestLeaves', node, reason };
+}
+
+function afterMove(
+  { node, proxmoxTime }: NodeFacts,
+  entries: readonly EmptiedNode[],
+  { retryPhrase }: RetryOptions,
+): NodeClosure | undefined {
+  const closing = entries.filter(({ until, reopened }) => !reopened && Date.parse(until) > proxmoxTime);
+  const entry = maxBy(closing, ({ until }) => Date.parse(until));
+  if (entry === undefined) return undefined;
+  const wayOut = retryPhrase === undefined ? '' : `; to end that now, run ${retryPhrase}`;
+  const reason = `receives no guests until ${entry.until} or its next boot, because ${withoutBackticks(entry.user)} has migrated a guest away and may be emptying it${wayOut}`;
+  return { kind: 'GuestHasLeft', node, until: Date.parse(entry.until), reason };
+}
+
+/** Closes the nodes for the planner and the preflight check. A node's bulk task also occupies all of its guests. */
+export function withClosures(cluster: Cluster, closures: readonly NodeClosure[]): Cluster {
+  if (closures.length === 0) return cluster;
+  const byNode = indexBy(closures, ({ node }) => node);
+  const nodes = cluster.nodes.map((node) => {
+    const closure = byNode.get(node.name);
+    return closure ? { ...node, closedReason: node.closedReason ?? closure.reason } : node;
+  });
+  const guests = cluster.guests.map((guest) => {
+    const closure = byNode.get(guest.node);
+    return closure?.kind === 'BulkTask' ? { ...guest, activeTask: guest.activeTask ?? closure.task } : guest;
+  });
+  return { ...cluster, nodes, guests };
+}
+
+/** Returns the status with these entries, and without the field if there are none. */
+export function withEmptiedNodes(
+  { emptiedNodes: _, ...status }: BalancePolicyStatus,
+  { entries }: Emptying,
+): BalancePolicyStatus {
+  return entries.length === 0 ? status : { ...status, emptiedNodes: entries };
+}

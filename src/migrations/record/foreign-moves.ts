@@ -1,0 +1,60 @@
+import type { HistoryEntry, MigrationEntry } from '../../api/generated/balance-policy.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import type { RequestedMove } from '../../proxmox/inventory/requested-moves.ts';
+import { HA_USER, parseUpid } from '../../proxmox/responses/upid.ts';
+import { type GuestMove, guestMovesOf } from './companions.ts';
+import { hasDeparture, mergeDepartures } from './departures.ts';
+import type { MigrationRecord } from './migration-record.ts';
+
+/** What tells our migrations from those of somebody else. */
+export interface OwnWork {
+  /** Our Proxmox user. An older snapshot does not name it. */
+  readonly user: string | undefined;
+  /** The record as it was stored, before this evaluation has added other users' departures. */
+  readonly status: MigrationRecord;
+  /** The migrations of the other policies and of maintenances, in flight and ended. */
+  readonly others: { readonly entries: readonly MigrationEntry[]; readonly history: readonly HistoryEntry[] };
+  /** The time on the operator's clock. */
+  readonly now: number;
+}
+
+/**
+ * Returns the migrations that no policy, maintenance or earlier command has asked for. Admins work as root too, so
+ * only our records tell root's migrations apart. Those that an earlier evaluation has recorded may be left out.
+ */
+export function foreignMoves(
+  { requestedMoves, proxmoxTime }: Pick<Inventory, 'requestedMoves' | 'proxmoxTime'>,
+  { user, status, others, now }: OwnWork,
+): readonly RequestedMove[] {
+  const inFlight = [...(status.migrations ?? []), ...others.entries].flatMap(guestMovesOf);
+  // A migration also counts as failed if its task has succeeded, but the guest is unwell.
+  const ended = [...(status.history ?? []), ...others.history]
+    .filter(({ outcome }) => outcome === 'Succeeded' || outcome === 'Failed')
+    .flatMap((entry) => guestMovesOf(entry).map((move) => ({ ...move, endTime: Date.parse(entry.endTime) })));
+
+  function isOurs(move: RequestedMove): boolean {
+    const { vmid, source, startTime } = move;
+    const isSame = (ours: GuestMove) => ours.vmid === vmid && ours.source === source;
+    if (inFlight.some(isSame) || ended.some((ours) => isSame(ours) && ours.endTime >= startTime)) return true;
+    if (move.user !== user) return false;
+    return user !== HA_USER || hasDeparture(status, { vmid, node: source }, startTime - proxmoxTime + now);
+  }
+
+  return requestedMoves.filter((move) => !isOurs(move));
+}
+
+/**
+ * Records what a command's maintenance has migrated as root, so that it counts as ours once the maintenance is gone.
+ * Such a command usually runs on a node, so Proxmox's times stand in for its own.
+ */
+export function withRootDepartures<S extends MigrationRecord>(
+  status: S,
+  { history = [] }: MigrationRecord = {},
+): S {
+  const departures = history
+    .filter(({ outcome, upid = '' }) => outcome === 'Succeeded' && parseUpid(upid)?.user === HA_USER)
+    .flatMap((entry) =>
+      guestMovesOf(entry).map(({ vmid, source }) => ({ vmid, node: source, time: entry.endTime })),
+    );
+  return departures.length === 0 ? status : mergeDepartures(status, departures);
+}

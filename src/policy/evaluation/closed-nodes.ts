@@ -1,0 +1,90 @@
+import type { BalancePolicySpec } from '../../api/generated/balance-policy.ts';
+import { describeFullNodes } from '../../balancing/load/load-messages.ts';
+import { isOpen } from '../../balancing/model/exclusions.ts';
+import type { Impasse } from '../../balancing/model/impasse.ts';
+import type { Plan } from '../../balancing/model/plan.ts';
+import { present } from '../../lib/text/listing.ts';
+import type { LivePlan } from '../../migrations/plan/plan-migrations.ts';
+import { type Emptying, findEmptying, type NodeClosure } from '../../migrations/record/emptied-nodes.ts';
+import type { Inventory } from '../../proxmox/inventory/inventory.ts';
+import { busyNodes } from '../impasse/obstacles.ts';
+import { isRetryRequested } from '../policy.ts';
+import { balanceSettings } from '../settings.ts';
+import { adviseOnPlan } from './advise-on-plan.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import type { AdviceSources } from './trials.ts';
+
+/** What a policy makes of the nodes that somebody else may be emptying. */
+
+export function assessEmptying(
+  { record, proxmox, clock, others, host }: EvaluationContext,
+  inventory: Inventory,
+): Emptying {
+  const own = { user: proxmox.user, status: record.status, others: others(), now: clock.now() };
+  const retryPhrase = host ? `\`${host.retryCommand}\`` : 'this command once with --retry-nodes';
+  return findEmptying(inventory, own, { isRetried: isRetryRequested(record.policy), retryPhrase });
+}
+
+/** Leaves out the closures of nodes to which the policy would send no guest anyway. A bulk task also stops a drain. */
+export function closuresFor(spec: BalancePolicySpec, { closures }: Emptying): readonly NodeClosure[] {
+  const settings = balanceSettings(spec);
+  return closures.filter(({ kind, node }) => kind === 'BulkTask' || isOpen(node, settings));
+}
+
+/** Returns when a policy that cannot move a guest plans again because a node opens, on the operator's clock. */
+export function nextOpening(
+  { result }: Plan,
+  closures: readonly NodeClosure[],
+  proxmoxTime: number,
+  now: number,
+): number {
+  if (result.kind !== 'Exhausted') return Number.POSITIVE_INFINITY;
+  const ends = closures.flatMap((closure) => (closure.kind === 'GuestHasLeft' ? [closure.until] : []));
+  return Math.min(...ends) - proxmoxTime + now;
+}
+
+/**
+ * Returns the plan with its advice. If a closed node may be what the plan lacks, the advice is to wait: nobody should
+ * change a setting or buy memory to get round that.
+ *
+ * @param sources Its `planFor` plans without the closures.
+ */
+export async function adviseDespiteClosures(
+  live: LivePlan,
+  closures: readonly NodeClosure[],
+  sources: AdviceSources,
+): Promise<Plan> {
+  const { planning, request, planFor } = sources;
+  const { missingMemory: _, ...plan } = live.plan;
+  if (plan.result.kind !== 'Exhausted') return plan;
+  if (live.coolingUntil !== undefined) return { ...plan, ...(await adviseOnPlan(live, sources)) };
+  // Planning overwrites the examinations that are carried over to the next plan.
+  const budget = { ...planning.budget, carriedOver: new Map(planning.budget.carriedOver) };
+  const open = await planFor(request.spec, { ...planning, budget });
+  const awaited = findAwaited(closures, open.plan);
+  if (awaited) return { ...plan, impasse: explainWait(awaited, plan, open.plan) };
+  return { ...live.plan, ...(await adviseOnPlan(open, sources)) };
+}
+
+/**
+ * Returns the closure that matters most. That of a busy node does not matter if nothing would move anyway.
+ *
+ * @param open The plan without the closures.
+ */
+function findAwaited(closures: readonly NodeClosure[], open: Plan): NodeClosure | undefined {
+  const busy = open.result.kind === 'Exhausted' ? busyNodes(open) : [];
+  return (
+    closures.find(({ node }) => open.migrations.some(({ target }) => target === node)) ??
+    closures.find(({ kind }) => kind === 'BulkTask') ??
+    closures.find(({ node }) => !busy.includes(node))
+  );
+}
+
+function explainWait({ node, reason }: NodeClosure, { fullNodes }: Plan, open: Plan): Impasse {
+  const full = fullNodes.filter(({ name }) => open.migrations.some(({ source }) => source === name));
+  const cause = present([
+    `${node} ${reason}.`,
+    full.length > 0 && `Relief waits for that, although ${describeFullNodes(full)}.`,
+  ]).join(' ');
+  return { cause, remedy: `The first plan after that may use ${node} again.`, closedNode: node };
+}

@@ -1,0 +1,68 @@
+import { expect } from 'chai';
+import type { Guest } from '../../../../src/balancing/model/cluster.ts';
+import { requestedMoves } from '../../../../src/proxmox/inventory/requested-moves.ts';
+import type { TaskEntry } from '../../../../src/proxmox/responses/cluster.ts';
+import { formatUpid } from '../../../../src/proxmox/responses/upid.ts';
+import { guest, haService, NO_HA } from '../../../support/balancing/cluster-model.ts';
+
+const NOW_SECONDS = 1_800_000_000;
+
+function running(secondsAgo: number, type: string, user = 'root@pam', node = 'pve1'): TaskEntry {
+  const starttime = NOW_SECONDS - secondsAgo;
+  const parts = { node, type, id: '100' };
+  const upid = formatUpid({ ...parts, user, pid: 1, processStart: 1, startTime: starttime * 1_000 });
+  return { ...parts, upid, starttime };
+}
+
+function ended(...task: Parameters<typeof running>): TaskEntry {
+  return { ...running(...task), endtime: NOW_SECONDS - task[0] + 5, status: 'OK' };
+}
+
+describe('the requested migrations in the task list', () => {
+  const plain = [guest(100, 'pve2')];
+  const managed = (node: string, traits = {}) => [guest(100, node, { ha: haService(traits) })];
+  const request = (secondsAgo: number) => ended(secondsAgo, 'hamigrate', 'jane@pve');
+  const move = ended(90, 'qmigrate');
+  const fullList = [move, ...Array.from({ length: 24 }, (_, index) => ended(80 - index, 'vncproxy'))];
+  const cases: Readonly<Record<string, readonly [readonly TaskEntry[], readonly Guest[], ...string[]]>> = {
+    'include a running migration': [[running(9, 'vzmigrate')], plain, 'root@pam pve1 Running'],
+    'leave out a failed migration': [[{ ...move, status: 'migration aborted' }], plain],
+    'name each target of a guest that has moved twice': [
+      [move, ended(30, 'qmigrate', 'root@pam', 'pve3')],
+      plain,
+      'root@pam pve1 pve3',
+      'root@pam pve3 pve2',
+    ],
+    "give HA's task to the user who has asked": [[request(99), move], managed('pve2'), 'jane@pve pve1 pve2'],
+    "leave out HA's own move": [[move], managed('pve2')],
+    'include a request that HA has yet to see': [[request(9)], managed('pve1'), 'jane@pve pve1 Running'],
+    'include a request that waits for a worker': [
+      [request(900)],
+      managed('pve1', { state: 'migrate' }),
+      'jane@pve pve1 Running',
+    ],
+    'leave out a request that HA has ignored': [[request(99)], managed('pve1')],
+    'include the last HA guest of a node whose list may have lost the request': [
+      fullList,
+      managed('pve2'),
+      'root@pam pve1 pve2',
+    ],
+    "leave out HA's maintenance mode although the list is full": [
+      fullList,
+      managed('pve2', { maintenanceNode: 'pve1' }),
+    ],
+    'leave out a move in a full list if another HA guest stays': [
+      fullList,
+      [...managed('pve2'), guest(101, 'pve1', { ha: haService() })],
+    ],
+  };
+
+  for (const [title, [tasks, guests, ...expected]] of Object.entries(cases)) {
+    it(title, () => {
+      const found = requestedMoves(tasks, { guests, ha: NO_HA }, NOW_SECONDS * 1_000).map(
+        (each) => `${each.user} ${each.source} ${each.state === 'Running' ? each.state : each.target}`,
+      );
+      expect(found).to.deep.equal(expected);
+    });
+  }
+});
